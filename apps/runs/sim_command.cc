@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "apps/runs/commands.h"
@@ -134,6 +136,8 @@ class Totals final : public ReportListener {
     Failure failure{report.seed, report.outcome.verdict, {}, cpu_seconds_, simulated_seconds(), runs_};
     // A thousand failures of one bug need no thousand files.
     if (failures_.size() < 20) {
+      std::error_code ignored;  // write_file() reports a directory that cannot be made
+      std::filesystem::create_directories(arguments_.traces, ignored);
       failure.trace = arguments_.traces + "/" + arguments_.scenario + "-" + std::to_string(report.seed) + ".trace.json";
       const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, program_.build};
       if (const base::Status written = write_file(failure.trace, sim::encode(trace)); !written) {
