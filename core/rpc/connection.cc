@@ -466,6 +466,13 @@ void Connection::on_reset() {
   if (stage_ == Stage::http2 && !reset_limiter_.allow_reset(core_.world.clock.now())) send_away("too_many_resets");
 }
 
+// grpc-go closes every connection with a GOAWAY that names its own last stream, where RFC 9113 §6.8 asks for the server's. nghttp2 ends
+// the session for that with PROTOCOL_ERROR, unless it has been ended before.
+void Connection::on_odd_goaway() {
+  const int rv = nghttp2_session_terminate_session(session_.get(), NGHTTP2_NO_ERROR);
+  ASSERT(rv == 0);
+}
+
 void Connection::note_blamed(std::string_view why) {
   core_.world.observer.reached(base::Mark::caller_blamed);
   if (std::exchange(is_blamed_, true)) return;  // once: he may go on for as long as he likes

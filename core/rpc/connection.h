@@ -84,6 +84,7 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   void on_call_end(Exchange& call);
   void on_ping(const nghttp2_ping& ping);
   void on_reset();
+  void on_odd_goaway();  // its last stream is none that the server could have opened
   void on_settings() { has_settings_ = true; }
   void on_frame_sent(const nghttp2_frame& frame);
   int append_data(const std::uint8_t* frame_header, Exchange& call, std::size_t length);

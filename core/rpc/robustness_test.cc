@@ -1,6 +1,7 @@
 // What clients do wrong, slowly, or too often; and what the network does to all of them.
 #include <doctest/doctest.h>
 
+#include "core/base/mark.h"
 #include "core/rpc/test_programs.h"
 #include "property_tests/property.h"
 
@@ -320,6 +321,24 @@ TEST_CASE("frames that break the rules end the connection with a GOAWAY") {
     CHECK_EQ(client.frames(kGoaway).size(), 1);
     client.peer.stream->finish();
     CHECK(cluster.until([&] { return cluster.server->connection_count() == 0; }));
+  }
+}
+
+TEST_CASE("a GOAWAY that names the client's own last stream, as grpc-go sends it, breaks no rule") {
+  struct Case { std::uint32_t on_stream, last_stream, error_code; };
+  for (const Case& c : {Case{0, 1, 0}, Case{0, 0x7FFFFFFF, 0}, Case{1, 1, 1}}) {
+    CAPTURE(c.on_stream);
+    CAPTURE(c.last_stream);
+    Cluster cluster;
+    RawClient client(cluster);
+    client.hello();
+    client.request(1, request_headers("/test.Echo/Unary"), "x");
+    REQUIRE(cluster.until([&] { return cluster.echo.count == 1; }));
+    client.send({kGoaway, 0, c.on_stream, big_endian(c.last_stream, 4) + big_endian(0, 4)});
+    REQUIRE(cluster.until([&] { return client.is_over(); }));
+    REQUIRE_EQ(client.frames(kGoaway).size(), 1);
+    CHECK_EQ(client.frames(kGoaway)[0].payload.substr(4, 4), big_endian(c.error_code, 4));
+    CHECK_EQ(cluster.server_node.observation().marks[base::Mark::caller_blamed] > 0, c.error_code != 0);
   }
 }
 

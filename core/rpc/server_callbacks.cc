@@ -40,6 +40,11 @@ int server_on_frame_recv(nghttp2_session* session, const nghttp2_frame* frame, v
   }
 }
 
+int server_on_invalid_frame_recv(nghttp2_session*, const nghttp2_frame* frame, int, void* user_data) {
+  if (frame->hd.type == NGHTTP2_GOAWAY && frame->hd.stream_id == 0) server_connection_of(user_data).on_odd_goaway();
+  return 0;
+}
+
 int server_on_data_chunk_recv(nghttp2_session* session, std::uint8_t, std::int32_t stream_id, const std::uint8_t* data, std::size_t size, void*) {
   if (Exchange* const call = call_of(session, stream_id)) {
     call->on_data(h2_text(data, size));
@@ -72,6 +77,7 @@ CallbacksPtr make_server_callbacks() {
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks.get(), on_begin_headers);
   nghttp2_session_callbacks_set_on_header_callback(callbacks.get(), server_on_header);
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks.get(), server_on_frame_recv);
+  nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(callbacks.get(), server_on_invalid_frame_recv);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks.get(), server_on_data_chunk_recv);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks.get(), server_on_stream_close);
   nghttp2_session_callbacks_set_on_frame_send_callback(callbacks.get(), on_frame_send);
