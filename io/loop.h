@@ -33,10 +33,18 @@ class Loop {
   virtual void forget(EndOfTurn& hook) = 0;
 
   // Of the running turn.
-  Budget& budget() { return budget_; }
+  Budget& budget() { return *budget_; }
+
+ protected:
+  Loop() = default;
+  Loop(const Loop&) = delete;
+  Loop& operator=(const Loop&) = delete;
+  // For a loop whose turns are those of `below`.
+  void share_budget_of(Loop& below) { budget_ = below.budget_; }
 
  private:
-  Budget budget_;
+  Budget own_budget_;
+  Budget* budget_ = &own_budget_;
 };
 
 }  // namespace io

@@ -9,6 +9,8 @@
 #include <initializer_list>
 #include <string_view>
 
+#include "io/witness.h"
+
 namespace io {
 
 class Random {
@@ -16,6 +18,10 @@ class Random {
   virtual ~Random() = default;
   // All 64 bits are uniform. Drawing the same name twice gives, in io/sim, the same number twice.
   virtual std::uint64_t draw(std::string_view purpose, std::initializer_list<std::uint64_t> identity) = 0;
+  // For what nobody else may learn, such as a token. No tape has it: a replay gets another number.
+  virtual std::uint64_t draw_secret(std::string_view purpose, std::initializer_list<std::uint64_t> identity) { return draw(purpose, identity); }
+  // Like a draw, its answers do not follow from the rest of what a tape has.
+  virtual Witness& witness() { return no_witness(); }
 };
 
 // A number in [0, bound) from a draw, without floating point; the bias is below bound / 2^64.

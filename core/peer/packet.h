@@ -13,6 +13,7 @@
 
 #include "core/base/result.h"
 #include "core/raft/message.h"
+#include "io/witness.h"
 
 namespace peer {
 
@@ -67,12 +68,15 @@ class PacketWriter {
 class PacketReader {
  public:
   // A message or a piece of more than `message_bytes_max` bytes is refused, and no more than that is kept of one.
-  PacketReader(std::uint64_t salt, std::size_t message_bytes_max) : salt_(salt), message_bytes_max_(message_bytes_max) {}
+  // `witness` outlives the reader, and has the last word on checksums.
+  PacketReader(std::uint64_t salt, std::size_t message_bytes_max, io::Witness& witness = io::no_witness())
+      : witness_(witness), salt_(salt), message_bytes_max_(message_bytes_max) {}
 
   // After an error nothing more can be read.
   base::Result<Content> read(std::string_view packet);
 
  private:
+  io::Witness& witness_;
   const std::uint64_t salt_;
   const std::size_t message_bytes_max_;
   int parts_field_ = 0;  // of the whole that they are parts of

@@ -11,10 +11,10 @@
 #include <cstdint>
 #include <vector>
 
+#include "io/hooks.h"
 #include "io/loop.h"
 #include "io/real/clock.h"
 #include "io/real/descriptor.h"
-#include "io/real/hooks.h"
 #include "io/real/turn_lengths.h"
 
 namespace io::real {

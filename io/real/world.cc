@@ -17,10 +17,14 @@ RealWorld::RealWorld(const DataDirectory& directory, ObserverOptions options)
 }
 
 void RealWorld::run() {
+  run([this](base::Duration length) { observer_.measures().add(Timed::turn, length); });
+}
+
+void RealWorld::run(const std::function<void(base::Duration)>& on_turn) {
   constexpr base::Duration kForEver{-1};
   while (!stopping_) {
     loop_.run_turn(kForEver);
-    observer_.measures().add(Timed::turn, loop_.last_length());
+    on_turn(loop_.last_length());
     tell_if_long(loop_.last_length(), loop_.budget(), observer_);
   }
 }

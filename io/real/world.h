@@ -8,6 +8,8 @@
 //   real.abandon();  // only then may things with requests in flight be destroyed
 #pragma once
 
+#include <functional>
+
 #include "io/real/clock.h"
 #include "io/real/data_directory.h"
 #include "io/real/disk.h"
@@ -36,6 +38,8 @@ class RealWorld {
 
   // Turn after turn, until stop(), which lets the running turn end.
   void run();
+  // Likewise, for a member whose observer is not this world's: `on_turn` hears how long each turn was.
+  void run(const std::function<void(base::Duration)>& on_turn);
   void stop() { stopping_ = true; }
   // One turn; waits for an input at most `wait_max`. For tests and tools that have a loop of their own.
   void run_turn(base::Duration wait_max) { loop_.run_turn(wait_max); }

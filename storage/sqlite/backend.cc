@@ -76,6 +76,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   // With `wait`: as Backend::read_at_once().
   base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RowWait* wait = nullptr);
   io::Budget& budget() const { return world_.loop.budget(); }
+  io::Witness& witness() const { return world_.random.witness(); }
   base::Result<Step> step_to(Bucket bucket, std::uint64_t from, base::Duration work_max);
   bool is_closing() const { return closed_ != nullptr; }
   const base::StoreMark& durable_mark() const { return durable_; }
@@ -708,6 +709,7 @@ void Backend::discard(Bucket bucket, std::uint64_t id) {
 }
 
 io::Budget& Backend::budget() const { return impl_->budget(); }
+io::Witness& Backend::witness() const { return impl_->witness(); }
 
 base::Result<std::optional<std::string_view>> Backend::read(Bucket bucket, std::uint64_t id) {
   const base::Result<std::optional<RowView>> row = impl_->read(bucket, id);

@@ -16,13 +16,18 @@ bool is_momentary(int result) {
 // A reader that meets the writer in the middle of publishing a commit is told to come back, by SQLite after a hundred waits of its own. That
 // takes the writer a microsecond, and as long as it takes to get a processor.
 template <typename Attempt>
-int until_settled(Attempt attempt) {
-  int result = attempt();
+int until_settled(sqlite3* connection, Attempt attempt) {
+  const auto invoke = [&] {
+    const bool is_within = sqlite3_txn_state(connection, nullptr) != SQLITE_TXN_NONE;
+    const Invocation invocation(is_within ? Invocation::Begins::within_transaction : Invocation::Begins::outside_transaction);
+    return attempt();
+  };
+  int result = invoke();
   while (is_momentary(result)) {
     Call* const call = Call::current();
     if (call == nullptr) yield_thread();
     else call->wait();
-    result = attempt();
+    result = invoke();
   }
   return result;
 }
@@ -70,7 +75,7 @@ Statement& Statement::bind(int position, std::string_view bytes) {
 }
 
 base::Result<bool> Statement::step() {
-  const int result = until_settled([&] {
+  const int result = until_settled(sqlite3_db_handle(statement_.get()), [&] {
     const int stepped = sqlite3_step(statement_.get());
     if (is_momentary(stepped)) sqlite3_reset(statement_.get());
     return stepped;
@@ -131,14 +136,14 @@ base::Result<Connection> Connection::open(Store& store, std::string_view file, A
 
 // Of several statements the first alone can meet the writer, before anything was done.
 base::Status Connection::run(const char* sql) {
-  const int result = until_settled([&] { return sqlite3_exec(connection_.get(), sql, nullptr, nullptr, nullptr); });
+  const int result = until_settled(connection_.get(), [&] { return sqlite3_exec(connection_.get(), sql, nullptr, nullptr, nullptr); });
   if (result == SQLITE_OK) return {};
   return base::fail(error_of(connection_.get(), result));
 }
 
 base::Result<Statement> Connection::prepare(std::string_view sql) {
   sqlite3_stmt* raw = nullptr;
-  const int result = until_settled([&] {
+  const int result = until_settled(connection_.get(), [&] {
     return sqlite3_prepare_v3(connection_.get(), sql.data(), static_cast<int>(sql.size()), SQLITE_PREPARE_PERSISTENT, &raw, nullptr);
   });
   if (result != SQLITE_OK) return base::fail(error_of(connection_.get(), result));

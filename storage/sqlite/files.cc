@@ -86,7 +86,7 @@ base::Result<std::size_t> MainFile::read(std::uint64_t offset, std::span<std::by
 base::Result<std::size_t> MainFile::read_page(PageNumber number, Page into) {
   base::Result<std::size_t> count = read_file((number.value - 1) * kPageBytes, into);
   if (!count || *count == 0) return count;
-  if (*count < kPageBytes || !is_sealed(into, number, store().generation())) {
+  if (*count < kPageBytes || !store().is_intact(into, number)) {
     return base::fail(base::Code::damaged, path() + ": page " + std::to_string(number.value) +
                                                (*count < kPageBytes ? " is cut short" : " does not match its checksum"));
   }
@@ -171,7 +171,7 @@ base::Status WalFile::check_frame(std::uint64_t frame, std::span<const std::byte
     store().set_frame(frame, hash_of(page));
     return {};
   }
-  if (known && *known == hash_of(page)) return {};
+  if (store().witness().verdict(known && *known == hash_of(page))) return {};
   return base::fail(base::Code::damaged,
                     path() + ": the page in frame " + std::to_string(frame) + " is not what was written");
 }

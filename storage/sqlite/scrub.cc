@@ -32,8 +32,7 @@ base::Status ScrubJob::read(io::PageFile& file) {
     if (!count) return base::fail(count.error());
     for (std::size_t at = 0; at < *count; at += kPageBytes, ++next_) {
       const bool is_whole = *count - at >= kPageBytes;
-      if (is_whole && is_sealed(ConstPage(std::span(buffer_).subspan(at).first<kPageBytes>()), PageNumber{next_}, store_->generation()))
-        continue;
+      if (is_whole && store_->is_intact(ConstPage(std::span(buffer_).subspan(at).first<kPageBytes>()), PageNumber{next_})) continue;
       return base::fail(base::Code::damaged, store_->path(kDatabaseFile) + ": page " + std::to_string(next_) +
                                                  (is_whole ? " does not match its checksum" : " is cut short") +
                                                  ": it has changed on the disk");

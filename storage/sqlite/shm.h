@@ -22,6 +22,7 @@
 #include "io/disk.h"
 #include "io/patient_disk.h"
 #include "io/random.h"
+#include "storage/sqlite/page.h"
 
 namespace sqlite {
 
@@ -49,9 +50,13 @@ class Store {
   io::Disk& disk() { return patient_disk_; }  // for jobs
   io::Disk& disk_now() { return disk_; }      // for the loop, which cannot wait for descriptors
   io::Random& random() { return random_; }
+  io::Witness& witness() { return witness_; }
   const std::string& directory() const { return directory_; }
   base::StoreGeneration generation() const { return generation_; }
   std::string path(std::string_view file) const { return directory_ + "/" + std::string(file); }
+
+  // Whether a page of `db` matches its checksum. In a replay a page does not if it had rotted when it was recorded.
+  bool is_intact(ConstPage page, PageNumber number);
 
   // The shared index. A region is null when it does not exist and `extend` is false. The last connection
   // that leaves takes the index and the frame hashes with it.
@@ -77,6 +82,7 @@ class Store {
   io::Disk& disk_;
   io::PatientDisk patient_disk_;
   io::Random& random_;
+  io::Witness& witness_;
   const std::string directory_;
   const base::StoreGeneration generation_;
   std::string name_;

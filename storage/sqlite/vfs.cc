@@ -77,6 +77,7 @@ int file_read(sqlite3_file* file, void* into, int size, sqlite3_int64 offset) {
 int file_write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
   const std::span<const std::byte> data(static_cast<const std::byte*>(from), static_cast<std::size_t>(size));
   const base::Status written = file_of(file).write(static_cast<std::uint64_t>(offset), data);
+  if (current_call != nullptr) current_call->order_invocation();
   return written ? SQLITE_OK : report(written.error(), SQLITE_IOERR_WRITE);
 }
 
@@ -126,6 +127,7 @@ int index_map(sqlite3_file* file, int region, int size, int extend, volatile voi
 }
 
 int index_lock(sqlite3_file* file, int first, int count, int flags) {
+  if (current_call != nullptr) current_call->order_invocation();
   StoreFile& opened = file_of(file);
   if ((flags & SQLITE_SHM_UNLOCK) != 0) {
     opened.store().unlock_index(opened.index_locks(), first, count);
@@ -199,7 +201,7 @@ int vfs_full_pathname(sqlite3_vfs*, const char* name, int size, char* out) {
 
 int vfs_randomness(sqlite3_vfs*, int size, char* out) {
   // Without a call SQLite is not about to write anything: zeros will do until the next call reseeds.
-  const std::uint64_t seed = current_call == nullptr ? 0 : current_call->draw();
+  const std::uint64_t seed = current_call == nullptr ? 0 : current_call->seed();
   for (int i = 0; i < size; ++i) {
     const std::uint64_t word = base::mix64(seed, static_cast<std::uint64_t>(i / 8));
     out[i] = static_cast<char>(word >> (8U * static_cast<unsigned>(i % 8)));
@@ -256,7 +258,7 @@ bool initialise_once() {
 }  // namespace
 
 Call::Call(Store& store, std::string_view purpose, std::uint64_t identity)
-    : store_(store), purpose_(purpose), identity_(identity), may_draw_(true), outer_(current_call) {
+    : store_(store), seed_(store.random().draw(purpose, {store.generation().value(), identity})), may_draw_(true), outer_(current_call) {
   current_call = this;
   initialise_library();  // before SQLite does it by itself
   sqlite3_randomness(0, nullptr);
@@ -279,8 +281,21 @@ void Call::wait() {
   store_.disk_now().rest(kRest);
 }
 
-std::uint64_t Call::draw() {
-  return may_draw_ ? store_.random().draw(purpose_, {store_.generation().value(), identity_}) : 0;
+void Call::order_invocation() {
+  if (is_invoking_ && !section_) section_.emplace(store_.witness());
+}
+
+Invocation::Invocation(Begins begins) {
+  if (call_ == nullptr) return;
+  ASSERT(!call_->is_invoking_);
+  call_->is_invoking_ = true;
+  if (begins == Begins::outside_transaction) call_->order_invocation();
+}
+
+Invocation::~Invocation() {
+  if (call_ == nullptr) return;
+  call_->is_invoking_ = false;
+  call_->section_.reset();
 }
 
 void initialise_library() {

@@ -46,18 +46,39 @@ class Call {
   bool may_wait() const { return may_wait_; }
   // A page came from the device, since memory did not have it.
   void note_fetched() { ++fetched_; }
-  std::uint64_t draw();
+  std::uint64_t seed() const { return seed_; }
+  // SQLite may use the header of the shared index from here to the end of the Invocation.
+  void order_invocation();
 
  private:
+  friend class Invocation;
   Store& store_;
-  std::string_view purpose_;
-  std::uint64_t identity_ = 0;
+  std::uint64_t seed_ = 0;
+  bool is_invoking_ = false;
+  std::optional<io::OrderedSection> section_;
   bool may_draw_ = false;
   bool may_wait_ = true;
   std::optional<base::Error> error_;
   std::uint64_t wait_count_ = 0;
   std::uint64_t fetched_ = 0;
   Call* const outer_;
+};
+
+// One function of SQLite's, within a Call. Threads read and write the header of the shared index without a lock, and what they see there
+// decides which pages they read. So a recording has to know their order (io/witness.h).
+//
+// SQLite uses that header when a transaction begins, and in a checkpoint. Within a transaction it does so only after it has taken a lock or
+// written to a file. So most steps need no section, and the loop reads rows while a job writes others.
+class Invocation {
+ public:
+  enum class Begins : bool { outside_transaction, within_transaction };
+  explicit Invocation(Begins begins = Begins::outside_transaction);
+  Invocation(const Invocation&) = delete;
+  Invocation& operator=(const Invocation&) = delete;
+  ~Invocation();
+
+ private:
+  Call* const call_ = Call::current();  // null where a transaction only ends
 };
 
 // Configures SQLite and registers the VFS; once per process, before the first connection.

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/schema.h"
+#include "storage/sqlite/vfs.h"
 
 namespace sqlite {
 
@@ -226,6 +227,7 @@ base::Status Writer::vacuum(std::uint64_t pages_max) {
 }
 
 base::Result<bool> Writer::checkpoint() {
+  const Invocation invocation;
   int frames = -1;
   int copied = -1;
   const int result =
@@ -238,6 +240,7 @@ base::Result<bool> Writer::checkpoint() {
 }
 
 base::Status Writer::give_back_wal() {
+  const Invocation invocation;
   const int result = sqlite3_wal_checkpoint_v2(connection_.handle(), "main", SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr);
   if (result == SQLITE_OK || (result & 0xff) == SQLITE_BUSY) return {};
   return base::fail(error_of(connection_.handle(), result));

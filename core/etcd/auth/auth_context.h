@@ -33,7 +33,7 @@ class CallErrand : public Errand, private rpc::CallCancelled {
 inline std::string draw_salt(ServiceContext& context, std::uint64_t number) {
   std::string salt;
   for (const std::uint64_t half : {0U, 1U}) {
-    std::uint64_t drawn = context.world.random.draw("password-salt", {number, half});
+    std::uint64_t drawn = context.world.random.draw_secret("password-salt", {number, half});
     for (int byte = 0; byte < 8; ++byte, drawn >>= 8U) salt.push_back(static_cast<char>(drawn & 0xffU));
   }
   return salt;

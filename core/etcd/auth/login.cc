@@ -7,6 +7,7 @@
 #include "core/base/mark.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/auth/passwords.h"
+#include "core/etcd/auth/witnessed.h"
 #include "core/etcd/command.h"
 #include "io/random.h"
 
@@ -30,7 +31,13 @@ class Login::Check final : public CallErrand {
   }
 
  private:
-  void finished(rpc::UnaryCall* call) override { call == nullptr ? login_.finish() : login_.on_checked(*call, *this); }
+  void finished(rpc::UnaryCall* call) override {
+    if (call == nullptr) return login_.finish();
+    io::Witness& witness = login_.context_.world.random.witness();
+    refused = witnessed(witness, refused);
+    token.resize(witness.number(token.size()), 'x');  // a replay has no key to sign with
+    login_.on_checked(*call, *this);
+  }
 
   Login& login_;
   const std::shared_ptr<const TokenProvider> tokens_;
@@ -97,7 +104,7 @@ std::string Login::draw_prefix() {
   constexpr std::uint64_t kLetterCount = 16;
   std::string prefix;
   for (std::uint64_t letter = 0; letter < kLetterCount; ++letter) {
-    prefix.push_back(kLetters[io::below(context_.world.random.draw("token", {number_, tries_, letter}), kLetters.size())]);
+    prefix.push_back(kLetters[io::below(context_.world.random.draw_secret("token", {number_, tries_, letter}), kLetters.size())]);
   }
   return prefix;
 }

@@ -142,7 +142,7 @@ void QueueRecipe::on_put(std::string_view message) {
     const auto& own = response.responses(0).response_range();
     if (own.kvs_size() != 1) return give_up(broken_answer());
     created_ = own.kvs(0).create_revision();
-    if (kind_ == Kind::election && own.kvs(0).value() != value_) {
+    if (kind_ == Kind::election && witness_.verdict(own.kvs(0).value() != value_)) {
       return ask(Stage::proclaiming, services_.txn, proclamation(key_, created_, value_, lease_));
     }
   }

@@ -56,7 +56,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
   enum class Kind : std::uint8_t { lock, election };
 
   QueueRecipe(const io::World& world, const LocalServices& services, Kind kind, QueueRecipeListener& listener)
-      : services_(services), kind_(kind), listener_(listener), call_(world, *this), stream_(world, *this) {}
+      : witness_(world.random.witness()), services_(services), kind_(kind), listener_(listener), call_(world, *this), stream_(world, *this) {}
 
   // `caller` outlives this. Once.
   void start(const rpc::CallContext& caller, std::string_view name, std::int64_t lease, std::string_view value);
@@ -93,6 +93,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
     call_.ask(*caller_, handler, request.SerializeAsString());
   }
 
+  io::Witness& witness_;
   const LocalServices& services_;
   const Kind kind_;
   QueueRecipeListener& listener_;

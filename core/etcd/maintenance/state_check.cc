@@ -59,7 +59,8 @@ void StateCheck::on_answers(const std::vector<PeerAnswer>& answers) {
   for (const auto& [alarm, stored] : context_.machine.alarms().all()) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
-  const std::optional<StateDifference> difference = find_difference(states, group_size(), known);
+  const std::optional<StateDifference> difference =
+      witnessed(context_.world.random.witness(), find_difference(states, group_size(), known));
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;

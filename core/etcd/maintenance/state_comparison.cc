@@ -52,4 +52,14 @@ std::optional<StateDifference> find_difference(const MemberStates& states, std::
   return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size));
 }
 
+std::optional<StateDifference> witnessed(io::Witness& witness, std::optional<StateDifference> found) {
+  if (!witness.verdict(found.has_value())) return std::nullopt;
+  if (!found) found.emplace();
+  found->index = base::LogIndex(witness.number(found->index.value()));
+  found->member = base::MemberId(witness.number(found->member.value()));
+  found->is_certain = witness.verdict(found->is_certain);
+  found->states = witness.text(std::move(found->states));
+  return found;
+}
+
 }  // namespace etcd

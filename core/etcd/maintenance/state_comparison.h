@@ -9,6 +9,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
+#include "io/witness.h"
 
 namespace etcd {
 
@@ -24,5 +25,8 @@ struct StateDifference {
 // Of `states`, two members at least have to remember the same index. A majority is one of the whole group, whoever has answered. Those of
 // `known` are left out: it is known that they are wrong.
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known);
+
+// A replay with fillers has another state than the members that it hears of, so it goes by what the recorded member found.
+std::optional<StateDifference> witnessed(io::Witness& witness, std::optional<StateDifference> found);
 
 }  // namespace etcd

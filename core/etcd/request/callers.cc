@@ -49,7 +49,7 @@ bool Callers::is_ahead(const rpc::CallContext& call) const {
   if (!machine_.users().is_enabled() || config_.tokens != nullptr) return false;
   const std::optional<std::string_view> token = token_of(call);
   const std::optional<base::LogIndex> index = token ? index_in(*token) : std::nullopt;
-  return index && *index > machine_.applied();
+  return world_.random.witness().verdict(index && *index > machine_.applied());
 }
 
 std::optional<Credential> Callers::find(std::string_view token) {
@@ -62,8 +62,18 @@ std::optional<Credential> Callers::find(std::string_view token) {
 std::optional<Credential> Callers::find_signed(std::string_view token) {
   const base::WallTime now = world_.clock.wall_now();
   const auto known = signed_.find(token);
-  if (known != signed_.end() && now < known->second.expires) return known->second.credential;
-  world_.loop.budget().pay(io::Work::token_checked);
+  const bool is_known = known != signed_.end() && now < known->second.expires;
+  io::Witness& witness = world_.random.witness();
+  if (!witness.verdict(is_known)) world_.loop.budget().pay(io::Work::token_checked);
+  std::optional<Credential> found = is_known ? known->second.credential : read_signed(token, now);
+  if (!witness.verdict(found.has_value())) return std::nullopt;
+  if (!found) found.emplace();
+  found->user = witness.text(std::move(found->user));
+  found->auth_revision = witness.number(found->auth_revision);
+  return found;
+}
+
+std::optional<Credential> Callers::read_signed(std::string_view token, base::WallTime now) {
   std::optional<TokenClaims> claims = config_.tokens->read(token, now);
   // No client speaks for a member, whatever his token says.
   if (!claims || claims->credential.auth_revision == kMemberRevision) return std::nullopt;

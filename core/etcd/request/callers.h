@@ -51,6 +51,7 @@ class Callers final : private LoginListener {
 
   std::optional<Credential> find(std::string_view token);
   std::optional<Credential> find_signed(std::string_view token);
+  std::optional<Credential> read_signed(std::string_view token, base::WallTime now);
 
   const io::World& world_;
   const AuthConfig& config_;

@@ -8,13 +8,17 @@ namespace etcd {
 
 namespace {
 constexpr base::Duration kExpiryScanInterval = std::chrono::seconds(1);
+
+// The log index behind its dot, which is no secret.
+std::string_view public_part(std::string_view token) { return token.substr(token.find('.') + 1); }
 }  // namespace
 
 void SimpleTokens::add(const std::string& user, const std::string& token) {
   const base::Instant expires = world_.clock.now() + ttl_;
   const auto sign_outs = sign_outs_.find(user);
-  tokens_.insert_or_assign(token, Token{user, expires, generation_, sign_outs == sign_outs_.end() ? 0 : sign_outs->second});
-  looks_.emplace(expires, token);
+  const std::string name(public_part(token));
+  tokens_.insert_or_assign(name, Token{token, user, expires, generation_, sign_outs == sign_outs_.end() ? 0 : sign_outs->second});
+  looks_.emplace(expires, name);
   if (!is_armed()) world_.clock.arm(*this, world_.clock.now() + kExpiryScanInterval);
 }
 
@@ -25,7 +29,9 @@ bool SimpleTokens::is_void(const Token& token) const {
 }
 
 std::optional<std::string> SimpleTokens::find(std::string_view token) {
-  const auto found = tokens_.find(token);
+  const auto named = tokens_.find(public_part(token));
+  const bool is_right = named != tokens_.end() && named->second.text == token;
+  const auto found = tokens_.find(world_.random.witness().text(is_right ? named->first : std::string()));
   if (found == tokens_.end() || is_void(found->second)) return std::nullopt;
   found->second.expires = world_.clock.now() + ttl_;
   return found->second.user;

@@ -25,6 +25,7 @@ class SimpleTokens final : private io::Timer {
       : world_(world), ttl_(ttl), per_scan_(per_scan) {}
   ~SimpleTokens() { world_.clock.disarm(*this); }
 
+  // Requires: no other token has the same text behind its dot.
   void add(const std::string& user, const std::string& token);
   void forget_user(const std::string& user) { ++sign_outs_[user]; }
   void forget_all() { ++generation_; }
@@ -35,6 +36,7 @@ class SimpleTokens final : private io::Timer {
 
  private:
   struct Token {
+    std::string text;
     std::string user;
     base::Instant expires;
     std::uint64_t generation = 0;  // both as they were when the user logged in
@@ -46,7 +48,7 @@ class SimpleTokens final : private io::Timer {
   const io::World& world_;
   const base::Duration ttl_;
   const std::uint64_t per_scan_;
-  std::map<std::string, Token, std::less<>> tokens_;
+  std::map<std::string, Token, std::less<>> tokens_;       // by the part behind the dot
   std::set<std::pair<base::Instant, std::string>> looks_;  // when each is to be looked at next: not after its end
   std::map<std::string, std::uint64_t> sign_outs_;         // of users who have lost their tokens, how often
   std::uint64_t generation_ = 0;

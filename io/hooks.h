@@ -1,4 +1,4 @@
-// io/real/hooks.h: whom to call, in the order of asking, each once.
+// io/hooks.h: whom to call, in the order of asking, each once.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -10,7 +10,7 @@
 
 #include "io/loop.h"
 
-namespace io::real {
+namespace io {
 
 class Hooks {
  public:
@@ -48,4 +48,4 @@ class Hooks {
   absl::flat_hash_set<const EndOfTurn*> asked_;  // those in order_ that are still to be called
 };
 
-}  // namespace io::real
+}  // namespace io

@@ -1,0 +1,11 @@
+// core/base/failed_assertion.h: the assertion that ends this process, for a handler of SIGABRT.
+#pragma once
+
+#include <string_view>
+
+namespace base {
+
+// `file:line: ASSERT(condition)`; empty: none has failed.
+std::string_view failed_assertion() noexcept;
+
+}  // namespace base
