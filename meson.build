@@ -104,6 +104,7 @@ subdir('core/replica')
 subdir('core/rpc')
 subdir('core/peer')
 subdir('core/etcd')
+subdir('core/etcd/blanking')
 subdir('sim')
 subdir('sim/etcd')
 if is_subproject

@@ -1,6 +1,6 @@
 // io/results.h: what a job has found out, field by field (Job::visit_results).
 //
-// The visitor may change a field to what the job found when it was recorded.
+// A recording keeps each field, and a replay has to find the same.
 #pragma once
 
 #include <cstdint>

@@ -2,45 +2,20 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/codec.h"
 #include "core/base/result.h"
-#include "core/base/time.h"
-#include "io/disk.h"
 #include "io/network.h"
 
 namespace io::tape {
 
-// Of a call that has none.
-struct Nothing {};
-
-struct ReadBytes {
-  std::string bytes;
-  bool finished = false;
-};
-
-struct PageBytes {
-  std::string bytes;
-  bool has_waited = false;
-};
-
 inline void put(base::ByteWriter& out, std::uint64_t value) { out.u64(value); }
 inline void put(base::ByteWriter& out, bool value) { out.u8(value ? 1 : 0); }
 inline void put(base::ByteWriter& out, const std::string& value) { out.bytes(value); }
-inline void put(base::ByteWriter& /*out*/, const Nothing& /*value*/) {}
-inline void put(base::ByteWriter& out, base::Duration value) { out.u64(static_cast<std::uint64_t>(value.count())); }
-inline void put(base::ByteWriter& out, const ReadBytes& value) {
-  out.bytes(value.bytes);
-  out.u8(value.finished ? 1 : 0);
-}
-inline void put(base::ByteWriter& out, const PageBytes& value) {
-  out.bytes(value.bytes);
-  out.u8(value.has_waited ? 1 : 0);
-}
 inline void put(base::ByteWriter& out, const Address& value) {
   out.bytes(value.host);
   out.u16(value.port);
@@ -49,12 +24,6 @@ inline void put(base::ByteWriter& out, const Address& value) {
 inline void put(base::ByteWriter& out, const std::vector<std::string>& value) {
   out.u32(static_cast<std::uint32_t>(value.size()));
   for (const std::string& one : value) out.bytes(one);
-}
-inline void put(base::ByteWriter& out, const std::optional<LogFile::Times>& value) {
-  out.u8(value ? 1 : 0);
-  if (!value) return;
-  put(out, value->write);
-  put(out, value->sync);
 }
 inline void put(base::ByteWriter& out, const base::Error& value) {
   out.u8(static_cast<std::uint8_t>(value.code));
@@ -74,16 +43,6 @@ void put(base::ByteWriter& out, const base::Result<T>& value) {
 inline void take(base::ByteReader& in, std::uint64_t& value) { value = in.u64(); }
 inline void take(base::ByteReader& in, bool& value) { value = in.u8() != 0; }
 inline void take(base::ByteReader& in, std::string& value) { value = in.bytes(); }
-inline void take(base::ByteReader& /*in*/, Nothing& /*value*/) {}
-inline void take(base::ByteReader& in, base::Duration& value) { value = base::Duration(static_cast<std::int64_t>(in.u64())); }
-inline void take(base::ByteReader& in, ReadBytes& value) {
-  value.bytes = in.bytes();
-  value.finished = in.u8() != 0;
-}
-inline void take(base::ByteReader& in, PageBytes& value) {
-  value.bytes = in.bytes();
-  value.has_waited = in.u8() != 0;
-}
 inline void take(base::ByteReader& in, Address& value) {
   value.host = in.bytes();
   value.port = in.u16();
@@ -91,12 +50,6 @@ inline void take(base::ByteReader& in, Address& value) {
 }
 inline void take(base::ByteReader& in, std::vector<std::string>& value) {
   for (std::uint32_t left = in.u32(); left > 0 && in.ok(); --left) value.emplace_back(in.bytes());
-}
-inline void take(base::ByteReader& in, std::optional<LogFile::Times>& value) {
-  if (in.u8() == 0) return;
-  value.emplace();
-  take(in, value->write);
-  take(in, value->sync);
 }
 inline void take(base::ByteReader& in, base::Error& value) {
   value.code = static_cast<base::Code>(in.u8());
@@ -119,6 +72,21 @@ void take(base::ByteReader& in, base::Result<T>& value) {
   base::Error error{base::Code::io, ""};
   take(in, error);
   value = base::fail(std::move(error));
+}
+
+template <typename T>
+std::string to_bytes(const T& value) {
+  std::string bytes;
+  base::ByteWriter out(bytes);
+  put(out, value);
+  return bytes;
+}
+template <typename T>
+T from_bytes(std::string_view bytes) {
+  base::ByteReader in(bytes);
+  T value{};
+  take(in, value);
+  return value;
 }
 
 // What is answered when there is no tape any more: as by a world that is dead.

@@ -7,119 +7,187 @@
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
+#include "core/base/overloaded.h"
 
 namespace io::tape {
 
 namespace {
-std::uint64_t written_hash(std::uint64_t offset, std::span<const std::byte> data) { return base::hash64(base::as_text(data), offset); }
+
+std::uint64_t name_hash(std::string_view path, std::uint64_t seed = 0) { return base::hash64(path, seed) & 0x1fffffU; }
+
+// No thread waits for the disk of another one.
+class OutsideSections {
+ public:
+  explicit OutsideSections(Log& log) : log_(log) { log_.step_out(); }
+  OutsideSections(const OutsideSections&) = delete;
+  OutsideSections& operator=(const OutsideSections&) = delete;
+  ~OutsideSections() { log_.step_in(); }
+
+ private:
+  Log& log_;
+};
+
+template <typename T>
+void check_copy(Log& log, const base::Result<T>& result) {
+  if (!result) log.differ("the copy of its files fails: " + result.error().detail);
+}
+
+// A call that changes nothing that a later read could see.
+template <typename Ask>
+auto look(Context& context, const Question& question, const Ask& ask) {
+  const OutsideSections outside(context.log);
+  return context.log.answer(question, ask);
+}
+
+// A call that a playback repeats on the copy of the files, if it succeeded when it was recorded.
+template <typename Change>
+base::Status change(Context& context, const Question& question, const Change& perform) {
+  const OutsideSections outside(context.log);
+  base::Status status = context.log.answer(question, [&] { return perform(context.inner->disk); });
+  if (status && context.files != nullptr) check_copy(context.log, perform(*context.files));
+  return status;
+}
+
+// Other threads see a name at once, so its change is ordered at once.
+template <typename Change>
+base::Status change_name(Context& context, const Question& question, const Change& perform) {
+  base::Status status = change(context, question, perform);
+  if (context.log.strand().depth == 0) context.log.hand_over();
+  return status;
+}
+
+template <typename File>
+base::Status keep(base::Result<std::unique_ptr<File>> opened, std::unique_ptr<File>& into) {
+  if (!opened) return base::fail(opened.error());
+  into = std::move(*opened);
+  return {};
+}
+
 }  // namespace
 
-class Disk::LogFile final : public io::LogFile {
+// A job opens it, and the loop uses it. So it gets its number with its first request.
+class Disk::LogFile final : public io::LogFile, private Completion {
  public:
-  explicit LogFile(Disk& disk) : disk_(disk), log_(disk.context_.log), id_(disk.context_.take_object()) { disk_.log_files_[id_] = this; }
-  ~LogFile() override { disk_.log_files_.erase(id_); }
+  explicit LogFile(Disk& disk) : disk_(disk), log_(disk.context_.log) {}
+  ~LogFile() override {
+    if (id_ != 0) disk_.log_files_.erase(id_);
+  }
 
   base::Status open(std::string_view path) {
-    return log_.answer(Entry::open_log_file, id_, base::hash64(path), [&]() -> base::Status {
-      base::Result<std::unique_ptr<io::LogFile>> below = disk_.context_.inner->disk.open_log_file(path);
-      if (!below) return base::fail(below.error());
-      below_ = std::move(*below);
-      return {};
-    });
+    return change_name(disk_.context_, {Entry::open_log_file, 0, name_hash(path)},
+                       base::Overloaded{[&](io::Disk& disk) { return keep(disk.open_log_file(path), below_); },
+                                        [&](FileCopies& copies) { return keep(copies.open_page_file(path, Open::existing), copy_); }});
   }
 
   void write(std::uint64_t offset, std::span<const std::byte> data, Completion& done) override {
-    log_.say(Entry::log_write, id_, written_hash(offset, data));
-    requests_.push_back(std::make_unique<Request>(*this, done));
-    if (below_ != nullptr) below_->write(offset, data, *requests_.back());
+    constexpr std::size_t kComparedBytes = 16;  // a batch of the log begins with its checksum
+    log_.say(
+        {Entry::log_write, offset, data.size(), base::as_text(data).substr(0, disk_.context_.is_complete ? data.size() : kComparedBytes)});
+    await(done);
+    if (below_ != nullptr) below_->write(offset, data, *this);
+    if (copy_ != nullptr) check_copy(log_, copy_->write(offset, data));
   }
   void sync(Completion& done) override {
-    log_.say(Entry::log_sync, id_);
-    requests_.push_back(std::make_unique<Request>(*this, done));
-    if (below_ != nullptr) below_->sync(*requests_.back());
+    log_.say({Entry::log_sync});
+    await(done);
+    if (below_ != nullptr) below_->sync(*this);
   }
   std::optional<Times> last_times() const override {
-    return log_.answer(Entry::log_times, id_, 0, [&] { return below_->last_times(); });
+    const std::optional<Times> times = below_ != nullptr ? below_->last_times() : std::nullopt;
+    const std::uint64_t write = log_.number({Entry::log_times}, [&] { return times ? times->write.count() + 1 : 0; });
+    if (write == 0) return std::nullopt;
+    const std::uint64_t sync = log_.number({Entry::log_times}, [&] { return times->sync.count(); });
+    return Times{base::Duration(write - 1), base::Duration(sync)};
   }
 
   // Whoever waits may end the file.
-  bool complete(base::Status status) {
-    if (requests_.empty()) return false;
-    const std::unique_ptr<Request> kept = std::move(requests_.front());
-    requests_.pop_front();
-    kept->done->complete(std::move(status));
+  bool tell(base::Status status) {
+    if (waiting_.empty()) return false;
+    Completion& done = *waiting_.front();
+    waiting_.pop_front();
+    done.complete(std::move(status));
     return true;
   }
 
  private:
-  class Request final : public Completion {
-   public:
-    Request(LogFile& file, Completion& of) : done(&of), file_(file) {}
-    void complete(base::Status status) override {
-      file_.disk_.loop_.begin();
-      file_.log_.input(Entry::completed, file_.id_, status);
-      static_cast<void>(file_.complete(std::move(status)));
-    }
-    Completion* const done;
-
-   private:
-    LogFile& file_;
-  };
+  void await(Completion& done) {
+    waiting_.push_back(&done);
+    if (id_ != 0) return;
+    id_ = disk_.context_.take_object();
+    disk_.log_files_[id_] = this;
+  }
+  void complete(base::Status status) override {
+    disk_.loop_.input(Entry::completed, id_, status ? std::string() : to_bytes(status));
+    static_cast<void>(tell(std::move(status)));
+  }
 
   Disk& disk_;
   Log& log_;
-  const std::uint32_t id_;
-  std::deque<std::unique_ptr<Request>> requests_;
+  std::uint64_t id_ = 0;
+  std::deque<Completion*> waiting_;
   std::unique_ptr<io::LogFile> below_;
+  std::unique_ptr<io::PageFile> copy_;
 };
 
 class Disk::PageFile final : public io::PageFile {
  public:
-  explicit PageFile(Context& context) : context_(context), log_(context.log), id_(context.take_object()) {}
+  explicit PageFile(Context& context) : context_(context) {}
 
   base::Status open(std::string_view path, Open mode) {
-    return log_.answer(Entry::open_page_file, id_, base::hash64(path, static_cast<std::uint8_t>(mode)), [&]() -> base::Status {
-      base::Result<std::unique_ptr<io::PageFile>> below = context_.inner->disk.open_page_file(path, mode);
-      if (!below) return base::fail(below.error());
-      below_ = std::move(*below);
-      return {};
-    });
+    return change_name(context_, {Entry::open_page_file, static_cast<std::uint64_t>(mode), name_hash(path)},
+                       [&](auto& disk) { return keep(disk.open_page_file(path, mode), below_); });
   }
 
   base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return read(offset, into, true); }
   base::Result<std::size_t> read_at_once(std::uint64_t offset, std::span<std::byte> into) override { return read(offset, into, false); }
   bool has_waited() const override { return has_waited_; }
   base::Status write(std::uint64_t offset, std::span<const std::byte> data) override {
-    return log_.answer(Entry::page_write, id_, written_hash(offset, data), [&] { return below_->write(offset, data); });
+    return change(context_, {Entry::page_write, offset, data.size(), base::as_text(data)},
+                  [&](auto& /*disk*/) { return below_->write(offset, data); });
   }
   base::Status truncate(std::uint64_t size) override {
-    return log_.answer(Entry::page_truncate, id_, size, [&] { return below_->truncate(size); });
+    return change(context_, {Entry::page_truncate, 0, size}, [&](auto& /*disk*/) { return below_->truncate(size); });
   }
   base::Status sync() override {
-    return log_.answer(Entry::page_sync, id_, 0, [&] { return below_->sync(); });
+    return look(context_, {Entry::page_sync}, [&] { return below_->sync(); });
   }
   base::Result<std::uint64_t> size() override {
-    return log_.answer(Entry::page_size, id_, 0, [&] { return below_->size(); });
+    return look(context_, {Entry::page_size}, [&] { return below_->size(); });
   }
 
  private:
+  // The number of the reply: how many bytes were missing, times four, and these two.
+  static constexpr std::uint64_t kFailed = 1;
+  static constexpr std::uint64_t kWaited = 2;
+
   base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into, bool may_wait) {
-    const std::uint64_t question = base::mix64(offset, base::mix64(into.size(), may_wait ? 1 : 0));
-    const base::Result<PageBytes> got = log_.answer(Entry::page_read, id_, question, [&]() -> base::Result<PageBytes> {
+    const OutsideSections outside(context_.log);
+    std::string error;
+    const std::optional<Reply> reply = context_.log.exchange({Entry::page_read, offset, into.size()}, [&] {
       const base::Result<std::size_t> count = may_wait ? below_->read(offset, into) : below_->read_at_once(offset, into);
-      if (!count) return base::fail(count.error());
-      return PageBytes{std::string(base::as_text(into.first(*count))), below_->has_waited()};
+      const std::uint64_t waited = below_->has_waited() ? kWaited : 0;
+      if (count) return Reply{(into.size() - *count) * 4 + waited, base::as_text(into.first(context_.is_complete ? *count : 0))};
+      error = to_bytes(count.error());
+      return Reply{kFailed + waited, error};
     });
-    if (!got) return base::fail(got.error());
-    if (below_ == nullptr) std::ranges::copy(base::as_bytes(got->bytes), into.begin());
-    has_waited_ = got->has_waited;
-    return got->bytes.size();
+    if (!reply) return Dead<base::Result<std::size_t>>::answer();
+    has_waited_ = (reply->number & kWaited) != 0;
+    if ((reply->number & kFailed) != 0) return base::fail(from_bytes<base::Error>(reply->bytes));
+    into = into.first(into.size() - std::min<std::uint64_t>(reply->number / 4, into.size()));
+    if (context_.files != nullptr) read_copy(offset, into);
+    else if (below_ == nullptr) std::ranges::copy(base::as_bytes(reply->bytes.substr(0, into.size())), into.begin());
+    return into.size();
+  }
+
+  // A write that failed halfway has made the recorded file longer than the copy.
+  void read_copy(std::uint64_t offset, std::span<std::byte> into) {
+    const base::Result<std::size_t> count = below_->read(offset, into);
+    check_copy(context_.log, count);
+    std::ranges::fill(into.subspan(count.value_or(0)), std::byte{0});
   }
 
   Context& context_;
-  Log& log_;
-  const std::uint32_t id_;
-  std::unique_ptr<io::PageFile> below_;
+  std::unique_ptr<io::PageFile> below_;  // while playing: the copy, if there is one
   bool has_waited_ = false;
 };
 
@@ -136,36 +204,36 @@ base::Result<std::unique_ptr<io::PageFile>> Disk::open_page_file(std::string_vie
 }
 
 base::Status Disk::create_directory(std::string_view path) {
-  return context_.log.answer(Entry::create_directory, 0, base::hash64(path), [&] { return context_.inner->disk.create_directory(path); });
+  return look(context_, {Entry::create_directory, 0, name_hash(path)}, [&] { return context_.inner->disk.create_directory(path); });
 }
 base::Status Disk::rename(std::string_view from, std::string_view to) {
-  return context_.log.answer(Entry::rename, 0, base::hash64(from, base::hash64(to)), [&] { return context_.inner->disk.rename(from, to); });
+  return change_name(context_, {Entry::rename, 0, name_hash(from, name_hash(to))}, [&](auto& disk) { return disk.rename(from, to); });
 }
 base::Status Disk::remove(std::string_view path) {
-  return context_.log.answer(Entry::remove, 0, base::hash64(path), [&] { return context_.inner->disk.remove(path); });
+  return change_name(context_, {Entry::remove, 0, name_hash(path)}, [&](auto& disk) { return disk.remove(path); });
 }
 base::Result<bool> Disk::exists(std::string_view path) {
-  return context_.log.answer(Entry::exists, 0, base::hash64(path), [&] { return context_.inner->disk.exists(path); });
+  return look(context_, {Entry::exists, 0, name_hash(path)}, [&] { return context_.inner->disk.exists(path); });
 }
 base::Result<std::vector<std::string>> Disk::list(std::string_view directory) {
-  return context_.log.answer(Entry::list, 0, base::hash64(directory), [&] { return context_.inner->disk.list(directory); });
+  return look(context_, {Entry::list, 0, name_hash(directory)}, [&] { return context_.inner->disk.list(directory); });
 }
 base::Status Disk::sync_directory(std::string_view directory) {
-  return context_.log.answer(Entry::sync_directory, 0, base::hash64(directory),
-                             [&] { return context_.inner->disk.sync_directory(directory); });
+  return look(context_, {Entry::sync_directory, 0, name_hash(directory)}, [&] { return context_.inner->disk.sync_directory(directory); });
 }
 base::Result<std::uint64_t> Disk::free_bytes() {
-  return context_.log.answer(Entry::free_bytes, 0, 0, [&] { return context_.inner->disk.free_bytes(); });
+  return look(context_, {Entry::free_bytes}, [&] { return context_.inner->disk.free_bytes(); });
 }
 void Disk::rest(base::Duration time) {
-  context_.log.say(Entry::rest, 0, static_cast<std::uint64_t>(time.count()));
+  const OutsideSections outside(context_.log);
+  context_.log.say({Entry::rest, 0, static_cast<std::uint64_t>(time.count())});
+  context_.log.hand_over();  // a job may rest again and again, for hours
   if (context_.inner != nullptr) context_.inner->disk.rest(time);
 }
 
-bool Disk::complete(std::uint32_t file) {
-  base::Status status = context_.log.content<base::Status>();
-  const auto found = log_files_.find(file);
-  return found != log_files_.end() && found->second->complete(std::move(status));
+bool Disk::complete(const Record& input) {
+  const auto found = log_files_.find(input.object);
+  return found != log_files_.end() && found->second->tell(input.bytes.empty() ? base::Status() : from_bytes<base::Status>(input.bytes));
 }
 
 }  // namespace io::tape

@@ -1,4 +1,7 @@
-// io/tape/disk.h: files. What they answer is on the tape, so playing needs none.
+// io/tape/disk.h: files. How each call ended is on the tape.
+//
+// The bytes that were read are on it only if Context::is_complete. Otherwise a playback repeats every change on a copy of the files, and
+// reads there.
 #pragma once
 
 #include <cstdint>
@@ -30,14 +33,14 @@ class Disk final : public io::Disk {
   void rest(base::Duration time) override;
 
   // While playing: the oldest request of a log file. False: there is none.
-  bool complete(std::uint32_t file);
+  bool complete(const Record& input);
 
  private:
   class LogFile;
   class PageFile;
   Context& context_;
   Loop& loop_;
-  std::map<std::uint32_t, LogFile*> log_files_;
+  std::map<std::uint64_t, LogFile*> log_files_;
 };
 
 }  // namespace io::tape

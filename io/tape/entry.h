@@ -6,6 +6,7 @@
 
 namespace io::tape {
 
+// The numbers are part of the format (docs/formats/flight.md).
 enum class Entry : std::uint8_t {
   // What happens to the member.
   turn,        // begins, at this time
@@ -17,12 +18,13 @@ enum class Entry : std::uint8_t {
   readable,    // and so on: of a stream
   writable,
   closed,
-  job,           // the oldest of a queue runs
-  job_finished,  // and the loop hears of it
+  job_finished,  // the oldest of a queue
+  turn_length,   // of the last turn, for metrics
   mark,          // whoever drives the member does something with it
   end,           // of the life
 
   // What the member asks, and is answered.
+  settings,
   wall_time,
   moment,
   arm,
@@ -35,6 +37,8 @@ enum class Entry : std::uint8_t {
   read,
   write,
   finish,
+  close,
+  paid,
   pause,
   peer_text,
   identity,
@@ -58,8 +62,11 @@ enum class Entry : std::uint8_t {
   free_bytes,
   rest,
   open_queue,
+  job,
   job_over,
-  found,
+  witness,
+  section,
+  found,  // the last one
 };
 // In words: `reads a stream`.
 std::string_view to_text(Entry entry);

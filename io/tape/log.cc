@@ -1,126 +1,141 @@
 #include "io/tape/log.h"
 
 #include "core/base/assert.h"
+#include "core/base/hash.h"
 
 namespace io::tape {
 
-std::string_view to_text(Entry entry) {
-  switch (entry) {
-    case Entry::turn: return "a turn begins";
-    case Entry::turn_end: return "the turn ends";
-    case Entry::timer: return "a timer fires";
-    case Entry::later_hook: return "long work goes on";
-    case Entry::completed: return "a request of the log completes";
-    case Entry::accepted: return "a stream is accepted";
-    case Entry::readable: return "a stream is readable";
-    case Entry::writable: return "a stream is writable";
-    case Entry::closed: return "a stream is closed";
-    case Entry::job: return "a job runs";
-    case Entry::job_over: return "a job is over";
-    case Entry::job_finished: return "a job has finished";
-    case Entry::mark: return "its driver does something with it";
-    case Entry::end: return "its life ends";
-    case Entry::wall_time: return "asks for the wall time";
-    case Entry::moment: return "asks for the moment";
-    case Entry::arm: return "arms a timer";
-    case Entry::draw: return "draws";
-    case Entry::hears: return "asks which lines are heard";
-    case Entry::event: return "tells of an event";
-    case Entry::log_line: return "logs a line";
-    case Entry::listen: return "listens";
-    case Entry::connect: return "connects";
-    case Entry::read: return "reads a stream";
-    case Entry::write: return "writes to a stream";
-    case Entry::finish: return "finishes a stream";
-    case Entry::pause: return "pauses or resumes a stream";
-    case Entry::peer_text: return "asks who the peer is";
-    case Entry::identity: return "asks for a verified name";
-    case Entry::is_secure: return "asks whether a stream is secure";
-    case Entry::open_log_file: return "opens a log file";
-    case Entry::log_write: return "writes to the log";
-    case Entry::log_sync: return "syncs the log";
-    case Entry::log_times: return "asks how long the log took";
-    case Entry::open_page_file: return "opens a file";
-    case Entry::page_read: return "reads a file";
-    case Entry::page_write: return "writes a file";
-    case Entry::page_truncate: return "truncates a file";
-    case Entry::page_sync: return "syncs a file";
-    case Entry::page_size: return "asks for the size of a file";
-    case Entry::create_directory: return "makes a directory";
-    case Entry::rename: return "renames a file";
-    case Entry::remove: return "removes a file";
-    case Entry::exists: return "looks for a file";
-    case Entry::list: return "lists a directory";
-    case Entry::sync_directory: return "syncs a directory";
-    case Entry::free_bytes: return "asks for free room";
-    case Entry::rest: return "rests";
-    case Entry::open_queue: return "opens a queue";
-    case Entry::found: return "has found out in a job";
-  }
-  ASSERT(false && "an entry outside the enumeration");
-  return {};
+namespace {
+
+std::string words_of(Entry entry, std::uint64_t object, std::uint64_t asked) {
+  const std::string what(to_text(entry));
+  const std::string first = std::to_string(object);
+  const std::string second = std::to_string(asked);
+  if (entry == Entry::write) return what + " (" + second + " bytes to stream " + first + ")";
+  const bool is_of_file = entry == Entry::page_read || entry == Entry::page_write || entry == Entry::log_write;
+  if (is_of_file) return what + " (" + second + " bytes at " + first + ")";
+  return is_input(entry) || (object == 0 && asked == 0) ? what : what + " (" + first + ", " + second + ")";
+}
+
+}  // namespace
+
+std::uint32_t Log::hash_of(std::string_view content) { return static_cast<std::uint32_t>(base::hash64(content)) | 1U; }
+
+void Log::run_on(Strand& strand, const std::function<void()>& job) {
+  ASSERT(job_strand() == nullptr);
+  job_strand() = &strand;
+  say({Entry::job});
+  job();
+  say({Entry::job_over});
+  hand_over();
+  job_strand() = nullptr;
+}
+
+// Sections.
+
+void Log::enter_section() {
+  if (++strand().depth == 1) step_in();
+}
+
+void Log::leave_section() {
+  if (--strand().depth == 0) step_out();
+}
+
+void Log::step_in() {
+  Strand& own = strand();
+  if (own.depth == 0 || own.is_over) return;
+  if (!is_playing()) sink_->enter_section();
+  own.has_lock = !is_playing();
+  say({Entry::section});
+}
+
+void Log::step_out() {
+  hand_over_if_many();
+  if (!std::exchange(strand().has_lock, false)) return;
+  hand_over();  // under the lock: the chunks stand in the order of the sections
+  sink_->leave_section();
+}
+
+// Writing.
+
+void Log::hand_over() {
+  Strand& own = strand();
+  const Chunk chunk{own.id, own.buffer.bytes()};
+  own.buffer.clear();  // first, or a signal handler could hand the same records over again
+  if (chunk.records.empty() || own.is_over || sink_->append(chunk)) return;
+  own.is_over = true;
+  own.keeps_content = false;
 }
 
 void Log::end() {
-  if (is_over_) return;
-  if (!is_playing_) static_cast<void>(begin(Entry::end, 0, 0));
-  is_over_ = true;
+  loop_.buffer.add({Entry::end});
+  hand_over();
+  loop_.is_over = true;
 }
 
-bool Log::begin(Entry entry, std::uint32_t object, std::uint64_t asked) {
-  ASSERT(!is_playing_);
-  if (is_over_) return false;
-  if (is_input(entry)) ++input_count_;
-  base::ByteWriter out(tape_);
-  out.u8(static_cast<std::uint8_t>(entry));
-  out.u32(object);
-  if (!is_input(entry)) out.u32(folded(asked));
-  return true;
+void Log::give_up(std::string_view why) {
+  sink_->give_up(why);
+  hand_over();
 }
 
-Log::Head Log::take_head() {
-  Head head;
-  head.entry = static_cast<Entry>(in_.u8());
-  head.object = in_.u32();
-  if (!is_input(head.entry)) head.asked = in_.u32();
-  return head;
-}
+// Playing.
 
-bool Log::expect(Entry entry, std::uint32_t object, std::uint64_t asked) {
-  if (is_over_) return false;
-  const Head wanted{entry, object, folded(asked)};
-  const Head head = take_head();
-  if (in_.ok() && head == wanted) return true;
-  differ("it " + text_of(entry, object), head);
-  return false;
-}
-
-std::optional<Log::Input> Log::next_input() {
-  if (is_over_) return std::nullopt;
-  const Head head = take_head();
-  if (in_.ok() && is_input(head.entry)) {
-    ++input_count_;
-    if (head.entry == Entry::end) {
-      is_over_ = true;
-      return std::nullopt;
+std::optional<Record> Log::take() {
+  while (!is_played_) {
+    if (rest_.records.empty()) {
+      if (const std::optional<Chunk> next = source_->next()) rest_ = *next;
+      else finish();
+    } else if (rest_.strand != strand().id) {
+      let_other_strand_run();
+    } else if (const std::optional<Record> record = take_record(rest_.records)) {
+      return record;
+    } else {
+      differ("the tape has a record that cannot be read");
     }
-    return Input{head.entry, head.object};
   }
-  differ("it has nothing more to do", head);
   return std::nullopt;
 }
 
-void Log::miss(const Input& input) {
-  if (is_over_) return;
-  difference_ =
-      "at input " + std::to_string(input_count_) + " it does not wait for what the tape has: " + text_of(input.entry, input.object);
-  is_over_ = true;
+void Log::let_other_strand_run() {
+  if (job_strand() != nullptr) {
+    if (stacks_ == nullptr) return differ("a job goes on; on the tape it is over");
+    return stacks_->suspend();
+  }
+  const std::uint64_t other = rest_.strand;
+  if (stacks_ != nullptr && stacks_->resume(other)) return;
+  if (!start_job || !start_job(other)) differ("on the tape a job runs that the member has not submitted");
 }
 
-void Log::differ(const std::string& does, const Head& on_tape) {
-  difference_ = "behind input " + std::to_string(input_count_) + " " + does +
-                "; on the tape: " + (in_.ok() ? text_of(on_tape.entry, on_tape.object) : std::string("nothing"));
-  is_over_ = true;
+std::optional<Reply> Log::expect(const Question& question) {
+  const std::optional<Record> record = take();
+  if (!record) return std::nullopt;
+  const bool has_shape = record->entry == question.entry && record->object == question.object && record->asked == question.asked;
+  if (has_shape && (record->content == 0 || record->content == hash_of(question.content))) return Reply{record->number, record->bytes};
+  differ("it " + words_of(question.entry, question.object, question.asked) +
+         "; on the tape: " + (has_shape ? "other bytes" : words_of(record->entry, record->object, record->asked)));
+  return std::nullopt;
+}
+
+std::optional<Record> Log::next_input() {
+  const std::optional<Record> record = take();
+  if (!record) return std::nullopt;
+  if (!is_input(record->entry)) differ("it has nothing more to do; on the tape: " + words_of(record->entry, record->object, record->asked));
+  if (record->entry == Entry::end) finish();
+  if (is_played_) return std::nullopt;
+  ++input_count_;
+  if (record->entry == Entry::turn) ++turn_;
+  return record;
+}
+
+void Log::differ(const std::string& how) {
+  if (is_played_) return;
+  difference_ = "turn " + std::to_string(turn_) + ": " + how;
+  finish();
+}
+
+void Log::finish() {
+  is_played_ = true;
+  if (on_over) on_over();
 }
 
 }  // namespace io::tape

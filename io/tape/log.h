@@ -1,103 +1,136 @@
 // io/tape/log.h: one tape, being written or being played.
 //
-// Whatever crosses the interfaces of a world goes through answer() and input(), in both directions the same code. So a tape cannot say what the
-// playing side does not look for.
+// Whatever a member asks goes through exchange(), in both directions the same code. So a tape cannot say what the playing side does not
+// look for.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
-#include "core/base/codec.h"
 #include "io/tape/answers.h"
-#include "io/tape/entry.h"
+#include "io/tape/medium.h"
+#include "io/tape/record.h"
 
 namespace io::tape {
 
+// The records of the loop, or of one queue (medium.h). One thread uses it at a time.
+struct Strand {
+  std::uint64_t id = kLoopStrand;
+  bool keeps_content = false;  // hashes of what it writes go onto the tape
+  bool is_over = false;        // the sink takes no more
+  unsigned depth = 0;          // of sections
+  bool has_lock = false;
+  RecordBuffer buffer{};  // not handed over yet
+};
+
+struct Question {
+  Entry entry = Entry::end;
+  std::uint64_t object = 0;
+  std::uint64_t asked = 0;
+  std::string_view content{};  // what the member writes
+};
+
+struct Reply {
+  std::uint64_t number = 0;
+  std::string_view bytes{};  // from a tape: valid until the next record is taken
+};
+
 class Log {
  public:
-  Log() = default;                                                                           // to be written
-  explicit Log(std::string tape) : tape_(std::move(tape)), in_(tape_), is_playing_(true) {}  // to be played
+  explicit Log(Sink& sink) : sink_(&sink) {}
+  // Without `stacks` each job has to stand on the tape in one piece.
+  Log(Source& source, JobStacks* stacks) : source_(&source), stacks_(stacks) {}
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
 
-  bool is_playing() const { return is_playing_; }
-  const std::string& tape() const { return tape_; }
-  // Nothing is written or compared from here on.
-  void end();
+  bool is_playing() const { return sink_ == nullptr; }
+  Strand& strand() { return job_strand() != nullptr ? *job_strand() : loop_; }  // of this thread
+  // Runs a job, whose records go to `strand`.
+  void run_on(Strand& strand, const std::function<void()>& job);
 
-  // `object` asks this, and `asked` is a hash of the arguments. While writing `ask` has the answer; while playing the tape does.
+  // While writing `ask` has the reply; while playing the tape does. Nothing: the playback is over.
   template <typename Ask>
-  auto answer(Entry entry, std::uint32_t object, std::uint64_t asked, const Ask& ask) -> decltype(ask()) {
+  [[gnu::always_inline]] std::optional<Reply> exchange(const Question& question, const Ask& ask) {
+    if (is_playing()) return expect(Question(question));  // a copy, so that a recording keeps the question in registers
+    const Reply reply = ask();
+    Strand& own = strand();
+    const std::uint32_t content = !question.content.empty() && own.keeps_content ? hash_of(question.content) : 0;
+    own.buffer.add({question.entry, question.object, question.asked, reply.number, reply.bytes, content});
+    return reply;
+  }
+  // The same for no answer, for a number, and for any type of answers.h.
+  [[gnu::always_inline]] void say(const Question& question) {
+    static_cast<void>(exchange(question, [] { return Reply(); }));
+  }
+  template <typename Ask>
+  [[gnu::always_inline]] std::uint64_t number(const Question& question, const Ask& ask) {
+    return exchange(question, [&] { return Reply{static_cast<std::uint64_t>(ask())}; }).value_or(Reply()).number;
+  }
+  template <typename Ask>
+  auto answer(const Question& question, const Ask& ask) -> decltype(ask()) {
     using Answer = decltype(ask());
-    if (!is_playing_) {
-      Answer given = ask();
-      if (begin(entry, object, asked)) {
-        base::ByteWriter out(tape_);
-        put(out, given);
-      }
-      return given;
+    if (is_playing()) {
+      const std::optional<Reply> reply = expect(question);
+      return reply ? from_bytes<Answer>(reply->bytes) : Dead<Answer>::answer();
     }
-    if (!expect(entry, object, asked)) return Dead<Answer>::answer();
-    Answer given{};
-    take(in_, given);
+    Answer given = ask();
+    const std::string bytes = to_bytes(given);
+    static_cast<void>(exchange(question, [&] { return Reply{0, bytes}; }));
     return given;
   }
-  // Likewise, of what has no answer.
-  void say(Entry entry, std::uint32_t object, std::uint64_t asked = 0) {
-    if (is_playing_) static_cast<void>(expect(entry, object, asked));
-    else static_cast<void>(begin(entry, object, asked));
-  }
 
-  // While writing: this happens to `object`.
-  template <typename Content>
-  void input(Entry entry, std::uint32_t object, const Content& content) {
-    if (!begin(entry, object, 0)) return;
-    base::ByteWriter out(tape_);
-    put(out, content);
+  // Sections (io/witness.h). Between step_out() and step_in() the thread is in none, however deep it was.
+  void enter_section();
+  void leave_section();
+  void step_out();
+  void step_in();
+
+  // While writing.
+  void hand_over();  // the records of this thread
+  void end();        // on the loop
+  // One job may read the whole store, and one turn megabytes.
+  void hand_over_if_many() {
+    constexpr std::size_t kUnwrittenBytesMax = 64U << 10U;
+    if (strand().buffer.bytes().size() > kUnwrittenBytesMax) hand_over();
   }
-  // While playing: what happens next. Nothing: the tape is over, or the member has done something else.
-  struct Input {
-    Entry entry = Entry::end;
-    std::uint32_t object = 0;
-  };
-  std::optional<Input> next_input();
-  // That cannot happen to this member: it has not asked for it.
-  void miss(const Input& input);
-  template <typename Content>
-  Content content() {
-    Content out{};
-    take(in_, out);
-    return out;
-  }
+  void give_up(std::string_view why);
+
+  // While playing.
+  std::optional<Reply> expect(const Question& question);
+  // Nothing: the tape is over, or the member has done something else.
+  std::optional<Record> next_input();
+  // Ends the playback with a difference.
+  void differ(const std::string& how);
+  std::function<bool(std::uint64_t strand)> start_job;  // false: that queue has none waiting
+  std::function<void()> on_over;
 
   std::uint64_t input_count() const { return input_count_; }
+  std::uint64_t turn() const { return turn_; }
   // In which the member first did something else than on the tape, in words; empty: in none.
   const std::string& difference() const { return difference_; }
 
  private:
-  struct Head {
-    Entry entry = Entry::end;
-    std::uint32_t object = 0;
-    std::uint32_t asked = 0;
-    friend bool operator==(const Head&, const Head&) = default;
-  };
-  static std::uint32_t folded(std::uint64_t asked) { return static_cast<std::uint32_t>(asked ^ (asked >> 32U)); }
-  bool begin(Entry entry, std::uint32_t object, std::uint64_t asked);
-  bool expect(Entry entry, std::uint32_t object, std::uint64_t asked);
-  Head take_head();
-  void differ(const std::string& does, const Head& on_tape);
-  static std::string text_of(Entry entry, std::uint32_t object) {
-    return std::string(to_text(entry)) + " (" + std::to_string(object) + ")";
+  static Strand*& job_strand() {
+    static thread_local Strand* current = nullptr;
+    return current;
   }
+  static std::uint32_t hash_of(std::string_view content);
+  std::optional<Record> take();
+  void let_other_strand_run();
+  void finish();
 
-  std::string tape_;
-  base::ByteReader in_{{}};
-  bool is_playing_ = false;
-  bool is_over_ = false;
+  Sink* const sink_ = nullptr;
+  Source* const source_ = nullptr;
+  JobStacks* const stacks_ = nullptr;
+  Strand loop_;
+  Chunk rest_;  // of the one that is being played
+  bool is_played_ = false;
   std::uint64_t input_count_ = 0;
+  std::uint64_t turn_ = 0;
   std::string difference_;
 };
 

@@ -1,124 +1,150 @@
 #include "io/tape/loop.h"
 
-#include <algorithm>
 #include <utility>
-
-#include "core/base/assert.h"
 
 namespace io::tape {
 
+namespace {
+
+// Both wrap, so that any two instants have a distance.
+std::uint64_t distance(base::Instant from, base::Instant to) {
+  return static_cast<std::uint64_t>(to.since_start().count()) - static_cast<std::uint64_t>(from.since_start().count());
+}
+base::Instant later_by(base::Instant from, std::uint64_t nanoseconds) {
+  return base::Instant(base::Duration(static_cast<std::int64_t>(static_cast<std::uint64_t>(from.since_start().count()) + nanoseconds)));
+}
+
+}  // namespace
+
+Loop::Loop(Context& context) : context_(context) {
+  if (context_.inner != nullptr) share_budget_of(context_.inner->loop);
+}
+
+Loop::~Loop() {
+  if (context_.inner != nullptr) context_.inner->loop.forget(*this);
+}
+
+void Loop::pay_up_to(std::uint64_t kilobytes) {
+  if (kilobytes > paid()) budget().pay(Work::kilobyte, kilobytes - paid());
+}
+
 void Loop::begin() {
-  if (is_in_turn_ || context_.inner == nullptr) return;
+  if (is_in_turn_) return;
   open_turn();
   context_.inner->loop.at_end_of_turn(*this);
 }
 
+// An input may come behind the end of a turn of ours and within the same turn below, whose budget it then goes on with.
 void Loop::open_turn() {
   is_in_turn_ = true;
-  now_ = context_.inner->clock.now();
-  context_.log.input(Entry::turn, 0, now_.since_start());
+  const base::Instant before = std::exchange(now_, context_.inner->clock.now());
+  context_.log.strand().buffer.add({Entry::turn, budget().steps() > 0 ? 1U : 0U, 0, distance(before, now_)});
+}
+
+void Loop::begin(const Record& turn) {
+  now_ = later_by(now_, turn.number);
+  if (turn.object == 0) budget().begin_turn();
+}
+
+void Loop::input(Entry entry, std::uint64_t object, std::string_view bytes) {
+  begin();
+  context_.log.strand().buffer.add({entry, object, paid(), 0, bytes});
 }
 
 void Loop::at_end_of_turn(io::EndOfTurn& hook) {
-  if (std::find(ending_.begin(), ending_.end(), &hook) != ending_.end()) return;
-  ending_.push_back(&hook);
+  ending_.ask(hook);
   // Asked for between turns it makes one.
   if (!is_in_turn_ && context_.inner != nullptr) context_.inner->loop.at_end_of_turn(*this);
 }
 
 void Loop::on_end_of_turn() {
   if (!is_in_turn_) open_turn();
-  context_.log.input(Entry::turn_end, 0, Nothing());
+  input(Entry::turn_end, 0);
   end_turn();
+  context_.log.hand_over();
 }
 
 void Loop::end_turn() {
-  for (std::size_t i = 0; i < ending_.size(); ++i) {  // a hook may ask for more
-    io::EndOfTurn* const hook = std::exchange(ending_[i], nullptr);
-    if (hook != nullptr) hook->on_end_of_turn();
-  }
-  ending_.clear();
-  if (context_.inner != nullptr) context_.inner->loop.budget() = budget();
-  budget().begin_turn();
+  ending_.run();
   is_in_turn_ = false;
 }
 
 void Loop::on_next_turn(io::EndOfTurn& hook) {
-  if (std::any_of(later_.begin(), later_.end(), [&](const auto& one) { return one->hook == &hook; })) return;
-  later_.push_back(std::make_unique<Later>(*this, hook));
-  if (context_.inner != nullptr) context_.inner->loop.on_next_turn(*later_.back());
+  Later*& later = later_by_hook_[&hook];
+  if (later != nullptr) return;
+  later = &later_.take(*this);
+  later->hook = &hook;
+  if (context_.inner != nullptr) context_.inner->loop.on_next_turn(*later);
 }
 
 void Loop::forget(io::EndOfTurn& hook) {
-  std::replace(ending_.begin(), ending_.end(), &hook, static_cast<io::EndOfTurn*>(nullptr));
-  const auto found = std::find_if(later_.begin(), later_.end(), [&](const auto& one) { return one->hook == &hook; });
-  if (found == later_.end()) return;
-  if (context_.inner != nullptr) context_.inner->loop.forget(**found);
-  later_.erase(found);
+  ending_.forget(hook);
+  const auto found = later_by_hook_.find(&hook);
+  if (found == later_by_hook_.end()) return;
+  if (context_.inner != nullptr) context_.inner->loop.forget(*found->second);
+  release(*found->second);
 }
 
-void Loop::run_later(const Later& later) {
-  begin();
-  const auto found = std::find_if(later_.begin(), later_.end(), [&](const auto& one) { return one.get() == &later; });
-  ASSERT(found != later_.end());
-  context_.log.input(Entry::later_hook, static_cast<std::uint32_t>(found - later_.begin()), Nothing());
-  const std::unique_ptr<Later> kept = std::move(*found);
-  later_.erase(found);
-  kept->hook->on_end_of_turn();
+io::EndOfTurn& Loop::release(Later& later) {
+  later_by_hook_.erase(later.hook);
+  later_.give_back(later);
+  return *std::exchange(later.hook, nullptr);
 }
 
-bool Loop::run_later(std::size_t place) {
-  if (place >= later_.size()) return false;
-  const std::unique_ptr<Later> kept = std::move(later_[place]);
-  later_.erase(later_.begin() + static_cast<std::ptrdiff_t>(place));
-  kept->hook->on_end_of_turn();
+void Loop::Later::on_end_of_turn() {
+  loop.input(Entry::later_hook, number);
+  loop.release(*this).on_end_of_turn();
+}
+
+bool Loop::run_later(std::uint64_t number) {
+  Later* const later = later_.find(number);
+  if (later == nullptr || later->hook == nullptr) return false;
+  release(*later).on_end_of_turn();
   return true;
 }
 
 base::WallTime Clock::wall_now() const {
-  const std::uint64_t time =
-      context_.log.answer(Entry::wall_time, 0, 0, [&] { return static_cast<std::uint64_t>(context_.inner->clock.wall_now().nanoseconds); });
-  return {static_cast<std::int64_t>(time)};
+  return {static_cast<std::int64_t>(context_.log.number({Entry::wall_time}, [&] { return context_.inner->clock.wall_now().nanoseconds; }))};
 }
 
+// Each request asks several times, and no measure is finer than this.
 base::Instant Clock::moment() const {
-  return base::Instant(context_.log.answer(Entry::moment, 0, 0, [&] { return context_.inner->clock.moment().since_start(); }));
+  constexpr std::uint64_t kStepNanoseconds = 1024;
+  const std::uint64_t steps =
+      context_.log.number({Entry::moment}, [&] { return distance(loop_.now(), context_.inner->clock.moment()) / kStepNanoseconds; });
+  return later_by(loop_.now(), steps * kStepNanoseconds);
 }
 
 void Clock::arm(io::Timer& timer, base::Instant at) {
-  std::unique_ptr<Armed> armed;
-  if (timer.is_armed()) armed = std::move(armed_.extract(order_of(timer)).mapped());
-  else armed = std::make_unique<Armed>(*this, timer);
-  const std::uint64_t order = next_order_++;
-  armed->order = order;
-  context_.log.say(Entry::arm, static_cast<std::uint32_t>(order), static_cast<std::uint64_t>(at.since_start().count()));
-  Armed& below = *armed_.emplace(order, std::move(armed)).first->second;
-  mark_armed(timer, at, order);
-  if (context_.inner != nullptr) context_.inner->clock.arm(below, at);
+  Armed& armed = timer.is_armed() ? *armed_.find(order_of(timer)) : armed_.take(*this);
+  armed.timer = &timer;
+  mark_armed(timer, at, armed.number);
+  context_.log.say({Entry::arm, armed.number, distance(loop_.now(), at)});
+  if (context_.inner != nullptr) context_.inner->clock.arm(armed, at);
 }
 
 void Clock::disarm(io::Timer& timer) {
   if (!timer.is_armed()) return;
-  const auto found = armed_.find(order_of(timer));
-  ASSERT(found != armed_.end());
-  if (context_.inner != nullptr) context_.inner->clock.disarm(*found->second);
-  armed_.erase(found);
-  mark_idle(timer);
+  Armed& armed = *armed_.find(order_of(timer));
+  if (context_.inner != nullptr) context_.inner->clock.disarm(armed);
+  release(armed);
+}
+
+io::Timer& Clock::release(Armed& armed) {
+  mark_idle(*armed.timer);
+  armed_.give_back(armed);
+  return *std::exchange(armed.timer, nullptr);
 }
 
 void Clock::Armed::on_timer() {
-  clock_.loop_.begin();
-  clock_.context_.log.input(Entry::timer, 0, order);
-  static_cast<void>(clock_.fire(order));
+  clock.loop_.input(Entry::timer, number);
+  clock.release(*this).on_timer();
 }
 
-bool Clock::fire(std::uint64_t order) {
-  const auto found = armed_.find(order);
-  if (found == armed_.end()) return false;
-  const std::unique_ptr<Armed> kept = std::move(found->second);
-  armed_.erase(found);
-  mark_idle(*kept->timer);
-  kept->timer->on_timer();
+bool Clock::fire(std::uint64_t number) {
+  Armed* const armed = armed_.find(number);
+  if (armed == nullptr || armed->timer == nullptr) return false;
+  release(*armed).on_timer();
   return true;
 }
 

@@ -1,85 +1,89 @@
 // io/tape/loop.h: turns, with whoever waits for their end or for a later one, and the timers.
 #pragma once
 
-#include <cstddef>
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
-#include <map>
-#include <memory>
-#include <vector>
+#include <string_view>
 
 #include "io/clock.h"
+#include "io/hooks.h"
 #include "io/loop.h"
 #include "io/tape/context.h"
+#include "io/tape/slots.h"
 
 namespace io::tape {
 
 class Loop final : public io::Loop, private io::EndOfTurn {
  public:
-  explicit Loop(Context& context) : context_(context) {}
+  explicit Loop(Context& context);
+  ~Loop() override;
 
   void at_end_of_turn(io::EndOfTurn& hook) override;
   void on_next_turn(io::EndOfTurn& hook) override;
   void forget(io::EndOfTurn& hook) override;
 
-  // While writing: an input comes. The first of a turn begins it.
+  base::Instant now() const { return now_; }       // of the turn
+  bool is_in_turn() const { return is_in_turn_; }  // while writing
+  // The world below pays for kilobytes too, where it speaks TLS. A playback catches up with that.
+  std::uint64_t paid() { return budget().count(Work::kilobyte); }
+  void pay_up_to(std::uint64_t kilobytes);
+
+  // While writing. The first input of a turn begins it.
   void begin();
-  base::Instant now() const { return now_; }  // of the turn
+  void input(Entry entry, std::uint64_t object, std::string_view bytes = {});
 
   // While playing.
-  void begin_at(base::Instant now) { now_ = now; }
+  void begin(const Record& turn);
   void end_turn();
-  bool run_later(std::size_t place);  // false: nobody stands there
+  bool run_later(std::uint64_t number);  // false: nobody waits there
 
  private:
-  class Later final : public io::EndOfTurn {
-   public:
-    Later(Loop& loop, io::EndOfTurn& of) : hook(&of), loop_(loop) {}
-    void on_end_of_turn() override { loop_.run_later(*this); }
-    io::EndOfTurn* const hook;
-
-   private:
-    Loop& loop_;
+  struct Later final : io::EndOfTurn {
+    Later(Loop& of, std::uint64_t place) : loop(of), number(place) {}
+    void on_end_of_turn() override;
+    Loop& loop;
+    const std::uint64_t number;
+    io::EndOfTurn* hook = nullptr;  // null: free
   };
   void on_end_of_turn() override;  // of the world below
   void open_turn();
-  void run_later(const Later& later);
+  io::EndOfTurn& release(Later& later);
 
   Context& context_;
   base::Instant now_;
   bool is_in_turn_ = false;
-  std::vector<io::EndOfTurn*> ending_;  // null where forgotten, or called
-  std::vector<std::unique_ptr<Later>> later_;
+  Hooks ending_;
+  Slots<Later> later_;
+  absl::flat_hash_map<const io::EndOfTurn*, Later*> later_by_hook_;
 };
 
 class Clock final : public io::Clock {
  public:
   Clock(Context& context, Loop& loop) : context_(context), loop_(loop) {}
 
-  base::Instant now() const override { return context_.inner != nullptr ? context_.inner->clock.now() : loop_.now(); }
+  base::Instant now() const override { return loop_.is_in_turn() || context_.inner == nullptr ? loop_.now() : context_.inner->clock.now(); }
   base::WallTime wall_now() const override;
   base::Instant moment() const override;
   void arm(io::Timer& timer, base::Instant at) override;
   void disarm(io::Timer& timer) override;
 
   // While playing. False: there is none.
-  bool fire(std::uint64_t order);
+  bool fire(std::uint64_t number);
 
  private:
-  class Armed final : public io::Timer {
-   public:
-    Armed(Clock& clock, io::Timer& of) : timer(&of), clock_(clock) {}
+  struct Armed final : io::Timer {
+    Armed(Clock& of, std::uint64_t place) : clock(of), number(place) {}
     void on_timer() override;
-    io::Timer* const timer;
-    std::uint64_t order = 0;
-
-   private:
-    Clock& clock_;
+    Clock& clock;
+    const std::uint64_t number;
+    io::Timer* timer = nullptr;  // null: free
   };
+  io::Timer& release(Armed& armed);
 
   Context& context_;
   Loop& loop_;
-  std::map<std::uint64_t, std::unique_ptr<Armed>> armed_;  // by the order of arming
-  std::uint64_t next_order_ = 0;
+  Slots<Armed> armed_;
 };
 
 }  // namespace io::tape

@@ -18,16 +18,16 @@ class Network final : public io::Network {
   std::unique_ptr<io::Stream> connect(const Address& address, StreamHandler& handler) override;
 
   // While playing. False: there is no such stream or listener.
-  bool accept(std::uint32_t listener);
-  bool tell(Entry what, std::uint32_t stream);
+  bool accept(std::uint64_t listener);
+  bool tell(const Record& input);
 
  private:
   class Listener;
   class Stream;
   Context& context_;
   Loop& loop_;
-  std::map<std::uint32_t, Listener*> listeners_;
-  std::map<std::uint32_t, Stream*> streams_;
+  std::map<std::uint64_t, Listener*> listeners_;
+  std::map<std::uint64_t, Stream*> streams_;
 };
 
 }  // namespace io::tape

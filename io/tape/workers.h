@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -19,14 +18,14 @@ class Workers final : public io::Workers {
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view owner) override;
 
   // While playing: of the oldest job. False: there is none.
-  bool run(std::uint32_t queue);
-  bool finish(std::uint32_t queue);
+  bool run(std::uint64_t queue);
+  bool finish(std::uint64_t queue);
 
  private:
   class Queue;
   Context& context_;
   Loop& loop_;
-  std::map<std::uint32_t, Queue*> queues_;
+  std::map<std::uint64_t, Queue*> queues_;
 };
 
 }  // namespace io::tape

@@ -1,19 +1,16 @@
 // io/tape/world.h: a world that writes down what it tells its member, and one that tells it again.
 //
-//   Recording recording(world);             // around any world in which one thing happens at a time, such as io/sim
+//   Recording recording(world, tape);       // around any world
 //   Server server(recording.world(), …);
 //   …
 //   recording.end();
 //
-//   Playback playback(recording.tape());
+//   Playback playback(tape, driver);
 //   Server again(playback.world(), …);      // made and started as the first one
-//   playback.play(driver);                  // the same calls in the same order; no files, no network, no time
-//   playback.difference();                  // empty: it has asked and written the same, byte for byte
+//   playback.play();                        // the same calls in the same order; no network, no time
+//   playback.difference();                  // empty: it has asked and written the same
 //
 // A difference means that something reaches the member past these interfaces: memory that is not initialised, an address, a global variable.
-//
-// The run that is recorded is the run without it. In io/real jobs run beside the loop, so there is no one order of what they are told: a
-// recording of that world needs more than this.
 #pragma once
 
 #include <cstdint>
@@ -30,26 +27,38 @@
 
 namespace io::tape {
 
-class Random final : public io::Random {
+class Random final : public io::Random, private io::Witness {
  public:
   explicit Random(Context& context) : context_(context) {}
   std::uint64_t draw(std::string_view purpose, std::initializer_list<std::uint64_t> identity) override;
+  std::uint64_t draw_secret(std::string_view purpose, std::initializer_list<std::uint64_t> identity) override;
+  io::Witness& witness() override { return *this; }
 
  private:
+  std::uint64_t number(std::uint64_t found) override;
+  std::string text(std::string found) override;
+  void enter() override { context_.log.enter_section(); }
+  void leave() override { context_.log.leave_section(); }
+
   Context& context_;
 };
 
 // Its measures are the member's own: nobody below hears of them.
 class Observer final : public io::Observer {
  public:
-  explicit Observer(Context& context);
+  explicit Observer(Context& context) : context_(context) {}
   void on_event(const io::Event& event) override;
   void reached(base::Mark mark) override;
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override;
   using io::Observer::log;
   using io::Observer::reached;
 
+  // In a turn, in both directions: the observer below may hear other lines than before.
+  void follow_level();
+
  private:
+  [[gnu::noinline]] void compare(const io::Event& event);
+
   Context& context_;
 };
 
@@ -75,19 +84,36 @@ struct Parts {
   const io::World world;
 };
 
+// Context has the meanings.
+struct RecordingOptions {
+  bool is_complete = true;
+  Blanking* blanking = nullptr;  // null: the tape has secrets too
+};
+struct PlaybackOptions {
+  FileCopies* files = nullptr;
+  JobStacks* stacks = nullptr;
+  io::Observer* audience = nullptr;
+  Wiretap* wiretap = nullptr;
+};
+
 class Recording {
  public:
-  // In a turn of `inner`, which outlives it.
-  explicit Recording(const io::World& inner) : context_{log_, &inner} { parts_.loop.begin(); }
+  // In a turn of `inner`. All that it is given outlives it.
+  Recording(const io::World& inner, Sink& sink, const RecordingOptions& options = {});
   Recording(const Recording&) = delete;
   Recording& operator=(const Recording&) = delete;
 
   const io::World& world() const { return parts_.world; }
-  // In a turn: whoever drives the member is about to do something with it. `number` tells the driver of the playback what.
-  void mark(std::uint32_t number);
+  Observer& observer() { return parts_.observer; }
+  // In a turn: whoever drives the member is about to do something with it. The driver of the playback is told both.
+  void mark(std::uint64_t number, std::string_view bytes = {}) { parts_.loop.input(Entry::mark, number, bytes); }
+  // Between turns, for the member's metrics.
+  void on_turn_over(base::Duration length);
   // Nothing that comes later is on the tape.
   void end() { log_.end(); }
-  const std::string& tape() const { return log_.tape(); }
+  // For the handler of a fatal signal: whether this thread runs a job, and its records that the sink does not have yet.
+  bool is_in_job() { return log_.strand().id != kLoopStrand; }
+  Chunk unwritten() { return {log_.strand().id, log_.strand().buffer.bytes()}; }
 
  private:
   Log log_;
@@ -97,7 +123,12 @@ class Recording {
 
 class Driver {
  public:
-  virtual void on_mark(std::uint32_t number) = 0;
+  virtual void on_mark(std::uint64_t number, std::string_view bytes) = 0;
+  // Before anything happens in it. Turns count from 1.
+  virtual void on_turn(std::uint64_t /*turn*/, base::Instant /*now*/) {}
+  // The tape has ended, or there is a difference. The member may be in the middle of a call, also in a job. If this returns, every further
+  // call of the member fails. Requires: with JobStacks it does not return.
+  virtual void on_over(const std::string& /*difference*/) {}
 
  protected:
   ~Driver() = default;
@@ -105,21 +136,26 @@ class Driver {
 
 class Playback {
  public:
-  explicit Playback(std::string tape);
+  // Begins the first turn. All that it is given outlives it.
+  Playback(Source& source, Driver& driver, const PlaybackOptions& options = {});
   Playback(const Playback&) = delete;
   Playback& operator=(const Playback&) = delete;
 
   const io::World& world() const { return parts_.world; }
+  Observer& observer() { return parts_.observer; }
   // To the end of the tape, or to the first difference. Once.
-  void play(Driver& driver);
+  void play();
   std::uint64_t input_count() const { return log_.input_count(); }
+  std::uint64_t turn() const { return log_.turn(); }
   const std::string& difference() const { return log_.difference(); }
 
  private:
-  bool perform(const Log::Input& input, Driver& driver);
+  bool step();
+  bool perform(const Record& input);
 
+  Driver& driver_;
   Log log_;
-  Context context_{log_};
+  Context context_;
   Parts parts_{context_};
 };
 

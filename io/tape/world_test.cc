@@ -20,7 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 
 int hidden = 0;  // what no interface shows
-enum class LooksAside : std::uint8_t { never, to_write_it, to_report_it };
+enum class LooksAside : std::uint8_t { never, to_write_it, to_report_it, before_the_witness };
 
 // Uses a bit of everything: a timer that comes again, a job with a file, a log, a client's bytes that it sends back.
 class Busy final : public Timer, public Job, public Completion, public ListenHandler, public StreamHandler, public EndOfTurn {
@@ -50,6 +50,7 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
     // Behind a difference every call fails.
     if (file->write(static_cast<std::uint64_t>(rounds_), base::as_bytes(text)) && file->sync()) sum_ += file->size().value();
     if (looks_aside_ == LooksAside::to_report_it) sum_ += static_cast<std::uint64_t>(hidden);
+    if (looks_aside_ == LooksAside::before_the_witness) sum_ += world_.random.witness().number(static_cast<std::uint64_t>(hidden));
   }
   void visit_results(ResultVisitor& visitor) override { visitor.visit(sum_); }
   void finished() override {
@@ -125,7 +126,7 @@ struct Life final : sim::ProgramFactory {
     member.crash(sim::CrashKind::process_kill);
   }
   struct Member final : sim::Program, private EndOfTurn {
-    Member(Life& of, const World& world) : life(of), recording(of.is_recorded ? std::make_unique<Recording>(world) : nullptr) {
+    Member(Life& of, const World& world) : recording(of.is_recorded ? std::make_unique<Recording>(world, of.tape) : nullptr) {
       busy = std::make_unique<Busy>(recording ? recording->world() : world, of.looks_aside);
       busy->start();
       world.loop.on_next_turn(*this);
@@ -137,9 +138,7 @@ struct Life final : sim::ProgramFactory {
     ~Member() override {
       if (recording) recording->end();
       busy.reset();
-      if (recording) life.tape = recording->tape();
     }
-    Life& life;
     std::unique_ptr<Recording> recording;
     std::unique_ptr<Busy> busy;
   };
@@ -150,33 +149,34 @@ struct Life final : sim::ProgramFactory {
   const bool is_recorded;
   const LooksAside looks_aside;
   base::Hash128 digest;
-  std::string tape;
+  MemoryTape tape;
 };
 
-struct Stopping final : Driver {
-  explicit Stopping(Busy& of) : busy(of) {}
-  void on_mark(std::uint32_t number) override {
+// The same member once more.
+struct Again final : Driver {
+  explicit Again(Life& life) : playback(life.tape, *this), busy(playback.world(), life.looks_aside) {
+    busy.start();
+    playback.play();
+  }
+  void on_mark(std::uint64_t number, std::string_view /*bytes*/) override {
     CHECK_EQ(number, 5);
     busy.stop();
-    ++count;
+    ++mark_count;
   }
-  Busy& busy;
-  int count = 0;
+  Playback playback;
+  Busy busy;
+  int mark_count = 0;
 };
 
 }  // namespace
 
 TEST_CASE("a life is played again from its tape alone, and was not changed by being recorded") {
-  const Life life(true);
+  Life life(true);
   CHECK_EQ(life.digest, Life(false).digest);
-  Playback playback(life.tape);
-  Busy again(playback.world());
-  again.start();
-  Stopping driver(again);
-  playback.play(driver);
-  CHECK_EQ(playback.difference(), "");
-  CHECK_EQ(driver.count, 1);
-  CHECK_GT(playback.input_count(), 400);
+  const Again again(life);
+  CHECK_EQ(again.playback.difference(), "");
+  CHECK_EQ(again.mark_count, 1);
+  CHECK_GT(again.playback.input_count(), 400);
 }
 
 TEST_CASE("what reaches a member past its world is noticed") {
@@ -187,14 +187,28 @@ TEST_CASE("what reaches a member past its world is noticed") {
   for (const Case& c : {Case{LooksAside::to_write_it, "it writes a file"}, Case{LooksAside::to_report_it, "it has found out in a job"}}) {
     CAPTURE(c.difference);
     hidden = 1;
-    const Life life(true, c.aside);
+    Life life(true, c.aside);
     hidden = 2;
-    Playback playback(life.tape);
-    Busy again(playback.world(), c.aside);
-    again.start();
-    Stopping driver(again);
-    playback.play(driver);
-    CHECK_NE(playback.difference().find(c.difference), std::string::npos);
+    CHECK_NE(Again(life).playback.difference().find(c.difference), std::string::npos);
+  }
+}
+
+TEST_CASE("what a member has shown the witness is the same in a playback") {
+  hidden = 1;
+  Life life(true, LooksAside::before_the_witness);
+  hidden = 2;
+  CHECK_EQ(Again(life).playback.difference(), "");
+}
+
+TEST_CASE("a record has the bytes that the format says, and a part of one is none") {
+  RecordBuffer buffer;
+  buffer.add({.entry = Entry::read, .object = 300, .number = 1, .bytes = "hi"});
+  CHECK_EQ(buffer.bytes(), "\x17\x15\xac\x02\x01\x02hi");
+  for (std::size_t size = 0; size <= buffer.bytes().size(); ++size) {
+    std::string_view bytes = buffer.bytes().substr(0, size);
+    const std::optional<Record> record = take_record(bytes);
+    REQUIRE_EQ(record.has_value(), size == buffer.bytes().size());
+    if (record) CHECK((record->object == 300 && record->asked == 0 && record->number == 1 && record->bytes == "hi" && bytes.empty()));
   }
 }
 

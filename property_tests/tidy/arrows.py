@@ -50,6 +50,7 @@ TABLE = {
     'core/etcd/ui': ['core/etcd/gateway', 'core/etcd/metrics', 'core/etcd/tracing', 'core/etcd/watch'],
     'core/etcd/server': ['core/etcd/ui', 'core/etcd/auth', 'core/etcd/gateway', 'core/etcd/metrics', 'core/etcd/debug', 'core/etcd/tracing', 'core/etcd/kv', 'core/etcd/watch', 'core/etcd/lock',
                          'core/etcd/lease', 'core/etcd/cluster', 'core/etcd/maintenance', 'core/etcd/restore', 'core/etcd/discovery'],
+    'core/etcd/blanking': ['core/etcd'],
     'core/etcd/testing': ['core/etcd/server', 'io/sim'],
     'sim': ['core/base', 'core/raft', 'core/replica', 'core/rpc', 'core/peer',
             'storage/wal', 'storage/sqlite', 'io', 'io/sim'],
@@ -67,7 +68,8 @@ TABLE = {
     'sim/etcd/history': ['sim/etcd/kv'],
     'sim/etcd/application': ['sim/etcd/kv'],
     'sim/etcd/discovery': ['sim/etcd/application'],
-    'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/members', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/room', 'sim/etcd/metrics', 'sim/etcd/application', 'io/tape'],
+    'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/members', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/room', 'sim/etcd/metrics', 'sim/etcd/application', 'io/tape',
+                          'core/etcd/blanking'],
     'apps': ['apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim', 'io/real'],  # other tenants than etcd
@@ -85,7 +87,7 @@ OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests'],
     'cxxopts': ['apps', 'apps/runs'],
-    'nghttp2/': ['core/rpc', 'property_tests'],
+    'nghttp2/': ['core/rpc', 'core/etcd/blanking', 'property_tests'],
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
     'xxhash.h': ['core/base'],
@@ -165,9 +167,9 @@ def check(source):
 
 
 def check_outside(source, room, line, path):
-    room = house_of(room)
+    inner, room = room, house_of(room)
     for prefix, rooms in OUTSIDE.items():
-        if path.startswith(prefix) and room not in rooms and not (source.is_test and 'test' in rooms):
+        if path.startswith(prefix) and room not in rooms and inner not in rooms and not (source.is_test and 'test' in rooms):
             yield Finding(source.path, line, f'<{path}> does not belong into {room}')
     if path.startswith(SYSTEM_PREFIXES) and room not in SYSTEM_ROOMS and not source.is_test:
         yield Finding(source.path, line, f'<{path}> is the operating system, which only io/real and apps reach')

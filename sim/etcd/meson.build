@@ -1,5 +1,5 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
-sim_etcd_deps = [sim_dep, etcd_dep, io_tape_dep]
+sim_etcd_deps = [sim_dep, etcd_dep, io_tape_dep, blanking_dep]
 sim_etcd_sources = files(
   'answer_text.cc', 'bound_sizes.cc', 'check_sizes.cc', 'clock_errors.cc', 'command_text.cc', 'extreme_sizes.cc', 'outcome.cc', 'request_text.cc', 'server_choice.cc', 'room_sizes.cc', 'sizes.cc', 'watch_text.cc',
   'wire_field.cc',

@@ -57,9 +57,9 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
         users_(users),
         host_(host),
         known_clients_(users != nullptr ? std::make_unique<KnownClients>(world_, machine, *users) : nullptr),
-        tape_(taping ? std::make_unique<TapedLife>(known_world(), machine, speaks_tls, config, taping->findings, taping->counts) : nullptr),
-        member_world_(tape_ != nullptr ? tape_->world() : known_world(), machine, speaks_tls),
-        server_(member_world_.world(), config, *this) {
+        member_world_(known_world(), machine, speaks_tls),
+        tape_(taping ? std::make_unique<TapedLife>(member_world_.world(), machine, config, taping->findings, taping->counts) : nullptr),
+        server_(tape_ != nullptr ? tape_->world() : member_world_.world(), config, *this) {
     roster_.on_begun(machine_);
     if (users_ != nullptr) users_->members().on_started(machine_);
     running_.begin(machine_, server_);
@@ -107,8 +107,8 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   AuthClients* const users_;
   MemberHost& host_;
   const std::unique_ptr<KnownClients> known_clients_;
-  const std::unique_ptr<TapedLife> tape_;
   MemberWorld member_world_;
+  const std::unique_ptr<TapedLife> tape_;
   ::etcd::Server server_;
 };
 
@@ -276,9 +276,10 @@ class Group final : public Tenant, private CommittedListener {
 
   std::map<std::string, std::uint64_t> counts() const override {
     const KvCounts& counts = oracle_.counts();
-    std::map<std::string, std::uint64_t> out = {
-        {"sent", counts.sent},         {"acknowledged", counts.acknowledged}, {"refused", counts.refused},    {"unknown", counts.unknown},
-        {"resolved", counts.resolved}, {"taped_lives", taped_.lives},         {"taped_inputs", taped_.inputs}};
+    std::map<std::string, std::uint64_t> out = {{"sent", counts.sent},           {"acknowledged", counts.acknowledged},
+                                                {"refused", counts.refused},     {"unknown", counts.unknown},
+                                                {"resolved", counts.resolved},   {"taped_lives", taped_.lives},
+                                                {"taped_inputs", taped_.inputs}, {"taped_turns", taped_.turns}};
     if (application_ != nullptr) {
       out.erase("resolved");  // of writes without a mark nobody can say which they were
       application_->add_counts(out);

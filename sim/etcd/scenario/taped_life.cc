@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/etcd/server/server.h"
-#include "sim/etcd/scenario/member_world.h"
 #include "sim/plan.h"
 
 namespace sim::etcd {
@@ -12,37 +11,48 @@ namespace sim::etcd {
 namespace {
 
 // The same process once more. Nobody waits for what it says.
-class Again final : public io::tape::Driver, private ::etcd::ServerListener, private io::Completion {
+class Again final : private io::tape::Driver, private ::etcd::ServerListener, private io::Completion {
  public:
-  Again(const io::World& world, std::uint32_t machine, bool speaks_tls, const ::etcd::ServerConfig& config)
-      : world_(world, machine, speaks_tls), server_(world_.world(), config, *this) {
+  Again(io::tape::Source& tape, const ::etcd::ServerConfig& config) : playback_(tape, *this), server_(playback_.world(), config, *this) {
     server_.start();
+    playback_.play();
   }
-  void on_mark(std::uint32_t /*number*/) override { server_.stop(*this); }
+  const io::tape::Playback& playback() const { return playback_; }
 
  private:
+  void on_mark(std::uint64_t /*number*/, std::string_view /*bytes*/) override { server_.stop(*this); }
   void on_ready() override {}
   void on_failed(const base::Error& /*error*/) override {}
   void complete(base::Status /*status*/) override {}
 
-  MemberWorld world_;
+  io::tape::Playback playback_;
   ::etcd::Server server_;
 };
 
+std::optional<::etcd::blanking::Blanking> draw_blanking(io::Random& chance) {
+  using ::etcd::blanking::Scope;
+  const std::uint64_t drawn = io::below(chance.draw("tape-blanking", {}), 3);
+  if (drawn == 0) return std::nullopt;
+  return ::etcd::blanking::Blanking(drawn == 1 ? Scope::secrets : Scope::secrets_and_values);
+}
+
 }  // namespace
 
-TapedLife::TapedLife(const io::World& outer, std::uint32_t machine, bool speaks_tls, ::etcd::ServerConfig config, Findings& findings,
-                     TapeCounts& counts)
-    : recording_(outer), machine_(machine), speaks_tls_(speaks_tls), config_(std::move(config)), findings_(findings), counts_(counts) {}
+TapedLife::TapedLife(const io::World& outer, std::uint32_t machine, ::etcd::ServerConfig config, Findings& findings, TapeCounts& counts)
+    : blanking_(draw_blanking(outer.random)),
+      recording_(outer, tape_, {.blanking = blanking_ ? &*blanking_ : nullptr}),
+      machine_(machine),
+      config_(std::move(config)),
+      findings_(findings),
+      counts_(counts) {}
 
 TapedLife::~TapedLife() {
-  io::tape::Playback playback(recording_.tape());
-  {
-    Again again(playback.world(), machine_, speaks_tls_, config_);
-    playback.play(again);
-  }
+  if (tape_.is_given_up()) return;  // as a daemon does when it cannot blank a request
+  const Again again(tape_, config_);
+  const io::tape::Playback& playback = again.playback();
   ++counts_.lives;
   counts_.inputs += playback.input_count();
+  counts_.turns += playback.turn();
   if (playback.difference().empty()) return;
   findings_.safety(kName, "member " + member_name(machine_) + " was told the same again, and did something else: " + playback.difference(),
                    Subject{{}, member_name(machine_), {}});

@@ -1,11 +1,14 @@
 // sim/etcd/scenario/taped_life.h: the life of a member's process, recorded, and played again when it is over.
 //
-// It is an oracle: a member is a function of what its world tells it, and of nothing else.
+// It is an oracle: a member is a function of what its world tells it, and of nothing else. A third of the tapes each have
+// every byte, fillers for secrets as those of a daemon, and fillers for values too as an export.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
+#include "core/etcd/blanking/blanking.h"
 #include "core/etcd/config.h"
 #include "io/tape/world.h"
 #include "sim/verdict.h"
@@ -15,6 +18,7 @@ namespace sim::etcd {
 struct TapeCounts {
   std::uint64_t lives = 0;
   std::uint64_t inputs = 0;
+  std::uint64_t turns = 0;
 };
 
 class TapedLife {
@@ -22,8 +26,7 @@ class TapedLife {
   static constexpr std::string_view kName = "tape";
 
   // In the first turn of the life. All references outlive it. What runs on world() is gone when this is destroyed.
-  TapedLife(const io::World& outer, std::uint32_t machine, bool speaks_tls, ::etcd::ServerConfig config, Findings& findings,
-            TapeCounts& counts);
+  TapedLife(const io::World& outer, std::uint32_t machine, ::etcd::ServerConfig config, Findings& findings, TapeCounts& counts);
   TapedLife(const TapedLife&) = delete;
   TapedLife& operator=(const TapedLife&) = delete;
   ~TapedLife();
@@ -35,9 +38,10 @@ class TapedLife {
   void end() { recording_.end(); }
 
  private:
+  io::tape::MemoryTape tape_;
+  std::optional<::etcd::blanking::Blanking> blanking_;
   io::tape::Recording recording_;
   const std::uint32_t machine_;
-  const bool speaks_tls_;
   const ::etcd::ServerConfig config_;
   Findings& findings_;
   TapeCounts& counts_;

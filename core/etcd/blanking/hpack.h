@@ -1,0 +1,63 @@
+// core/etcd/blanking/hpack.h: blanks tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each.
+//
+// A library's decoder cannot do this: it does not tell where a value stands before the whole value has come. This one decodes only names
+// and paths that are new. A filler is a literal without Huffman's code, as long as the coded token. It is never longer than the decoded
+// one, so the table of a member that replays it keeps at least the same entries, and indices count from the newest.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/etcd/blanking/headers.h"
+
+namespace etcd::blanking {
+
+class HeaderBlanker final : public io::Blanker {
+ public:
+  explicit HeaderBlanker(Filler& filler) : filler_(filler) {}
+  void feed(std::span<char> bytes) override;
+  // By the last path since the last call.
+  Body take_body() { return std::exchange(body_, {}); }
+
+ private:
+  enum class Name : std::uint8_t { secret, path, other };
+  struct Field {
+    Name name = Name::secret;  // also of an index that the table does not have
+    Body body = {};            // of a path
+  };
+  enum class Stage : std::uint8_t { field, string_head, number, string };
+  enum class Number : std::uint8_t { index, name_index, table_size, length };
+  static constexpr std::size_t kTableMax = 128;  // 4096 bytes, at 32 for each entry
+
+  Field at(std::uint64_t index) const;
+  std::span<char> behind_indexed_fields(std::span<char> bytes);
+  void on_field(std::uint8_t byte);
+  void begin_number(Number what, std::uint8_t byte, unsigned mask);
+  void on_number();
+  void on_string();
+  Field meaning_of_text();
+
+  Filler& filler_;
+  std::array<Field, kTableMax> table_{};  // a ring
+  std::uint64_t added_ = 0;
+  std::vector<std::pair<std::string, Field>> known_;  // by text_: some clients spell the path out in each request
+  Body body_;
+
+  Stage stage_ = Stage::field;
+  Number reading_ = Number::index;
+  std::uint64_t number_ = 0;  // of a string, what is left of it
+  unsigned shift_ = 0;
+  Field field_;
+  bool is_to_add_ = false;
+  bool is_at_name_ = false;
+  // Of a name or a path: its length with the flag of Huffman's code, and its coded bytes. None that matters is longer.
+  std::array<char, 127> text_{};
+  std::size_t text_size_ = 0;
+};
+
+}  // namespace etcd::blanking

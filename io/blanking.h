@@ -1,0 +1,32 @@
+// io/blanking.h: puts fillers in place of the secrets in what a member reads, before a tape keeps it (io/tape).
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace io {
+
+// Of one stream of bytes. It changes them where they stand and holds none back, so the pieces may be cut anywhere.
+class Blanker {
+ public:
+  virtual ~Blanker() = default;
+  virtual void feed(std::span<char> bytes) = 0;
+};
+
+// Of all streams of one member.
+class Blanking {
+ public:
+  enum class Origin : bool { accepted, dialled };
+  // This object outlives the blanker.
+  virtual std::unique_ptr<Blanker> open(Origin origin) = 0;
+  // Whether any filler stands for something that the member may write again.
+  virtual bool has_blanked() const = 0;
+  // Why bytes had to be wiped so that no member can read them; empty: none had.
+  virtual std::string_view obstacle() const = 0;
+
+ protected:
+  ~Blanking() = default;
+};
+
+}  // namespace io
