@@ -27,6 +27,8 @@ TAKES: dict[str, Takes] = {
     'differential_members_26': Takes(72, CLOCK),
     'bank_processes_60': Takes(65, CLOCK),
     'raft_nemesis_long': Takes(7, ONE_CORE),
+    'flight_lives_90': Takes(110, CLOCK),
+    'flight_page': Takes(13, CLOCK),
     'report_page': Takes(8, CLOCK),
     'serializability_search_million': Takes(18, ONE_CORE),
     'compare': Takes(149, ONE_CORE),

@@ -14,7 +14,8 @@ FAST_TESTS = ('--no-suite', 'long')
 # What takes bytes from strangers and disks, or keeps them. A sanitizer finds most here, and the simulator's half of the build waits.
 ASAN_INNER_TESTS = {'tls': 'io/real/tls/tls_test', 'rpc': 'core/rpc/rpc_test', 'peer': 'core/peer/peer_test', 'etcd': 'core/etcd/etcd_test',
                     'wal': 'storage/wal/wal_test', 'sqlite_backend': 'storage/sqlite/sqlite_backend_test', 'mvcc': 'storage/mvcc/mvcc_test',
-                    'replica': 'core/replica/replica_test', 'io_real': 'io/real/io_real_test'}
+                    'replica': 'core/replica/replica_test', 'io_real': 'io/real/io_real_test',
+                    'blanking': 'core/etcd/blanking/blanking_test'}
 ASAN_OPTIONS = ('-Db_sanitize=address,undefined', '-Db_lundef=false', '-Ddassert=true', '-Doptimization=1', '-Dfuzzers=true')
 ASAN_INNER = Build('build of the inner tests with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS, tuple(ASAN_INNER_TESTS.values()))
 ASAN = Build('build with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS)
@@ -40,6 +41,7 @@ LONG_GROUPS = ('cluster_long', 'membership_long')
 LONG_OTHERS = (
     # Real servers under faults, and beside a real etcd.
     'cluster_faults_long', 'kill_100', 'differential_50000', 'differential_watches_8000', 'differential_members_26', 'bank_processes_60',
+    'flight_lives_90', 'flight_page',
     'raft_nemesis_long', 'report_page', 'serializability_search_million', 'compare', 'cluster_faults_etcd', 'membership_under_load_etcd',
     # Simulations of what hardly changes any more.
     'rot', 'queue_sim_long', 'tickets_sim_long', 'lock_sim_long', 'single_long', 'bank_sim_long')

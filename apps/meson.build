@@ -1,5 +1,6 @@
 # The only place where a world is chosen. Programs follow.
 subdir('runs')
+subdir('flight')
 subdir('lockstepd')
 subdir('lockstep')
 subdir('examples')

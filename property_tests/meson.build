@@ -64,6 +64,9 @@ subdir('serializability')
 # Arbitrary bytes for whatever reads bytes that are not ours.
 subdir('fuzz')
 
+# The flight recorder of real members.
+subdir('flight')
+
 # What the wire costs by itself; built on request.
 executable('rpc_bench', 'rpc_bench.cc', implicit_include_directories: false, build_by_default: false,
   dependencies: [rpc_dep, io_real_dep])

@@ -2,24 +2,14 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "core/base/mark.h"
-#include "core/base/overloaded.h"
+#include "sim/told_event.h"
 #include "sim/words.h"
 
 namespace sim {
 
 namespace {
-
-std::string_view part_text(io::Part part) {
-  switch (part) {
-    case io::Part::follower: return "follower";
-    case io::Part::candidate: return "candidate";
-    case io::Part::leader: return "leader";
-  }
-  return {};
-}
 
 // Shown at its beginning; what it leaves is shown otherwise.
 constexpr base::Duration kInstant{};
@@ -64,48 +54,12 @@ void Recorder::add(std::uint32_t lane, StoryKind kind, base::EntryId entry, std:
 }
 
 void Recorder::on_event(std::uint32_t member, const io::Event& event) {
-  const auto of_index = [](base::LogIndex index) { return base::EntryId{base::Term(), index}; };
-  std::visit(
-      base::Overloaded{
-          [&](const io::Appended& e) { add(member, StoryKind::appended, e.id); },
-          [&](const io::WroteEntries& e) { add(member, StoryKind::written, e.last); },
-          [&](const io::WroteVote& e) { add(member, StoryKind::vote, {e.term, {}}, lane_of(e.voted_for), "on its way to the disk"); },
-          [&](const io::WroteStart&) {},
-          [&](const io::LogSynced& e) { add(member, StoryKind::log_synced, of_index(e.last)); },
-          [&](const io::Committed& e) { add(member, StoryKind::committed, e.id); },
-          [&](const io::PartTaken& e) {
-            lane_by_id_[e.self] = member;
-            add(member, StoryKind::part, {e.term, {}}, lane_of(e.leader), std::string(part_text(e.part)));
-          },
-          [&](const io::VoteGiven& e) { add(member, StoryKind::vote, {e.term, {}}, lane_of(e.to), "given"); },
-          [&](const io::Applied& e) {
-            add(member, StoryKind::applied, e.id, kNoLane, teller_ == nullptr ? std::string() : teller_->state_words(e.id.index));
-          },
-          [&](const io::StoreDurable& e) { add(member, StoryKind::store_durable, of_index(e.mark.applied)); },
-          [&](const io::Recovered& e) {
-            lane_by_id_[e.self] = member;
-            add(member, StoryKind::recovered, e.last);
-            if (e.first_kept > base::LogIndex(1)) add(member, StoryKind::log_truncated, of_index(e.first_kept.previous()));
-            add(member, StoryKind::store_durable, of_index(e.store.applied));
-            add(member, StoryKind::applied, of_index(e.store.applied), kNoLane,
-                teller_ == nullptr ? std::string() : teller_->state_words(e.store.applied));
-          },
-          [&](const io::LogTruncated& e) { add(member, StoryKind::log_truncated, of_index(e.through)); },
-          [&](const io::LogReplaced& e) { add(member, StoryKind::log_replaced, e.last); },
-          [&](const io::Installed& e) {
-            add(member, StoryKind::installed, e.last, kNoLane, teller_ == nullptr ? std::string() : teller_->state_words(e.last.index));
-          },
-          [&](const io::AppendAnswered&) {},  // a message of its own
-          [&](const io::SnapshotRefused& e) {
-            add(member, StoryKind::log_line, e.last, lane_of(e.from), "refuses a snapshot: " + std::string(e.why));
-          },
-          [&](const io::SnapshotBegun& e) { add(member, StoryKind::snapshot_begun, e.last, lane_of(e.to)); },
-          [&](const io::SnapshotEnded& e) {
-            add(member, StoryKind::snapshot_ended, {}, lane_of(e.to), e.is_complete ? "complete" : "broken off");
-          },
-          [&](const io::Stopped& e) { add(member, StoryKind::log_line, {}, kNoLane, "stops: " + std::string(e.reason)); },
-      },
-      event);
+  if (const base::MemberId self = self_in(event); self != base::MemberId::none) lane_by_id_[self] = member;
+  for (ToldEvent& told : told_events(event)) {
+    const bool changes_state = told.kind == StoryKind::applied || told.kind == StoryKind::installed;
+    if (changes_state && teller_ != nullptr) told.text = teller_->state_words(told.entry.index);
+    add(member, told.kind, told.entry, lane_of(told.other), std::move(told.text));
+  }
 }
 
 void Recorder::on_process(std::uint32_t member, StoryKind what, std::string text) { add(member, what, {}, kNoLane, std::move(text)); }

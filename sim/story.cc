@@ -1,5 +1,7 @@
 #include "sim/story.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 
 namespace sim {
@@ -51,6 +53,13 @@ std::string_view to_text(MessageKind kind) {
   }
   ASSERT(false && "a kind outside the enumeration");
   return {};
+}
+
+bool is_of_the_picture(StoryKind kind) {
+  constexpr StoryKind kKinds[] = {StoryKind::started, StoryKind::ready, StoryKind::crashed, StoryKind::stopped, StoryKind::retired, StoryKind::wiped,
+                                  StoryKind::recovered, StoryKind::part, StoryKind::vote, StoryKind::group, StoryKind::log_replaced, StoryKind::installed,
+                                  StoryKind::snapshot_begun, StoryKind::snapshot_ended};
+  return std::find(std::begin(kKinds), std::end(kKinds), kind) != std::end(kKinds);
 }
 
 }  // namespace sim

@@ -57,6 +57,8 @@ enum class StoryKind : std::uint8_t {
 };
 inline constexpr std::size_t kStoryKindCount = static_cast<std::size_t>(StoryKind::log_line) + 1;
 std::string_view to_text(StoryKind kind);
+// It is told of the whole run, however long that is.
+bool is_of_the_picture(StoryKind kind);
 
 struct StoryEvent {
   StoryMoment when;
@@ -132,6 +134,12 @@ struct StoryOperation {
   std::vector<StorySpokenTo> spoken_to = {};  // while this was open: by its client, one after the other
 };
 
+// Recorded members count their turns each for itself.
+struct OwnTurn {
+  std::uint32_t lane = 0;
+  std::uint64_t turn = 0;  // 0: that machine has no recording
+};
+
 struct Story {
   std::vector<StoryLane> lanes;
   std::vector<StoryEvent> events;
@@ -142,6 +150,10 @@ struct Story {
   StoryMoment end;        // of the run: of the finding, when there is one
   Subject subject;        // of the finding
   std::string promise;    // what the oracle that found it watches over
+
+  // Of a story of flight recordings.
+  base::Duration detail_from{};         // before this only the picture is told
+  std::vector<OwnTurn> own_turns = {};  // for each turn of the story
 };
 
 }  // namespace sim

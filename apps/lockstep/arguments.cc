@@ -72,6 +72,8 @@ std::string usage() {
       "                 [--timeout S] [--settle S] [--cacert FILE] [--cert FILE --key FILE]\n"
       "                 [--user NAME[:PASSWORD]] [--password PASSWORD] [--json]   clients against lockstepd or etcd, recorded and checked\n"
       "lockstep bench   put|range|txn|mixed|footprint --endpoint HOST:PORT | --spawn PROGRAM   see `lockstep bench --help`\n"
+      "lockstep flight  list|save|export   the flight recordings of a member, and how to replay one; see `lockstep flight --help`\n"
+      "lockstep stage   RECORDING… -o TRACE   a recorded incident as a run of the simulator; see `lockstep stage --help`\n"
       "lockstep doctor  HOST:PORT,…   what is wrong with a cluster, and what to do about it; see `lockstep doctor --help`\n"
       "lockstep replay  DATA-DIR   does this member start, what has it promised, and what is in it? See `lockstep replay --help`\n"
       "lockstep report  DATA-DIR -o PAGE.html   its start as one page\n"

@@ -1,10 +1,12 @@
 // lockstep: the tool. One command a word; `lockstep --help` lists them.
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <vector>
 
 #include "apps/lockstep/arguments.h"
 #include "apps/lockstep/commands.h"
+#include "apps/lockstep/flight/commands.h"
 #include "apps/runs/program.h"
 #include "sim/etcd/discovery/newcomers.h"
 #include "sim/etcd/scenario/checks.h"
@@ -41,11 +43,16 @@ int main(int argc, char** argv) {
     std::printf("%s\n", program.build.c_str());
     return 0;
   }
+  const std::vector<std::string> rest(argv + std::min(argc, 2), argv + argc);
+  if (first == "replay" && lockstep::is_about_recording(rest)) return lockstep::replay_recording(rest);
+  if (first == "report" && lockstep::is_about_recording(rest)) return lockstep::report_recordings(rest);
+  if (first == "flight") return lockstep::run_flight(rest);
+  if (first == "stage") return lockstep::run_stage(program, rest);
   if (const std::vector<std::string> all(argv + 1, argv + argc); lockstep::is_about_member(all)) return lockstep::run_replay(all);
   if (runs::is_command(first)) return runs::run(program, argc, argv);
-  if (first == "bench") return lockstep::run_bench(std::vector<std::string>(argv + 2, argv + argc));
-  if (first == "doctor") return lockstep::run_doctor(std::vector<std::string>(argv + 2, argv + argc));
-  if (first == "snapshot") return lockstep::run_snapshot(std::vector<std::string>(argv + 2, argv + argc));
+  if (first == "bench") return lockstep::run_bench(rest);
+  if (first == "doctor") return lockstep::run_doctor(rest);
+  if (first == "snapshot") return lockstep::run_snapshot(rest);
   const base::Result<lockstep::Arguments> arguments = lockstep::parse_arguments(argc, argv);
   if (!arguments) {
     std::fprintf(stderr, "lockstep: %s (see `lockstep --help`)\n", arguments.error().detail.c_str());

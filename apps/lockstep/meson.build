@@ -24,6 +24,7 @@ test('snapshot', executable('snapshot_test', 'flags_test.cc', 'part_file_test.cc
 
 subdir('doctor')
 subdir('replay')
+subdir('flight')
 
 # The parts of `lockstep drive` and `lockstep check`.
 drive_deps = [bench_dep, sim_etcd_dep]
@@ -38,7 +39,7 @@ test('drive', executable('drive_test', 'drive_recorder_test.cc', implicit_includ
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench_command.cc', 'bugs_command.cc', 'check_command.cc', 'drive_command.cc', 'main.cc',
   'fault_table.cc', 'faults_command.cc', 'mutants.cc', 'mutate_command.cc', 'mutations.cc', 'planted_bugs.cc', 'scoreboard.cc', 'source_copy.cc',
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
-  dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, json_dep, cxxopts_dep],
+  dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep, cxxopts_dep],
   override_options: light_optimization, install: true)
 
 test('scoreboard', executable('scoreboard_test', 'scoreboard.cc', 'scoreboard_test.cc', implicit_include_directories: false,

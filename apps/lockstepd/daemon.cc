@@ -29,7 +29,7 @@ std::string to_text(const io::real::tls::Settings& tls) {
 
 }  // namespace
 
-Daemon::Daemon(const io::real::DataDirectory& directory, const Options& options)
+Daemon::Daemon(const io::real::DataDirectory& directory, const Options& options, const flight::Head& head)
     : options_(options),
       world_(directory, {.level = options.log_level, .caller = "lockstepd", .descriptor = 2, .format = options.log.format, .writer = options.log.writer}),
       tools_(std::make_shared<ProcessTools>(world_)),
@@ -38,7 +38,9 @@ Daemon::Daemon(const io::real::DataDirectory& directory, const Options& options)
       host_names_(world_.loop()),
       discovery_(options.discovery, world_),
       supervisor_(world_.world().clock),
-      server_(world_on(world_.world(), disk_, network_), with_tools(options.config, tools_), *this, &host_names_, discovery_.finder()) {
+      recorder_({world_on(world_.world(), disk_, network_), with_tools(options.config, tools_), &host_names_, discovery_.finder()},
+                {options.flight_bytes, options.data_directory, options.flight_directory, head}),
+      server_(recorder_.surroundings().world, recorder_.surroundings().config, *this, recorder_.surroundings().names, recorder_.surroundings().finder) {
   if (options.shares_ports) world_.network().share_ports();
   if (options.skips_syncs) world_.disk().skip_syncs();
   for (const std::string& warning : options.warnings) world_.world().observer.log(io::Level::warn, warning);
@@ -64,16 +66,22 @@ base::Status Daemon::secure() {
 }
 
 base::Result<int> Daemon::run() {
-  if (const base::Status secured = secure(); !secured) return base::fail(secured.error());
+  if (const base::Status secured = secure(); !secured) {
+    recorder_.end({flight::EndKind::discarded, secured.error().detail});
+    return base::fail(secured.error());
+  }
   {
     // Behind the loop a signal ends the process at once again, whatever the helper threads are doing.
     // Without files in the log SIGHUP ends the process, as it does etcd.
     const int reopening = has_log_files(options_.log) ? SIGHUP : SIGUSR1;
     const io::real::StopSignals signals(world_.loop(), *this, {SIGUSR1, SIGUSR2, reopening});
     supervisor_.on_starting();
+    recorder_.mark(flight::Mark::start);
     server_.start();
-    world_.run();
+    world_.run([this](base::Duration length) { recorder_.on_turn_over(length); });
   }
+  if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
+  else recorder_.end({flight::EndKind::stopped, ""});
   const io::real::TurnLengths& turns = world_.loop().lengths();
   const std::string lengths = turns.to_text();
   world_.world().observer.log(io::Level::info, "turns of the loop, by their length",
@@ -84,7 +92,10 @@ base::Result<int> Daemon::run() {
   return signal_;
 }
 
-void Daemon::on_ready() { supervisor_.on_ready(); }
+void Daemon::on_ready() {
+  was_ready_ = true;
+  supervisor_.on_ready();
+}
 
 void Daemon::on_failed(const base::Error& error) {
   failure_ = error;
@@ -107,12 +118,14 @@ void Daemon::on_stop_signal(int signal) {
   supervisor_.on_stopping();
   world_.world().observer.log(io::Level::info, "received signal; shutting down",
                               {{"signal", std::string_view(signal == SIGINT ? "interrupt" : "terminated")}});
+  recorder_.mark(flight::Mark::stop);
   server_.stop(*this);
 }
 
 void Daemon::on_other_signal(int signal) {
   if (signal == SIGHUP) return options_.log.writer->reopen();
   tools_->set_log_level(signal == SIGUSR1 ? io::Level::debug : options_.log_level);
+  recorder_.mark(flight::Mark::log_level);
 }
 
 void Daemon::complete(base::Status status) {

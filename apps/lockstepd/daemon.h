@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "apps/flight/recorder.h"
 #include "apps/lockstepd/discovery.h"
 #include "apps/lockstepd/host_names.h"
 #include "apps/lockstepd/options.h"
@@ -22,8 +23,8 @@ namespace lockstepd {
 
 class Daemon final : private etcd::ServerListener, private io::real::SignalHandler, private io::Completion {
  public:
-  // Both outlive the daemon. Requires: etcd::validate(options.config) succeeded.
-  Daemon(const io::real::DataDirectory& directory, const Options& options);
+  // The first two outlive the daemon; `head` is for its flight recording. Requires: etcd::validate(options.config) succeeded.
+  Daemon(const io::real::DataDirectory& directory, const Options& options, const flight::Head& head);
 
   // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
   base::Result<int> run();
@@ -47,8 +48,10 @@ class Daemon final : private etcd::ServerListener, private io::real::SignalHandl
   SystemHostNames host_names_;
   Discovery discovery_;
   Supervisor supervisor_;
+  flight::Recorder recorder_;
   etcd::Server server_;
   int signal_ = 0;  // the first that came; 0: none
+  bool was_ready_ = false;
   bool is_removed_ = false;
   std::optional<base::Error> failure_;
 };

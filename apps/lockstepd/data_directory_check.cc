@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "apps/flight/shelf.h"
 #include "apps/lockstepd/volume_names.h"
 #include "core/etcd/restore/restore.h"
 
@@ -12,8 +13,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What stands there before the log does: a member died in its first moments. It makes its own certificates first.
-bool may_stand_before_the_log(const std::string& name) { return name == "LOCK" || name == "fixtures" || name.starts_with("store-"); }
+// What stands there before the log does: a member died in its first moments. It makes its own certificates and its recording first.
+bool may_stand_before_the_log(const std::string& name) {
+  return name == "LOCK" || name == "fixtures" || name == flight::kShelfName || name.starts_with("store-");
+}
 
 base::Result<std::vector<std::string>> names_in(const std::string& path) {
   std::vector<std::string> names;

@@ -132,6 +132,8 @@ constexpr Flag kFlags[] = {
     {"distributed-tracing-sampling-rate", Kind::number, Support::used, "0", "how many of a million calls are traced, besides those whose clients ask for it"},
     {"feature-gates", Kind::gates, Support::used, "", "Name=true,..."},
     {"config-file", Kind::text, Support::used, "", "all settings from one file, YAML or JSON; no other flag counts then"},
+    {"flight-recorder-bytes", Kind::count, Support::used, "0", "record up to so many bytes of input, for `lockstep replay`; not a flag of etcd; 0: off"},
+    {"flight-recorder-dir", Kind::text, Support::used, "", "where recordings go; not a flag of etcd; empty: flight/ in the data directory"},
     {"check", Kind::boolean, Support::used, "false", "read everything, say what the member would do, and exit; not a flag of etcd"},
     {"version", Kind::boolean, Support::used, "false", "print the version and exit"},
     {"help", Kind::boolean, Support::used, "false", "print this and exit"},

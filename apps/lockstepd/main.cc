@@ -17,6 +17,7 @@
 #include "apps/lockstepd/memory_lock.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/process_files.h"
+#include "apps/lockstepd/recorded_flags.h"
 #include "apps/lockstepd/usage.h"
 #include "apps/lockstepd/values.h"
 #include "core/etcd/config.h"
@@ -54,9 +55,11 @@ int run(const std::vector<std::string>& arguments) {
   const bool is_check = parse_boolean(settings->get("check")) == true;
   settings = with_config_file(std::move(*settings));
   if (!settings) return refused(settings.error());
-  Parsed<Options> options = make_options(*settings, default_host());
+  const std::string host = default_host();
+  const std::uint64_t memory_bytes = machine_memory_bytes();
+  Parsed<Options> options = make_options(*settings, host);
   if (!options) return refused(located(options.error(), *settings));
-  use_memory_of(machine_memory_bytes(), *options);
+  use_memory_of(memory_bytes, *options);
   if (const base::Status status = etcd::validate(options->config); !status) {
     return refused(located({ExitCode::failed, status.error().detail}, *settings));
   }
@@ -85,7 +88,7 @@ int run(const std::vector<std::string>& arguments) {
   options->config.process = std::make_shared<ProcessFiles>("/proc/", options->data_directory);
   base::Result<int> signal = 0;
   {
-    Daemon daemon(*directory, *options);
+    Daemon daemon(*directory, *options, head_of(*settings, host, memory_bytes));
     signal = daemon.run();
   }
   options->log.writer.reset();  // all that it has is written first

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "apps/flight/shelf.h"
 #include "apps/lockstepd/auth_options.h"
 #include "apps/lockstepd/compaction_options.h"
 #include "apps/lockstepd/feature_gates.h"
@@ -282,6 +283,17 @@ void fill_machine(const Settings& settings, Options& options) {
   if (options.skips_syncs) options.warnings.push_back("--unsafe-no-fsync: a crash of this machine may lose what was acknowledged, or break the data");
 }
 
+Parsed<bool> fill_flight(const Settings& settings, Options& options) {
+  constexpr std::uint64_t kFlightBytesMin = 1U << 20U;
+  options.flight_bytes = count_of(settings, "flight-recorder-bytes");
+  options.flight_directory = settings.get("flight-recorder-dir");
+  if (options.flight_directory.empty()) options.flight_directory = options.data_directory + "/" + flight::kShelfName;
+  else if (options.flight_bytes == 0) options.warnings.emplace_back("--flight-recorder-dir: nothing is recorded without --flight-recorder-bytes");
+  if (options.flight_bytes == 0 || options.flight_bytes >= kFlightBytesMin) return true;
+  return failed("--flight-recorder-bytes " + std::to_string(options.flight_bytes) + " is too little: it counts bytes, at least " +
+                std::to_string(kFlightBytesMin));
+}
+
 // What etcd looks at first (behaviour reference §11.8).
 Parsed<bool> fill_log(const Settings& settings, Options& options) {
   Parsed<LogOptions> log = read_log(settings);
@@ -310,6 +322,7 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   if (const auto filled = fill_cluster(settings, options.config); !filled) return tl::unexpected(filled.error());
   if (const auto filled = fill_limits(settings, options); !filled) return tl::unexpected(filled.error());
   if (const auto filled = fill_checks(settings, options.config); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_flight(settings, options); !filled) return tl::unexpected(filled.error());
   fill_access(settings, options.config);
   fill_machine(settings, options);
   Parsed<etcd::AuthConfig> auth = read_auth(settings, options.warnings);

@@ -21,6 +21,8 @@ struct Options {
   bool shares_ports = false;  // --socket-reuse-port
   bool locks_memory = false;  // --memory-mlock
   bool skips_syncs = false;   // --unsafe-no-fsync
+  std::uint64_t flight_bytes = 0;  // --flight-recorder-bytes
+  std::string flight_directory;
   TlsOptions tls;
   DiscoveryOptions discovery;
   io::Level log_level = io::Level::info;

@@ -23,7 +23,7 @@ bool contains(const std::array<std::string_view, count>& names, std::string_view
 bool is_of_volume(std::string_view name) { return contains(kOfVolumes, name) || (name.starts_with('.') && !contains(kOfHomes, name)); }
 
 base::Result<std::vector<std::string>> VolumeDisk::list(std::string_view directory) {
-  base::Result<std::vector<std::string>> names = disk_.list(directory);
+  base::Result<std::vector<std::string>> names = ForwardingDisk::list(directory);
   if (names) std::erase_if(*names, [](const std::string& name) { return is_of_volume(name); });
   return names;
 }

@@ -26,15 +26,6 @@ constexpr base::Duration kWindows[] = {
     std::chrono::milliseconds(500), std::chrono::milliseconds(250), std::chrono::milliseconds(100), std::chrono::milliseconds(0),
 };
 
-// What is told of the whole run, whatever the window.
-bool is_of_the_picture(sim::StoryKind kind) {
-  using sim::StoryKind;
-  constexpr StoryKind kKinds[] = {StoryKind::started, StoryKind::ready, StoryKind::crashed, StoryKind::stopped, StoryKind::retired, StoryKind::wiped,
-                                  StoryKind::recovered, StoryKind::part, StoryKind::vote, StoryKind::group, StoryKind::log_replaced, StoryKind::installed,
-                                  StoryKind::snapshot_begun, StoryKind::snapshot_ended};
-  return std::find(std::begin(kKinds), std::end(kKinds), kind) != std::end(kKinds);
-}
-
 // Texts by number: many of them come again and again.
 class Texts {
  public:
@@ -186,7 +177,7 @@ std::string embedded(const Json& json) {
 Json everything(const ReportInput& input, base::Duration window) {
   const sim::Story& story = input.story;
   const sim::Verdict& verdict = input.outcome.verdict;
-  const base::Duration from = std::max(base::Duration::zero(), story.end.at - window);
+  const base::Duration from = std::max(story.detail_from, story.end.at - window);
   Texts texts;
   Json json;
   json["scenario"] = input.trace.plan.scenario;
@@ -195,6 +186,9 @@ Json everything(const ReportInput& input, base::Duration window) {
   json["build"] = input.build;
   json["trace"] = input.trace_path;
   json["member"] = input.about_member;
+  json["recordings"] = input.recordings;
+  json["own_turns"] = Json::array();
+  for (const sim::OwnTurn& own : story.own_turns) json["own_turns"].push_back({own.lane, own.turn});
   json["verdict"] = {{"kind", sim::to_text(verdict.kind)}, {"oracle", verdict.oracle}, {"message", verdict.message}, {"promise", story.promise}};
   json["recorded"] = {{"is_same", input.outcome.digest == input.trace.digest},
                       {"digest", base::to_text(input.outcome.digest)},

@@ -18,23 +18,6 @@ namespace io::real {
 
 namespace {
 
-class RealPageFile final : public io::PageFile {
- public:
-  explicit RealPageFile(File file) : file_(std::move(file)) {}
-  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return file_.read(offset, into); }
-  bool has_waited() const override { return file_.has_waited(); }
-  base::Result<std::size_t> read_at_once(std::uint64_t offset, std::span<std::byte> into) override {
-    return file_.read_at_once(offset, into);
-  }
-  base::Status write(std::uint64_t offset, std::span<const std::byte> data) override { return file_.write(offset, data); }
-  base::Status truncate(std::uint64_t size) override { return file_.truncate(size); }
-  base::Status sync() override { return file_.sync(); }
-  base::Result<std::uint64_t> size() override { return file_.size(); }
-
- private:
-  File file_;
-};
-
 // Paths come from our own code: one that leaves the data directory is a bug, not a request.
 std::string checked(std::string_view path) {
   ASSERT(path.empty() || path.front() != '/');

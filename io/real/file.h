@@ -8,8 +8,10 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "core/base/result.h"
+#include "io/disk.h"
 #include "io/real/descriptor.h"
 #include "io/real/sync_fate.h"
 
@@ -47,6 +49,23 @@ class File {
   std::shared_ptr<SyncFate> fate_;
   bool tells_waits_ = true;
   bool has_waited_ = false;
+};
+
+class RealPageFile final : public io::PageFile {
+ public:
+  explicit RealPageFile(File file) : file_(std::move(file)) {}
+  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return file_.read(offset, into); }
+  bool has_waited() const override { return file_.has_waited(); }
+  base::Result<std::size_t> read_at_once(std::uint64_t offset, std::span<std::byte> into) override {
+    return file_.read_at_once(offset, into);
+  }
+  base::Status write(std::uint64_t offset, std::span<const std::byte> data) override { return file_.write(offset, data); }
+  base::Status truncate(std::uint64_t size) override { return file_.truncate(size); }
+  base::Status sync() override { return file_.sync(); }
+  base::Result<std::uint64_t> size() override { return file_.size(); }
+
+ private:
+  File file_;
 };
 
 }  // namespace io::real

@@ -29,7 +29,7 @@ class Thread {
   std::optional<pthread_t> handle_;
 };
 
-// Signals are the loop's business (signals.h): every helper thread starts with them blocked, but for SIGPROF. The
+// Signals are the loop's business (signals.h): every helper thread starts with them blocked, but for SIGPROF and its own faults. The
 // kernel shows the first 15 bytes of `name`. Nothing when the system has no thread to give.
 std::optional<Thread> try_start_thread(std::string_view name, std::function<void()> body);
 

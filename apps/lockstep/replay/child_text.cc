@@ -1,5 +1,6 @@
 #include "apps/lockstep/replay/child_text.h"
 
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,10 +26,17 @@ std::string all_of(std::FILE* file) {
   return out;
 }
 
+std::FILE* answer_to_parent = nullptr;
+
 }  // namespace
 
+void end_child_with(const std::string& text) {
+  const bool is_written = std::fwrite(text.data(), 1, text.size(), answer_to_parent) == text.size() && std::fflush(answer_to_parent) == 0;
+  ::_exit(is_written ? 0 : 3);
+}
+
 base::Result<std::string> text_from_child(const std::function<std::string()>& work) {
-  const std::unique_ptr<std::FILE, CloseFile> answer(std::tmpfile());
+  const std::unique_ptr<std::FILE, CloseFile> answer(::fdopen(::memfd_create("answer", 0), "w+"));
   const auto failed = [](const std::string& what) {
     return base::fail(base::Code::io, what + ": " + std::error_code(errno, std::generic_category()).message());
   };
@@ -40,9 +48,8 @@ base::Result<std::string> text_from_child(const std::function<std::string()>& wo
   if (pid < 0) return failed("no process can be made");
   if (pid == 0) {
     said.in_child();
-    const std::string text = work();
-    const bool is_written = std::fwrite(text.data(), 1, text.size(), answer.get()) == text.size() && std::fflush(answer.get()) == 0;
-    ::_exit(is_written ? 0 : 3);
+    answer_to_parent = answer.get();
+    end_child_with(work());
   }
   said.in_parent();
   said.drain();

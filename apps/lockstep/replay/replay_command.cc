@@ -46,7 +46,7 @@ std::string replay_usage(bool is_page) {
          flags +
          "\nExit codes: 0 the member starts; 1 it refuses, was removed from its cluster, or crashes; 2 a wrong command line, or no data directory.\n" +
          "Given the trace of a simulated run, " + (is_page ? "`lockstep report`" : "`lockstep replay`") +
-         " is about that: see `lockstep --help`.\n";
+         " is about that: see `lockstep --help`.\nGiven a flight recording, it is about that: see `lockstep flight --help`.\n";
 }
 
 struct ReplayOptions {

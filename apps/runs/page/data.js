@@ -22,6 +22,15 @@ const operations = raw.operations.map(([client, number, what, askedAt, askedTurn
 operations.sort((one, other) => one.askedAt - other.askedAt || one.askedTurn - other.askedTurn);
 
 const [endAt, endTurn] = raw.end;
+// Of real members. Each of them counts its own turns, and commands take those numbers.
+const isRecorded = raw.recordings.length > 0;
+function turnText(turn) {
+  if (!isRecorded || turn === 0) return `turn ${turn}`;
+  const [lane, own] = raw.own_turns[turn - 1];
+  return own === 0 ? "between turns" : `turn ${own} of ${lanes[lane].name}`;
+}
+const recordedLanes = new Set(events.map((event) => event.lane));
+const hasRecording = (member) => !isRecorded || recordedLanes.has(member.index);
 const hasFailed = raw.verdict.kind !== "pass";
 const named = (name) => (name === null ? null : operations.find((one) => one.client === name[0] && one.number === name[1]) || null);
 const guilty = named(raw.subject.operation);
@@ -46,7 +55,7 @@ function eventWords(event) {
   const other = event.other < 0 ? "nobody" : lanes[event.other].name;
   const entry = event.term ? `${event.index} (term ${event.term})` : `${event.index}`;
   switch (event.kind) {
-    case "started": return `starts, for the ${event.text === "1" ? "first time" : event.text + ". time"}`;
+    case "started": return isRecorded ? "starts" : `starts, for the ${event.text === "1" ? "first time" : event.text + ". time"}`;
     case "ready": return "is ready and serves";
     case "crashed": return event.text;
     case "stopped": return `gives up: ${event.text}`;

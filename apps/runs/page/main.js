@@ -16,7 +16,21 @@ function fillHeaderOfMember() {
   element("detail").append(make("pre", raw.member));
 }
 
+function fillHeaderOfRecordings() {
+  const badge = element("verdict");
+  badge.textContent = "flight recording";
+  if (!hasFailed) badge.classList.add("pass");
+  element("where").textContent = `${raw.trace} · ends at ${timeText(endAt)}, in ${turnText(endTurn)}`;
+  element("sentence").textContent = `Member ${lanes[0].name}: ${brief(raw.verdict.message)}`.replace(/\.?$/, ".");
+  element("detail").append(make("pre", raw.member));
+  element("primer-origin").textContent = "All of this happened on real machines. The members recorded it, and it was replayed step by step. " +
+    "Of a client, and of a member without a recording, the page knows only what the others sent and read. Several connections may share the row of a client.";
+  element("to-failure").textContent = "To the end";
+  element("schedule").parentElement.hidden = true;
+}
+
 function fillHeader() {
+  if (isRecorded) return fillHeaderOfRecordings();
   if (raw.member) return fillHeaderOfMember();
   const { kind, oracle, message, promise } = raw.verdict;
   const names = { pass: "nothing broken", safety: "a promise was broken", liveness: "no progress", crash: "the code ended itself", refused: "refused, within the rules" };
@@ -83,6 +97,7 @@ function fillNotes() {
   const from = raw.detail_from;
   element("thinned").textContent = from <= 0
     ? `Everything is here: ${raw.told.events} events and ${raw.told.messages} messages.`
+    : isRecorded ? `In full detail from ${timeText(from, 1e6)} on. Before that: who ran, led and voted. For an earlier time, make the page with --until TURN.`
     : `In full detail from ${timeText(from, 1e6)} on. Before that: who ran, led and voted, snapshots, faults and operations, the last of everything else in each second, ` +
       `and of the messages only votes; ${events.length} of ${raw.told.events} events and ${messages.length} of ${raw.told.messages} messages are on this page.`;
   const silent = lanes.length - rows.length;
@@ -133,7 +148,7 @@ fillSchedule();
 fillCommands();
 fillGlossary();
 for (const box of document.querySelectorAll(".glossed")) gloss(box);
-if (hasFailed) showFailure();
+if (hasFailed || isRecorded) showFailure();
 else {
   show(-margin(), endAt + margin());
   setCursor(endAt, endTurn);

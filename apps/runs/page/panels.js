@@ -37,7 +37,7 @@ function drawState() {
   const { at, turn } = view.cursor;
   if (shownCursor && shownCursor.turn === turn && shownCursor.at === at) return;
   shownCursor = { at, turn };
-  element("cursor-time").textContent = `${timeText(at)}, turn ${turn}`;
+  element("cursor-time").textContent = `${timeText(at)}, ${turnText(turn)}`;
   const now = statesAt(turn);
   const before = statesAt(turn - 1);
   const body = element("state").tBodies[0];
@@ -45,6 +45,7 @@ function drawState() {
     const row = make("tr", undefined, `${now[member.index].isUp ? "" : "down"} ${member.index === raw.subject.lane ? "subject" : ""}`);
     for (const [name, read] of columns) {
       if (name === "Member") { const head = make("th", member.name); head.scope = "row"; row.append(head); continue; }
+      if (!hasRecording(member)) { row.append(make("td", row.children.length === 1 ? "no recording" : "")); continue; }
       if (name === "Faults now") { row.append(make("td", faultsOf(member.index))); continue; }
       const value = read(now[member.index]);
       const cell = make("td", value, value !== read(before[member.index]) ? "changed" : "");
@@ -180,10 +181,18 @@ function fillSchedule() {
 }
 
 function fillCommands() {
-  const quoted = /^[\w.\/-]+$/.test(raw.trace) ? raw.trace : `'${raw.trace.replaceAll("'", "'\\''")}'`;
+  const shellWord = (word) => (/^[\w.\/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+  const quoted = shellWord(raw.trace);
   const lines = [[`${raw.program} replay ${quoted} --log`, "the same run again, with what the members said"]];
   if (hasFailed && !raw.member) lines.push([`${raw.program} shrink ${quoted} -o smaller.trace.json`, "the smallest schedule that still fails in the same way; a report of that one is easier to read"]);
-  lines.push([`${raw.program} report ${quoted} -o page.html`, "this page"]);
+  let named = quoted;
+  if (isRecorded) {
+    const last = raw.own_turns[endTurn - 1][1];
+    named = `${raw.recordings.map(shellWord).join(" ")} --until ${last}`;
+    lines.push([`${raw.program} replay ${quoted} --gdb ${last}`, "a debugger at the last turn"]);
+    lines.push([`${raw.program} stage ${named} -o incident.trace.json`, "the incident as a run of the simulator"]);
+  }
+  lines.push([`${raw.program} report ${named} -o page.html`, "this page"]);
   for (const [command, words] of lines) {
     const line = make("div", undefined, "command");
     const button = make("button", "Copy");
@@ -193,6 +202,10 @@ function fillCommands() {
     });
     line.append(make("code", command), button, make("span", words, "note"));
     element("commands").append(line);
+  }
+  if (isRecorded) {
+    element("recorded").textContent = `A replay needs the build that recorded (${raw.build}).`;
+    return;
   }
   if (raw.member) {
     element("recorded").textContent = `As long as the files are the same, so is each start, turn by turn (digest ${raw.recorded.digest}; ${raw.build}).`;

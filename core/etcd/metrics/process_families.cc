@@ -71,6 +71,10 @@ void add_process_families(MetricsText& text, const ProcessFigures& process) {
   text.counter("process_network_transmit_bytes_total", "Bytes that they have sent.", process.sent_bytes);
   text.gauge("go_threads", "Threads of the process.", process.threads);
   text.gauge("go_sched_gomaxprocs_threads", "Processors that they may run on.", process.processors);
+  if (process.tape_bytes_max > 0) {
+    text.gauge("lockstep_flight_recorder_size_bytes", "The bound of the flight recorder's tape.", process.tape_bytes_max);
+    text.gauge("lockstep_flight_recorder_free_bytes", "What is left of it; 0: the member is not recorded.", process.tape_free_bytes);
+  }
   if (process.disk_bytes == 0) return;
   text.gauge("lockstep_disk_size_bytes", "The disk of the data directory, or that of the log if that has less room.", process.disk_bytes);
   text.gauge("lockstep_disk_free_bytes", "What is free there.", process.disk_free_bytes);

@@ -19,6 +19,8 @@ struct ProcessFigures {
   double began = 0;              // seconds since 1970
   std::uint64_t disk_bytes = 0;  // of the disk of its files, or of several the one with the least room; 0: nobody has looked
   std::uint64_t disk_free_bytes = 0;
+  std::uint64_t tape_bytes_max = 0;   // of the flight recorder; 0: it is off
+  std::uint64_t tape_free_bytes = 0;  // 0: it has stopped
 };
 
 class ProcessWatch {

@@ -1,0 +1,75 @@
+// apps/flight/blocks.h: a file of blocks, each with a length and a checksum. The tape is one, and so are the old pages.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "apps/flight/file_calls.h"
+#include "io/tape/medium.h"
+#include "io/tape/record.h"
+
+namespace flight {
+
+inline constexpr std::size_t kBlockBytesMax = 256U << 10U;
+
+class BlockWriter {
+ public:
+  explicit BlockWriter(Descriptor file) : file_(std::move(file)) {}
+  // As one block, or as several where the bytes are too many. False: errno says why. A signal handler may call it.
+  bool write(std::string_view bytes);
+  int descriptor() const { return file_.get(); }
+  std::uint64_t size() const { return size_; }
+
+ private:
+  Descriptor file_;
+  std::uint64_t size_ = 0;
+};
+
+class BlockReader {
+ public:
+  // Reads no further than `size`.
+  BlockReader(Descriptor file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
+  // Valid until the next call. Empty: there is no further whole block.
+  std::string_view next();
+  // Why the blocks ended before the file did; empty: they did not, or the last one is cut short as when its writer is killed.
+  const std::string& damage() const { return damage_; }
+
+ private:
+  Descriptor file_;
+  std::uint64_t size_;
+  std::uint64_t offset_ = 0;
+  std::string block_;
+  std::string damage_;
+};
+
+// On a tape each chunk stands behind its strand and its length, and may go on in the next block.
+class ChunkHead {
+ public:
+  explicit ChunkHead(const io::tape::Chunk& chunk)
+      : size_(static_cast<std::size_t>(io::tape::put_varint(io::tape::put_varint(bytes_, chunk.strand), chunk.records.size()) - bytes_)) {}
+  std::string_view bytes() const { return {bytes_, size_}; }
+
+ private:
+  char bytes_[2 * io::tape::kVarintBytesMax];
+  std::size_t size_;
+};
+
+class TapeReader final : public io::tape::Source {
+ public:
+  TapeReader(Descriptor file, std::uint64_t size) : blocks_(std::move(file), size) {}
+  std::optional<io::tape::Chunk> next() override;
+  const std::string& damage() const { return blocks_.damage(); }
+  bool is_exhausted() const { return is_exhausted_; }  // next() has found nothing
+
+ private:
+  BlockReader blocks_;
+  std::string bytes_;
+  std::size_t used_ = 0;
+  bool is_exhausted_ = false;
+};
+
+}  // namespace flight

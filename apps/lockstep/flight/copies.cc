@@ -1,0 +1,161 @@
+#include "apps/lockstep/flight/copies.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "apps/flight/blocks.h"
+#include "apps/lockstep/flight/blank_files.h"
+#include "apps/lockstep/flight/player.h"
+#include "apps/lockstep/value_output.h"
+#include "apps/runs/arguments.h"
+#include "core/etcd/blanking/blanking.h"
+
+namespace lockstep {
+
+namespace {
+
+// Under another name until it is whole, so that nobody sends one that still has its values.
+class UnfinishedCopy {
+ public:
+  explicit UnfinishedCopy(const std::string& to)
+      : to_(to.substr(0, to.find_last_not_of('/') + 1)), path_(to_ + ".unfinished-" + std::to_string(::getpid())) {}
+  UnfinishedCopy(const UnfinishedCopy&) = delete;
+  UnfinishedCopy& operator=(const UnfinishedCopy&) = delete;
+  ~UnfinishedCopy() { flight::remove_tree(path_); }
+
+  struct Tapes {
+    flight::Descriptor from;
+    flight::Descriptor to;  // empty
+  };
+  base::Result<Tapes> begin(const flight::Recording& recording) const {
+    if (to_.empty() || ::access(to_.c_str(), F_OK) == 0) return base::fail(base::Code::invalid, to_ + " exists; name a new directory");
+    const std::uint64_t needed = recording.files_bytes() + recording.tape_bytes;
+    if (flight::free_bytes_at(std::filesystem::path(to_).parent_path() / ".") < needed) {
+      return base::fail(base::Code::no_space, to_ + " needs " + as_size(needed) + "; name a place with more room");
+    }
+    base::Result<flight::Descriptor> from = flight::open_file(recording.path + flight::kTapeFile, O_RDONLY);
+    if (!from) return base::fail(from.error());
+    if (const base::Status copied = copy_without_tape(recording, path_); !copied) return base::fail(copied.error());
+    const base::Result<flight::Recording> still = flight::open_recording(recording.path);
+    if (!still || still->head.began != recording.head.began || still->end.kind == flight::EndKind::discarded) {
+      return base::fail(base::Code::unavailable, "the member has removed " + recording.path + " meanwhile; see `lockstep flight list`");
+    }
+    base::Result<flight::Descriptor> to = flight::open_file(path_ + flight::kTapeFile, O_WRONLY | O_CREAT | O_EXCL);
+    if (!to) return base::fail(to.error());
+    return Tapes{std::move(*from), std::move(*to)};
+  }
+  base::Status finish() const {
+    if (std::rename(path_.c_str(), to_.c_str()) != 0) return flight::system_failure("create " + to_);
+    return {};
+  }
+  const std::string& path() const { return path_; }
+
+ private:
+  const std::string to_;
+  const std::string path_;
+};
+
+struct Unmap {
+  std::size_t size = 0;
+  void operator()(char* bytes) const { ::munmap(bytes, size); }
+};
+
+base::Status blank_kept_files(const std::string& directory, const std::vector<flight::KeptFile>& files, etcd::blanking::Filler& filler) {
+  struct Store {
+    std::span<char> db;
+    std::span<char> wal;
+  };
+  std::map<std::uint64_t, Store> stores;  // by generation
+  std::vector<std::unique_ptr<char, Unmap>> mappings;
+  for (const flight::KeptFile& kept : files) {
+    if (kept.size == 0) continue;
+    const base::Result<flight::Descriptor> file = flight::open_file(directory + kept.path, O_RDWR);
+    if (!file) return base::fail(file.error());
+    void* const mapped = ::mmap(nullptr, kept.size, PROT_READ | PROT_WRITE, MAP_SHARED, file->get(), 0);
+    if (mapped == MAP_FAILED) return flight::system_failure("map " + directory + kept.path);
+    const std::span bytes(mappings.emplace_back(static_cast<char*>(mapped), Unmap{kept.size}).get(), kept.size);
+    const std::string folder = kept.path.substr(0, kept.path.find('/'));
+    std::uint64_t generation = 0;
+    const bool is_of_store = runs::parse_number(folder.substr(folder.find('-') + 1), generation);
+    if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
+    else if (is_of_store && kept.path.ends_with("/db-wal")) stores[generation].wal = bytes;
+    else if (folder == "wal" && kept.path.ends_with(".log")) blank_segment(bytes, filler);
+    else wipe(bytes);  // a start removes it unread
+  }
+  for (const auto& [generation, store] : stores) {
+    if (base::Status done = blank_store(store.db, store.wal, base::StoreGeneration(generation), filler); !done) return done;
+  }
+  return {};
+}
+
+// Hashes of what the member wrote go too.
+base::Status blank_tape(flight::TapeReader from, flight::BlockWriter to, io::Blanking& blanking) {
+  using io::tape::Entry;
+  std::map<std::uint64_t, std::unique_ptr<io::Blanker>> streams;
+  io::tape::RecordBuffer records;
+  std::string unwritten;
+  while (std::optional<io::tape::Chunk> chunk = from.next()) {
+    records.clear();
+    while (!chunk->records.empty()) {
+      std::optional<io::tape::Record> record = io::tape::take_record(chunk->records);
+      if (!record) return base::fail(base::Code::damaged, "the tape has a record that cannot be read");
+      if (record->entry == Entry::connect) streams[record->object] = blanking.open(io::Blanking::Origin::dialled);
+      if (record->entry == Entry::close) streams.erase(record->object);
+      record->content = 0;
+      records.add(*record, [&](std::span<char> bytes) {
+        if (record->entry != Entry::read) return;
+        std::unique_ptr<io::Blanker>& stream = streams[record->object];
+        if (stream == nullptr) stream = blanking.open(io::Blanking::Origin::accepted);
+        stream->feed(bytes);
+      });
+    }
+    if (!blanking.obstacle().empty())
+      return base::fail(base::Code::invalid, std::string(blanking.obstacle()) + "; only --keep-values can export that");
+    unwritten.append(flight::ChunkHead({chunk->strand, records.bytes()}).bytes()).append(records.bytes());
+    if (unwritten.size() >= flight::kBlockBytesMax && !to.write(std::exchange(unwritten, {})))
+      return flight::system_failure("write the tape");
+  }
+  if (!from.damage().empty()) return base::fail(base::Code::damaged, "the tape is damaged: " + from.damage());
+  if (!to.write(unwritten)) return flight::system_failure("write the tape");
+  return {};
+}
+
+}  // namespace
+
+base::Status save_recording(const flight::Recording& recording, const std::string& to) {
+  const UnfinishedCopy copy(to);
+  const base::Result<UnfinishedCopy::Tapes> tapes = copy.begin(recording);
+  if (!tapes) return base::fail(tapes.error());
+  if (base::Status copied = flight::copy_bytes(tapes->from.get(), tapes->to.get(), recording.tape_bytes); !copied) return copied;
+  return copy.finish();
+}
+
+base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::blanking::Scope scope) {
+  etcd::blanking::Blanking blanking(scope);
+  const UnfinishedCopy copy(to);
+  base::Result<UnfinishedCopy::Tapes> tapes = copy.begin(recording);
+  if (!tapes) return base::fail(tapes.error());
+  flight::Head head = recording.head;
+  head.has_fillers = head.has_fillers || blanking.filler().blanks_values();
+  base::Status done = blank_kept_files(copy.path() + flight::kFilesDirectory, head.files, blanking.filler());
+  if (done) done = blank_tape({std::move(tapes->from), recording.tape_bytes}, flight::BlockWriter(std::move(tapes->to)), blanking);
+  if (done) done = write_head(copy.path(), head);
+  if (!done) return base::fail(done.error());
+  const base::Result<flight::Recording> filled = flight::open_recording(copy.path());
+  if (!filled) return base::fail(filled.error());
+  const base::Result<Played> played = play(*filled, {});
+  if (!played) return base::fail(played.error());
+  // A recording that misses its own end is worth passing on too.
+  const bool is_kept = played->is_faithful() || play(recording, {}).value_or(Played()).words == played->words;
+  if (is_kept) done = copy.finish();
+  if (!done) return base::fail(done.error());
+  return Exported{is_kept, played->words};
+}
+
+}  // namespace lockstep

@@ -1,0 +1,57 @@
+#include "apps/lockstep/flight/finder.h"
+
+#include <cstdio>
+#include <variant>
+
+#include "sim/words.h"
+
+namespace lockstep {
+
+// Keys are any bytes, and a terminal obeys some of them.
+void Finder::print(const std::string& line) {
+  has_found_ = true;
+  std::string shown = "turn " + std::to_string(now().turn) + "\t" + sim::seconds_text(now().at) + "\t";
+  for (const char letter : line) shown += static_cast<unsigned char>(letter) < ' ' && letter != '\t' ? '?' : letter;
+  std::puts(shown.c_str());
+}
+
+void Finder::print(const Call& call, const std::string& line) {
+  print("client " + std::to_string(call.connection) + ", call " + std::to_string(call.stream) + " " + line);
+}
+
+void Finder::on_request(const Call& call, std::string_view message) {
+  const std::string words = request_words(call, message);
+  if (!holds_it(words) && !holds_it(message)) return;
+  calls_.emplace(call.connection, call.stream);
+  print(call, "asks: " + words);
+}
+
+void Finder::on_answer(const Call& call, std::string_view message) {
+  const std::string words = answer_words(call, message);
+  if (calls_.contains({call.connection, call.stream}) || holds_it(words) || holds_it(message)) print(call, "is told: " + words);
+}
+
+void Finder::on_status(const Call& call, const rpc::Status& status) {
+  const bool was_found = calls_.erase({call.connection, call.stream}) > 0;
+  if (status.code != rpc::StatusCode::ok && (was_found || holds_it(to_text(status)))) print(call, "ends: " + to_text(status));
+}
+
+void Finder::on_event(const io::Event& event) {
+  if (const auto* const appended = std::get_if<io::Appended>(&event)) {
+    entries_.erase(entries_.lower_bound(appended->id.index), entries_.end());
+    const std::string words = entry_words(*appended);
+    if (!holds_it(words) && !holds_it(appended->bytes)) return;
+    entries_.insert(appended->id.index);
+    print(sim::entry_text(appended->id) + " is appended: " + words);
+  } else if (const auto* const applied = std::get_if<io::Applied>(&event)) {
+    if (entries_.erase(applied->id.index) > 0) print(sim::entry_text(applied->id) + " is applied");
+  }
+}
+
+void Finder::on_process(sim::StoryKind what, std::string_view text) {
+  if (what == sim::StoryKind::log_line && holds_it(text)) print("logs: " + std::string(text));
+}
+
+std::string Finder::findings() { return has_found_ ? "" : "no request, answer, entry or log line holds `" + wanted_ + "`\n"; }
+
+}  // namespace lockstep

@@ -1,0 +1,35 @@
+// apps/lockstep/flight/finder.h: `lockstep replay --find`: prints the turns of requests, answers, entries and log lines that hold a text.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "apps/lockstep/flight/onlooker.h"
+
+namespace lockstep {
+
+class Finder final : public Onlooker {
+ public:
+  explicit Finder(std::string wanted) : wanted_(std::move(wanted)) {}
+
+  void on_event(const io::Event& event) override;
+  void on_process(sim::StoryKind what, std::string_view text) override;
+  std::string findings() override;  // a line for people
+
+ private:
+  void on_request(const Call& call, std::string_view message) override;
+  void on_answer(const Call& call, std::string_view message) override;
+  void on_status(const Call& call, const rpc::Status& status) override;
+  bool holds_it(std::string_view text) const { return text.find(wanted_) != std::string_view::npos; }
+  void print(const std::string& line);
+  void print(const Call& call, const std::string& line);
+
+  const std::string wanted_;
+  std::set<std::pair<std::uint64_t, std::uint32_t>> calls_;  // that were found, and are open
+  std::set<base::LogIndex> entries_;                         // that were found, and are not applied
+  bool has_found_ = false;
+};
+
+}  // namespace lockstep

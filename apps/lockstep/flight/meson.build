@@ -1,0 +1,10 @@
+# The commands on flight recordings.
+player_deps = [flight_dep, replay_dep, sim_etcd_dep]
+player_lib = static_library('lockstep_player', 'blank_segment.cc', 'blank_store.cc', 'chronicle.cc', 'command_line.cc', 'copies.cc', 'finder.cc',
+  'flight_command.cc', 'incident.cc', 'job_threads.cc', 'onlooker.cc', 'player.cc', 'replay_command.cc', 'report_command.cc', 'scratch_files.cc',
+  'stage_command.cc', 'staged_plan.cc', 'staged_requests.cc', 'standing.cc', cpp_args: '-DLOCKSTEP_BUILD="' + build_text + '"',
+  include_directories: root_inc, implicit_include_directories: false, dependencies: player_deps, override_options: light_optimization)
+player_dep = declare_dependency(link_with: player_lib, include_directories: root_inc, dependencies: player_deps)
+
+test('player', executable('player_test', 'incident_test.cc', 'staged_requests_test.cc', implicit_include_directories: false,
+  dependencies: [player_dep, test_dep]))

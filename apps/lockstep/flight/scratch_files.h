@@ -1,0 +1,28 @@
+// apps/lockstep/flight/scratch_files.h: the copy of a member's files on which a replay works.
+//
+// The files lie in TMPDIR and have no names there, so nothing stays behind however the replay ends.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "apps/flight/recording.h"
+#include "io/tape/medium.h"
+
+namespace lockstep {
+
+class ScratchFiles final : public io::tape::FileCopies {
+ public:
+  base::Status restore(const flight::Recording& recording);
+
+  base::Result<std::unique_ptr<io::PageFile>> open_page_file(std::string_view path, io::Open mode) override;
+  base::Status rename(std::string_view from, std::string_view to) override;
+  base::Status remove(std::string_view path) override;
+
+ private:
+  std::map<std::string, flight::Descriptor, std::less<>> files_;
+};
+
+}  // namespace lockstep

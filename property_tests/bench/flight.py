@@ -1,0 +1,72 @@
+#!/usr/bin/python3
+"""What the flight recorder costs a member: each figure without it and with it.
+
+usage: flight.py LOCKSTEPD LOCKSTEP [instructions|times]
+
+Instructions are those of all threads in user mode, counted by valgrind. Times are medians of five pairs.
+"""
+import json
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
+from member import Member  # noqa: E402
+
+SIDES = [['--flight-recorder-bytes', size] for size in ('0', '4000000000')]
+
+
+def put(member: Member, clients: int, count: int, *flags: str) -> Any:
+    done = subprocess.run([LOCKSTEP, 'bench', 'put', '--endpoint', member.client_url, '--pid', str(member.process.pid), '--json',
+                           '--clients', str(clients), '--operations', str(count), *flags], capture_output=True, text=True, check=True)
+    return json.loads(done.stdout)['targets'][0]['median']
+
+
+def number_in(file: Path, name: str) -> int:
+    return int(re.findall(rf'^{name}:\s*(\d+)', file.read_text(), re.MULTILINE)[0])
+
+
+def instructions(flags: list[str], clients: int, count: int) -> dict[str, float]:
+    with tempfile.TemporaryDirectory() as folder:
+        valgrind = ['valgrind', '--tool=callgrind', f'--callgrind-out-file={folder}/counts']
+        with Member(LOCKSTEPD, f'{folder}/data', flags, valgrind) as member:
+            for puts, command in ((count // 10, '--zero'), (count, '--dump')):
+                put(member, clients, puts)
+                subprocess.run(['callgrind_control', command, str(member.process.pid)], capture_output=True, check=True)
+        return {'instructions per put': number_in(Path(folder, 'counts.1'), 'summary') / count}
+
+
+def times(flags: list[str], clients: int, count: int, *more: str) -> dict[str, float]:
+    with tempfile.TemporaryDirectory() as folder, Member(LOCKSTEPD, f'{folder}/data', flags) as member:
+        process = Path(f'/proc/{member.process.pid}')
+        before = number_in(process / 'io', 'wchar')
+        figures = put(member, clients, count, *more)
+        return {'CPU per put, us': figures['server_cpu_us_per_operation'], 'p99, us': figures['p99_us'],
+                'bytes written per put': (number_in(process / 'io', 'wchar') - before) / count,
+                'bytes of tape per put': sum(tape.stat().st_size for tape in Path(folder).rglob('tape')) / count,
+                'most memory, MiB': number_in(process / 'status', 'VmHWM') / 1024}
+
+
+def show(load: str, pairs: list[list[dict[str, float]]]) -> None:
+    for name in pairs[0][0]:
+        without, recorded = (statistics.median(pair[side][name] for pair in pairs) for side in (0, 1))
+        ratios = sorted(pair[1][name] / pair[0][name] for pair in pairs if pair[0][name])
+        ratio = f'{statistics.median(ratios):.3f} ({ratios[0]:.3f} to {ratios[-1]:.3f})' if ratios else ''
+        print(f'{load:16} {name:24} {without:10.1f} {recorded:10.1f}  {ratio}', flush=True)
+
+
+if __name__ == '__main__':
+    if len(sys.argv) not in (3, 4):
+        sys.exit(__doc__)
+    LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
+    if sys.argv[3:] != ['times']:
+        show('100 clients', [[instructions(flags, 100, 20_000) for flags in SIDES] for _ in range(3)])
+        show('1 client', [[instructions(flags, 1, 2000) for flags in SIDES] for _ in range(3)])
+    if sys.argv[3:] != ['instructions']:
+        show('100 clients', [[times(flags, 100, 200_000) for flags in SIDES] for _ in range(5)])
+        show('2000 a second', [[times(flags, 100, 10_000, '--rate', '2000') for flags in SIDES] for _ in range(5)])
+        show('1 client', [[times(flags, 1, 5000) for flags in SIDES] for _ in range(5)])
