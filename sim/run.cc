@@ -230,6 +230,9 @@ class Engine final : private Truth, private Machines {
     for (const std::unique_ptr<Member>& member : members_) {
       member->after_turn();
       oracles_->calm().on_marks(member->name(), member->node().observation().marks, faults_.peer_corrupt_per_million > 0);
+      std::vector<base::Mark>& new_marks = member->node().observation().new_marks;
+      for (const base::Mark mark : new_marks) sightings_.push_back({mark, member->number(), now()});
+      new_marks.clear();
     }
     cut_leader();
   }
@@ -513,6 +516,7 @@ class Engine final : private Truth, private Machines {
     });
     out.commits_proven = oracles_->commits_proven();
     for (const std::unique_ptr<Member>& member : members_) out.marks.add(member->node().observation().marks);
+    out.sightings = sightings_;
     out.is_beyond = oracles_->ledger().is_beyond();
     ASSERT(out.is_beyond || out.verdict.kind != VerdictKind::refused);  // that is the only excuse
     for (const auto& [loss, count] : oracles_->ledger().counts()) out.losses[std::string(to_text(loss))] = count;
@@ -561,6 +565,7 @@ class Engine final : private Truth, private Machines {
   Links links_;
   base::LogIndex committed_lately_;
   bool has_undialled_ = false;            // for good, a member that has to be well
+  std::vector<MarkSighting> sightings_;
   std::vector<WaitingCut> waiting_cuts_;  // for a leader, or for its moment
 };
 

@@ -22,6 +22,13 @@
 
 namespace sim {
 
+// When a member reached a mark for the first time.
+struct MarkSighting {
+  base::Mark mark{};
+  std::uint32_t member = 0;
+  base::Duration at{};
+};
+
 struct Outcome {
   Verdict verdict;
   base::Hash128 digest;
@@ -37,6 +44,7 @@ struct Outcome {
   std::uint64_t commits_proven = 0;             // log writes that were found durable
   std::map<std::string, std::uint64_t> counts;  // the tenant's
   base::MarkCounts marks;                       // of all members; what a process reached that died is not among them
+  std::vector<MarkSighting> sightings;          // by time
 };
 
 struct RunOptions {

@@ -63,6 +63,7 @@ std::string usage() {
   return
       "lockstep bugs    [NAME…] --source DIR --work DIR [--seeds A..B | --bases N] [--cpu-limit SECONDS] [--jobs N] [--json]\n"
       "                 [--without-fault]   those that need a kind of fault, where it does not happen: none may be found\n"
+      "                 [--guided]   search as `sim --guided` does\n"
       "lockstep mutate  [PATH…] --source DIR --work DIR [--count N] [--seed N] [--cpu-limit SECONDS] [--jobs N] [--json]\n"
       "                 small mistakes that nobody has thought of, in the files at PATH: who finds them?\n"
       "lockstep faults  [SUMMARY…] --source DIR   is the table of docs/fault-model.md right? With summaries of `sim --json` it is written first\n"
@@ -89,7 +90,7 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   if (out.command == "mutate") out.cpu_seconds_max = 60;
   // What each command takes besides --json and --help.
   const std::map<std::string, std::string> kTakes = {
-      {"bugs", "source work seeds bases cpu-limit jobs without-fault"},
+      {"bugs", "source work seeds bases cpu-limit jobs without-fault guided"},
       {"mutate", "source work count seed cpu-limit jobs"},
       {"faults", "source"},
       {"check", "generate seed output"},
@@ -99,7 +100,7 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   if (takes == kTakes.end()) return refuse("there is no command `" + out.command + "`");
   cxxopts::Options options("lockstep " + out.command);
   options.add_options()("seed", "", cxxopts::value<std::string>())("seeds", "", cxxopts::value<std::string>())(
-      "jobs", "", cxxopts::value<std::string>())("json", "")("without-fault", "")("o,output", "", cxxopts::value<std::string>())(
+      "jobs", "", cxxopts::value<std::string>())("json", "")("without-fault", "")("guided", "")("o,output", "", cxxopts::value<std::string>())(
       "endpoints", "", cxxopts::value<std::string>())("cacert", "", cxxopts::value<std::string>())(
       "cert", "", cxxopts::value<std::string>())("key", "", cxxopts::value<std::string>())("user", "", cxxopts::value<std::string>())(
       "password", "", cxxopts::value<std::string>())("clients", "", cxxopts::value<std::string>())(
@@ -141,6 +142,8 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
         out.work = value;
       } else if (key == "without-fault") {
         out.without_fault = true;
+      } else if (key == "guided") {
+        out.guided = true;
       } else if (key == "json") {
         out.json = true;
       } else if (key != "files") {

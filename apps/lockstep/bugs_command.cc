@@ -54,7 +54,8 @@ class Workshop {
     static_cast<void>(std::system((shell_word((copy_.build() / "apps/lockstep/lockstep").string()) + " sim --scenario " + shell_word(search.scenario) +
                                    " --seeds " + std::to_string(seeds.first) + ".." + std::to_string(seeds.last) + " --jobs " +
                                    std::to_string(arguments_.jobs) + " --until-oracle " + shell_word(search.oracle) + " --cpu-limit " +
-                                   std::to_string(arguments_.cpu_seconds_max) + (without.empty() ? "" : " --without " + without) + " --json --traces " + shell_word(traces_.string()) + " >" +
+                                   std::to_string(arguments_.cpu_seconds_max) + (without.empty() ? "" : " --without " + without) +
+                                   (arguments_.guided ? " --guided" : "") + " --json --traces " + shell_word(traces_.string()) + " >" +
                                    shell_word(out.string()) + " 2>>" + shell_word(copy_.log().string())).c_str()));
     const Json summary = Json::parse(read_file(out), nullptr, false);
     if (summary.is_discarded()) {
@@ -179,7 +180,8 @@ int run_bugs(const Arguments& given) {
     std::fprintf(stderr, "lockstep: the tree cannot be copied or configured; %s/log says why\n", arguments.work.c_str());
     return 2;
   }
-  Results results(arguments.bases > 0 && !arguments.without_fault ? fs::path(arguments.work) / "searches.jsonl" : fs::path("/dev/null"));
+  const char* const kept_in = arguments.guided ? "guided-searches.jsonl" : "searches.jsonl";
+  Results results(arguments.bases > 0 && !arguments.without_fault ? fs::path(arguments.work) / kept_in : fs::path("/dev/null"));
   std::vector<Search> wanted;
   for (const Bug& bug : bugs) {
     const std::vector<Search> searches = searches_for(bug, arguments.bases);

@@ -58,6 +58,7 @@ test('single', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('single_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '1001..2000', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('guided', find_program('python3'), suite: 'sim', timeout: 600, is_parallel: false, args: [files('guided_test.py'), lockstep_exe])
 test('rot', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'rot', '--seeds', '1..300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('checks', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,

@@ -57,6 +57,8 @@ std::string take(const std::string& key, const std::string& value, Arguments& ou
     out.digests = value;
   } else if (key == "json") {
     out.json = true;
+  } else if (key == "guided") {
+    out.guided = true;
   } else if (key == "twice") {
     out.twice = true;
   } else if (key == "stop-at-failure") {
@@ -98,7 +100,7 @@ base::Result<Arguments> parse_arguments(const Program& program, int argc, const 
   out.scenario = program.scenarios.front()->name();
   // What each command takes besides --json.
   const std::map<std::string, std::string> kTakes = {
-      {"sim", "scenario seed seeds jobs without twice stop-at-failure until-oracle time-limit cpu-limit traces digests"},
+      {"sim", "scenario seed seeds jobs without guided twice stop-at-failure until-oracle time-limit cpu-limit traces digests"},
       {"replay", "log until"},
       {"shrink", "output runs"},
       {"report", "output"},
@@ -108,7 +110,7 @@ base::Result<Arguments> parse_arguments(const Program& program, int argc, const 
   if (takes == kTakes.end()) return refuse("there is no command `" + out.command + "`");
   const std::string who = "`" + program.name + " " + out.command + "`";
   cxxopts::Options options(program.name + " " + out.command);
-  options.add_options()("json", "")("twice", "")("stop-at-failure", "")("log", "")("scenario", "", cxxopts::value<std::string>())(
+  options.add_options()("json", "")("guided", "")("twice", "")("stop-at-failure", "")("log", "")("scenario", "", cxxopts::value<std::string>())(
       "seed", "", cxxopts::value<std::string>())("seeds", "", cxxopts::value<std::string>())(
       "jobs", "", cxxopts::value<std::string>())("time-limit", "", cxxopts::value<std::string>())(
       "cpu-limit", "", cxxopts::value<std::string>())("until", "", cxxopts::value<std::string>())("until-oracle", "", cxxopts::value<std::string>())(

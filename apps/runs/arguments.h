@@ -24,6 +24,7 @@ struct Arguments {
   unsigned jobs = 1;
   bool json = false;
   bool twice = false;              // run every seed twice and compare digests
+  bool guided = false;             // of sim: vary the plans that reached a rare mark
   bool stop_at_failure = false;
   bool log = false;                // of replay: the members' log lines
   std::uint64_t until_turn = 0;    // of replay: stop behind this turn and say how everything stands; 0: run to the end

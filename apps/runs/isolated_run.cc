@@ -63,9 +63,7 @@ struct Worker {
   StderrTap said;
 };
 
-}  // namespace
-
-std::string to_json_line(const RunReport& report) {
+Json json_of_report(const RunReport& report) {
   const sim::Outcome& outcome = report.outcome;
   Json json;
   json["seed"] = report.seed;
@@ -99,8 +97,22 @@ std::string to_json_line(const RunReport& report) {
     const auto mark = static_cast<base::Mark>(i);
     if (outcome.marks[mark] > 0) json["marks"][std::string(base::to_text(mark))] = outcome.marks[mark];
   }
-  return json.dump(-1, ' ', true, Json::error_handler_t::replace) + "\n";
+  return json;
 }
+
+std::string json_as_line(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace) + "\n"; }
+
+// Marks go by number here, so this line is for a process of the same program alone.
+std::string worker_line(const RunReport& report) {
+  Json json = json_of_report(report);
+  Json& sightings = json["sightings"] = Json::array();
+  for (const sim::MarkSighting& one : report.outcome.sightings) sightings.push_back({one.mark, one.member, one.at.count()});
+  return json_as_line(json);
+}
+
+}  // namespace
+
+std::string to_json_line(const RunReport& report) { return json_as_line(json_of_report(report)); }
 
 RunReport from_json_line(const std::string& line) {
   const Json json = Json::parse(line);
@@ -135,6 +147,9 @@ RunReport from_json_line(const std::string& line) {
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
     outcome.marks.add(mark, json["marks"].value(std::string(base::to_text(mark)), std::uint64_t{0}));
+  }
+  for (const Json& one : json.value("sightings", Json::array())) {
+    outcome.sightings.push_back({one[0].get<base::Mark>(), one[1].get<std::uint32_t>(), base::Duration(one[2].get<std::int64_t>())});
   }
   return report;
 }
@@ -247,7 +262,9 @@ void run_batch(const sim::Scenario& scenario, const BatchOptions& options, Repor
       }
       worker.said.in_child();
       for (std::uint64_t seed = first; seed <= options.last_seed; seed += step) {
-        write_all(pipe_fds[1], to_json_line(run_here(scenario, scenario.draw_plan(seed), options.twice)));
+        RunReport report = run_here(scenario, scenario.draw_plan(seed), options.twice);
+        report.seed = seed;  // a varied plan may carry another
+        write_all(pipe_fds[1], worker_line(report));
       }
       _exit(0);
     }

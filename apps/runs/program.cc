@@ -16,6 +16,7 @@ std::string usage(const Program& program) {
   return program.name + " sim     [--scenario " + scenarios + "] [--seed N | --seeds A..B] [--jobs N] [--twice] [--stop-at-failure]\n" +
          space + "         [--until-oracle NAME] [--time-limit SECONDS] [--cpu-limit SECONDS] [--traces DIR] [--digests FILE] [--json]\n" +
          space + "         [--without FAULT,FAULT…]   the kinds of docs/fault-model.md\n" +
+         space + "         [--guided]   half of the seeds vary the plan of an earlier run that reached a rare mark\n" +
          program.name + " replay  TRACE [--log] [--json]\n" +
          program.name + " replay  TRACE --until TURN [--log]   how members, disks, clients and messages stand when that turn is over\n" +
          program.name + " shrink  TRACE -o SMALLER [--runs N] [--json]\n" +

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "apps/runs/commands.h"
+#include "apps/runs/guided_batch.h"
 #include "apps/runs/isolated_run.h"
 #include "apps/runs/marks.h"
 #include "apps/runs/progress_line.h"
@@ -62,12 +63,13 @@ struct BudgetTotals {
 
 class Totals final : public ReportListener {
  public:
-  Totals(const Program& program, const Arguments& arguments, const sim::Scenario& scenario)
+  Totals(const Program& program, const Arguments& arguments, const sim::Guided& scenario)
       : program_(program), arguments_(arguments), scenario_(scenario) {}
 
   bool on_report(const RunReport& report) override {
     const sim::Outcome& outcome = report.outcome;
     ++runs_;
+    if (scenario_.is_varied(report.seed)) ++varied_;
     ++verdicts_[std::string(sim::to_text(outcome.verdict.kind))];
     simulated_ += outcome.simulated;
     turns_ += outcome.turns;
@@ -131,6 +133,15 @@ class Totals final : public ReportListener {
     return is_awaited || cpu_seconds_ >= failures_.front().cpu_seconds + kLooksOnForCpuSeconds;
   }
 
+  // A varied plan depends on the seed at which the search began.
+  std::string name_of(std::uint64_t seed) const {
+    return (scenario_.is_varied(seed) ? "guided-" + std::to_string(arguments_.seeds.first) + "-" : "") + std::to_string(seed);
+  }
+  std::string command_for(std::uint64_t seed) const {
+    const std::string seeds = scenario_.is_varied(seed) ? " --guided --seeds " + std::to_string(arguments_.seeds.first) + ".." : " --seed ";
+    return "sim --scenario " + arguments_.scenario + seeds + std::to_string(seed);
+  }
+
   void on_failure(const RunReport& report) {
     progress_.clear();
     Failure failure{report.seed, report.outcome.verdict, {}, cpu_seconds_, simulated_seconds(), runs_};
@@ -138,13 +149,13 @@ class Totals final : public ReportListener {
     if (failures_.size() < 20) {
       std::error_code ignored;  // write_file() reports a directory that cannot be made
       std::filesystem::create_directories(arguments_.traces, ignored);
-      failure.trace = arguments_.traces + "/" + arguments_.scenario + "-" + std::to_string(report.seed) + ".trace.json";
+      failure.trace = arguments_.traces + "/" + arguments_.scenario + "-" + name_of(report.seed) + ".trace.json";
       const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, program_.build};
       if (const base::Status written = write_file(failure.trace, sim::encode(trace)); !written) {
         std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());
         failure.trace.clear();
       }
-      const std::string again = failure.trace.empty() ? "sim --seed " + std::to_string(report.seed) : "replay " + failure.trace;
+      const std::string again = failure.trace.empty() ? command_for(report.seed) : "replay " + failure.trace;
       std::fprintf(stderr, "seed %llu failed (%s, %s): %s\n  again: %s %s\n", static_cast<unsigned long long>(report.seed),
                    std::string(sim::to_text(failure.verdict.kind)).c_str(), failure.verdict.oracle.c_str(),
                    failure.verdict.message.c_str(),
@@ -174,6 +185,7 @@ class Totals final : public ReportListener {
     json["first_seed"] = arguments_.seeds.first;
     json["last_seed"] = arguments_.seeds.last;
     json["runs"] = runs_;
+    if (arguments_.guided) json["varied"] = varied_;
     json["without"] = Json::array();
     for (const io::sim::FaultKind kind : arguments_.without) json["without"].push_back(io::sim::to_text(kind));
     json["verdicts"] = verdicts_;
@@ -225,6 +237,7 @@ class Totals final : public ReportListener {
   void print() const {
     std::printf("%llu runs of %s:", static_cast<unsigned long long>(runs_), arguments_.scenario.c_str());
     for (const auto& verdict : verdicts_) std::printf(" %llu %s", static_cast<unsigned long long>(verdict.second), verdict.first.c_str());
+    if (arguments_.guided) std::printf(", %llu with a varied plan", static_cast<unsigned long long>(varied_));
     if (arguments_.twice) std::printf(", each run twice, %llu with another digest", static_cast<unsigned long long>(nondeterministic_));
     std::printf("\n%.0f simulated seconds in %.1f s (%.1f CPU-s): %.0f simulated s per CPU-s, %.0f turns per CPU-s\n",
                 simulated_seconds(), wall_seconds(), cpu_seconds_, simulated_seconds() / cpu_seconds_,
@@ -259,11 +272,12 @@ class Totals final : public ReportListener {
 
   const Program& program_;
   const Arguments& arguments_;
-  const sim::Scenario& scenario_;
+  const sim::Guided& scenario_;
   const Clock::time_point begin_ = Clock::now();
   ProgressLine progress_{"running", "seeds", !arguments_.json};
   Clock::time_point shown_ = Clock::now();
   std::uint64_t runs_ = 0;
+  std::uint64_t varied_ = 0;  // of them
   std::map<std::string, std::uint64_t> verdicts_;
   std::uint64_t nondeterministic_ = 0;
   base::Duration simulated_{};
@@ -286,8 +300,11 @@ class Totals final : public ReportListener {
 int run_sim(const Program& program, const Arguments& arguments) {
   const sim::Without scenario(scenario_named(program, arguments.scenario), arguments.without);
   warm_up(scenario);
-  Totals totals(program, arguments, scenario);
-  run_batch(scenario, {arguments.seeds.first, arguments.seeds.last, arguments.jobs, arguments.twice, arguments.seconds_max}, totals);
+  sim::Guided plans(scenario);  // varies nothing until a round begins
+  Totals totals(program, arguments, plans);
+  const BatchOptions options{arguments.seeds.first, arguments.seeds.last, arguments.jobs, arguments.twice, arguments.seconds_max};
+  if (arguments.guided) run_guided_batch(plans, options, totals);
+  else run_batch(plans, options, totals);
   return totals.finish();
 }
 
