@@ -40,7 +40,8 @@ bool add_fault_behind(const MarkSighting& sighting, io::sim::Decisions& decision
 Plan varied_plan(Plan plan, const std::vector<MarkSighting>& sightings, base::Mark mark, std::uint64_t seed) {
   io::sim::Decisions decisions(seed);
   std::vector<MarkSighting> of_mark;
-  std::copy_if(sightings.begin(), sightings.end(), std::back_inserter(of_mark), [mark](const MarkSighting& one) { return one.mark == mark; });
+  std::copy_if(sightings.begin(), sightings.end(), std::back_inserter(of_mark),
+               [mark](const MarkSighting& one) { return one.mark == mark; });
   const MarkSighting& sighting = of_mark[decisions.below("guided-sighting", {}, of_mark.size())];
   const bool wants_fault = decisions.below("guided-way", {}, 2) == 0;
   if (!wants_fault || !add_fault_behind(sighting, decisions, plan)) plan.seed = seed;

@@ -17,6 +17,7 @@
 #include "core/base/time.h"
 #include "io/network.h"
 #include "io/sim/node.h"
+#include "sim/etcd/stock_library.h"
 #include "sim/plan.h"
 #include "sim/tenant.h"
 
@@ -29,6 +30,7 @@ struct ClientSetting {
   base::Duration request_timeout{};
   std::set<std::uint32_t> broken;         // servers that nobody has to go by when the faults have ended
   OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
+  Library library = Library::own;
 };
 
 class ClientKind {

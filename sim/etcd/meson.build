@@ -2,7 +2,7 @@
 sim_etcd_deps = [sim_dep, etcd_dep, io_tape_dep, blanking_dep]
 sim_etcd_sources = files(
   'answer_text.cc', 'bound_sizes.cc', 'check_sizes.cc', 'clock_errors.cc', 'command_text.cc', 'extreme_sizes.cc', 'outcome.cc', 'request_text.cc', 'server_choice.cc', 'room_sizes.cc', 'sizes.cc', 'watch_text.cc',
-  'wire_field.cc',
+  'stock_frames.cc', 'stock_library.cc', 'stock_network.cc', 'wire_field.cc',
   'model/alarm_log.cc', 'model/difference.cc', 'model/hash_model.cc', 'model/lease_log.cc', 'model/model.cc', 'model/txn_model.cc', 'model/user_log.cc',
   'model/user_model.cc', 'model/user_records.cc', 'model/watch_log.cc',
   'auth/auth_client.cc', 'auth/auth_clients.cc', 'auth/auth_oracle.cc', 'auth/auth_plan.cc',
@@ -10,7 +10,7 @@ sim_etcd_sources = files(
   'kv/client.cc', 'kv/grpc_line.cc', 'kv/json_line.cc', 'kv/foreign_request.cc', 'kv/foreign_writes.cc', 'kv/inspection.cc', 'kv/kv_clients.cc', 'kv/left_store.cc',
   'kv/kv_oracle.cc', 'kv/operation.cc',
   'kv/store_oracle.cc', 'kv/stream_answer.cc', 'kv/together.cc', 'kv/unfinished.cc', 'kv/wire_request.cc', 'kv/workload.cc',
-  'watch/watch_clients.cc', 'watch/watch_oracle.cc', 'watch/watch_plan.cc', 'watch/watch_stream.cc', 'watch/watched.cc', 'watch/watcher.cc',
+  'watch/side_read.cc', 'watch/watch_clients.cc', 'watch/watch_oracle.cc', 'watch/watch_plan.cc', 'watch/watch_stream.cc', 'watch/watched.cc', 'watch/watcher.cc',
   'lease/caller.cc', 'lease/lease_clients.cc', 'lease/lease_oracle.cc', 'lease/lease_plan.cc', 'lease/lessee.cc',
   'lease/lock_attempt.cc', 'lease/lock_oracle.cc', 'lease/queue_oracle.cc',
   'lease/renewer.cc',
@@ -28,7 +28,7 @@ sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: jud
 sim_etcd_dep = declare_dependency(link_with: sim_etcd_lib, include_directories: root_inc, dependencies: sim_etcd_deps)
 
 test('sim_etcd', executable('sim_etcd_test',
-  'answer_text_test.cc', 'bound_sizes_test.cc', 'clock_errors_test.cc', 'command_text_test.cc', 'extreme_sizes_test.cc', 'outcome_test.cc', 'wire_field_test.cc',
+  'answer_text_test.cc', 'bound_sizes_test.cc', 'clock_errors_test.cc', 'command_text_test.cc', 'extreme_sizes_test.cc', 'outcome_test.cc', 'stock_frames_test.cc', 'wire_field_test.cc',
   'model/hash_model_test.cc', 'model/lease_log_test.cc', 'model/model_test.cc', 'model/txn_model_test.cc', 'model/user_model_test.cc',
   'auth/auth_plan_test.cc', 'backup/backup_oracle_test.cc',
   'kv/foreign_request_test.cc', 'kv/foreign_writes_test.cc', 'kv/kv_lease_test.cc', 'kv/kv_oracle_test.cc', 'kv/operation_test.cc', 'kv/request_line_test.cc',

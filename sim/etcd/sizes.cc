@@ -9,6 +9,8 @@
 #include "sim/etcd/extreme_sizes.h"
 #include "sim/etcd/room_sizes.h"
 
+#include "sim/etcd/stock_library.h"
+
 namespace sim::etcd {
 
 namespace {
@@ -173,7 +175,7 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
     return true;
   }
   if (name == kClientTimeout || name == kVotersMin || name == kWatchWindow) return true;  // the clients' and operators' own
-  if (name == kFirstJsonClient) return true;                                               // likewise
+  if (name == kFirstJsonClient || name == kFirstLibrary) return true;                      // likewise
   if (name == kMembersSpeakTls) return true;                                               // of the network between them
   for (const SizeRange& size : kSizes) {
     if (size.name != name) continue;

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "sim/etcd/backup/saver.h"
+#include "sim/etcd/stock_network.h"
 
 namespace sim::etcd {
 
@@ -16,7 +17,8 @@ base::Result<bool> BackupClients::take(const Operation& line) {
 
 std::unique_ptr<io::sim::Program> BackupClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
-  return std::make_unique<ClientProgram<Saver>>(node, setting, plan_.faults_until, lines_.of(client), oracle_, lines_.is_finished(client));
+  return std::make_unique<StockProgram<Saver>>(node, setting.library, setting, plan_.faults_until, lines_.of(client), oracle_,
+                                               lines_.is_finished(client));
 }
 
 std::optional<Tenant::Waiting> BackupClients::unanswered() const {

@@ -18,6 +18,7 @@ Saver::Saver(const io::World& world, const ClientSetting& setting, base::Duratio
              BackupOracle& oracle, bool& is_finished)
     : world_(world),
       client_(setting.client),
+      library_(setting.library),
       faults_until_(faults_until),
       listener_(setting.listener),
       servers_(world, {setting.servers, faults_until, setting.broken, "saver-server", "saver-next-server"}),
@@ -46,7 +47,7 @@ void Saver::ask() {
   if (listener_ != nullptr) listener_->on_asked({client_, lines_.front().number}, to_text(lines_.front()));
   bytes_.clear();
   floor_ = oracle_.floor();
-  channel_ = std::make_unique<rpc::Channel>(world_, servers_.address(), rpc::ChannelOptions(), nullptr);
+  channel_ = std::make_unique<rpc::Channel>(world_, servers_.address(), channel_options_of(library_), nullptr);
   channel_->open_stream("/etcdserverpb.Maintenance/Snapshot", {}, *this);
   channel_->send(*this, "");
   channel_->half_close(*this);

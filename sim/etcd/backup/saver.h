@@ -40,6 +40,7 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
 
   const io::World& world_;
   const std::uint32_t client_;
+  const Library library_;
   const base::Duration faults_until_;
   OperationListener* const listener_;
   ServerChoice servers_;

@@ -81,7 +81,8 @@ bool Client::wants_to_roam(std::uint32_t number) {
 void Client::dial() {
   rpc::ChannelListener& listener = *this;
   const io::Address& server = options_.servers[server_];
-  channel_ = options_.speaks_json ? make_json_line(world_, server, listener) : make_grpc_line(world_, server, listener);
+  const CallHabits habits{options_.library, options_.calm_from};
+  channel_ = options_.speaks_json ? make_json_line(world_, server, listener) : make_grpc_line(world_, server, listener, habits);
   dial_again_at_ = world_.clock.now() + options_.redial_delay;
 }
 
@@ -128,7 +129,7 @@ void Client::on_status(const rpc::Status& status) {
   }
   // Nobody answered for that long: perhaps nobody is there, as on a connection whose other end lost its power.
   if (status.code == rpc::StatusCode::deadline_exceeded) gives_up_channel_ = true;
-  if (options_.servers.size() > 1 && is_no_answer(status)) {
+  if (options_.servers.size() > 1 && is_no_answer(status) && status.message != kCancelledByCaller) {
     gives_up_channel_ = true;
     go_elsewhere(asked_.number);
   }

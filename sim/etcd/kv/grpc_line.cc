@@ -1,4 +1,5 @@
 #include <iterator>
+#include <string>
 #include <string_view>
 
 #include "sim/etcd/kv/request_line.h"
@@ -10,16 +11,23 @@ namespace {
 // Stock clients say which API they speak; metrics count them by that. Any text is one, if it is UTF-8: here with the last character that there is.
 constexpr std::string_view kApiVersions[] = {"", "3.7", "3.7 \\ \"\xf4\x8f\xbf\xbf\""};
 
-class GrpcLine final : public RequestLine {
+class GrpcLine final : public RequestLine, private io::Timer {
  public:
-  GrpcLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener)
-      : version_(kApiVersions[io::below(world.random.draw("client-api-version", {}), std::size(kApiVersions))]),
-        channel_(world, address, rpc::ChannelOptions{}, &listener) {}
+  GrpcLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener, const CallHabits& habits)
+      : world_(world),
+        habits_(habits),
+        version_(kApiVersions[io::below(world.random.draw("client-api-version", {}), std::size(kApiVersions))]),
+        channel_(world, address, channel_options_of(habits.library), &listener) {}
+  ~GrpcLine() override { world_.clock.disarm(*this); }
 
   bool is_closed() const override { return channel_.is_closed(); }
   void ask(const WireRequest& request, base::Instant deadline, rpc::ClientCall& call) override {
     rpc::CallOptions options;
-    options.deadline = deadline;
+    world_.clock.disarm(*this);
+    call_ = &call;
+    if (tells_deadlines()) options.deadline = deadline;
+    else world_.clock.arm(*this, deadline);
+    if (habits_.library == Library::go) cancel_by_chance();
     if (!version_.empty()) options.metadata.emplace_back("client-api-version", version_);
     if (!request.is_stream) return channel_.unary(request.path, request.bytes, options, call);
     channel_.open_stream(request.path, options, call);
@@ -28,14 +36,38 @@ class GrpcLine final : public RequestLine {
   }
 
  private:
+  bool tells_deadlines() const { return habits_.library == Library::own || habits_.library == Library::go; }
+
+  void cancel_by_chance() {
+    constexpr std::uint64_t kOneIn = 16;
+    constexpr std::uint64_t kDelayDoublings = 10;  // from 20 microseconds to 10 milliseconds
+    const base::Instant now = world_.clock.now();
+    const auto instant = static_cast<std::uint64_t>(now.since_start().count());
+    if (now.since_start() >= habits_.cancels_until || io::below(world_.random.draw("client-cancels", {instant}), kOneIn) != 0) return;
+    const std::uint64_t doublings = io::below(world_.random.draw("client-cancels-after", {instant}), kDelayDoublings);
+    world_.clock.arm(*this, now + std::chrono::microseconds(20) * (1 << doublings));
+  }
+
+  // The server learns of it by a reset alone.
+  void on_timer() override {
+    if (!call_->handle.is_open()) return;
+    channel_.cancel(*call_);
+    call_->on_status(tells_deadlines() ? rpc::Status{rpc::StatusCode::cancelled, std::string(kCancelledByCaller)}
+                                       : rpc::Status{rpc::StatusCode::deadline_exceeded, "the caller waits no longer"});
+  }
+
+  const io::World& world_;
+  const CallHabits habits_;
+  rpc::ClientCall* call_ = nullptr;  // the newest
   const std::string_view version_;
   rpc::Channel channel_;
 };
 
 }  // namespace
 
-std::unique_ptr<RequestLine> make_grpc_line(const io::World& world, const io::Address& address, rpc::ChannelListener& listener) {
-  return std::make_unique<GrpcLine>(world, address, listener);
+std::unique_ptr<RequestLine> make_grpc_line(const io::World& world, const io::Address& address, rpc::ChannelListener& listener,
+                                            const CallHabits& habits) {
+  return std::make_unique<GrpcLine>(world, address, listener, habits);
 }
 
 }  // namespace sim::etcd

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/stock_network.h"
 
 namespace sim::etcd {
 
@@ -31,12 +32,15 @@ std::unique_ptr<io::sim::Program> KvClients::start(io::sim::Node& node, ClientSe
   options.removals = &removals_;
   const std::uint32_t client = setting.client;
   options.speaks_json = speaks_json(plan_, client);
+  if (options.speaks_json) setting.library = Library::own;
+  options.library = setting.library;
   std::vector<ClientOperation> operations = lines_.of(client);
   // The gateway has no RangeStream. A Range reads the same.
   for (ClientOperation& one : operations) {
     if (options.speaks_json && one.operation.kind == OperationKind::stream) one.operation.kind = OperationKind::get;
   }
-  return std::make_unique<ClientProgram<Client>>(node, std::move(options), std::move(operations), oracle_, lines_.is_finished(client));
+  return std::make_unique<StockProgram<Client>>(node, setting.library, std::move(options), std::move(operations), oracle_,
+                                                lines_.is_finished(client));
 }
 
 std::optional<Tenant::Waiting> KvClients::unanswered() const {

@@ -123,6 +123,29 @@ TEST_CASE("a line in JSON ends as a channel does") {
   CHECK_EQ(lines.ask(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest()).substr(0, 12), "!UNAVAILABLE");
 }
 
+TEST_CASE("a line like Go's cancels some calls and goes on, and cancels none in the calm") {
+  Lines lines;
+  etcdserverpb::PutRequest put;
+  put.set_key("k");
+  WireRequest request;
+  request.path = "/etcdserverpb.KV/Put";
+  request.bytes = put.SerializeAsString();
+  for (const base::Duration cancels_until : {base::Duration::max(), base::Duration()}) {
+    Answer call;
+    const auto line = make_grpc_line(lines.client.world(), lines.place, lines.broken, {Library::go, cancels_until});
+    int cancelled = 0;
+    for (int i = 0; i < 200; ++i) {
+      call.status.reset();
+      line->ask(request, lines.client.world().clock.now() + 10s, call);
+      REQUIRE(lines.simulation.run_until([&] { return call.status.has_value(); }, 30s));
+      if (call.status->message == kCancelledByCaller) ++cancelled;
+      else CHECK_EQ(call.status->code, rpc::StatusCode::ok);
+    }
+    CHECK_EQ(cancelled > 0, cancels_until > base::Duration());
+  }
+  CHECK_EQ(lines.broken.disconnected, 0);
+}
+
 TEST_CASE("clients that speak JSON are served through crashes and cut connections, and judged") {
   Plan plan = make_cluster()->draw_plan(3);
   plan.sizes["first_json_client"] = 0;

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "io/random.h"
 #include "sim/etcd/line_words.h"
+#include "sim/etcd/stock_network.h"
 
 namespace sim::etcd {
 
@@ -95,7 +96,7 @@ void Together::on_timer() {
 void Together::begin(const TogetherLine& line) {
   const std::uint64_t server = io::below(world_.random.draw("together-server", {line.number}), setting_.servers.size());
   Batch& batch = batches_.emplace_back();
-  batch.channel = std::make_unique<rpc::Channel>(world_, setting_.servers[server], rpc::ChannelOptions(), nullptr);
+  batch.channel = std::make_unique<rpc::Channel>(world_, setting_.servers[server], channel_options_of(setting_.library), nullptr);
   rpc::CallOptions options;
   options.deadline = world_.clock.now() + setting_.request_timeout;
   for (std::uint32_t i = 0; i < line.requests; ++i) {
@@ -135,7 +136,7 @@ base::Result<bool> TogetherClients::take(const Operation& line) {
 
 std::unique_ptr<io::sim::Program> TogetherClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
-  return std::make_unique<ClientProgram<Together>>(node, setting, lines_.of(client), oracle_);
+  return std::make_unique<StockProgram<Together>>(node, setting.library, setting, lines_.of(client), oracle_);
 }
 
 void TogetherClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

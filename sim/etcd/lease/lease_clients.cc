@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/etcd/kv/kv_clients.h"
+#include "sim/etcd/stock_network.h"
 #include "sim/progress.h"
 
 namespace sim::etcd {
@@ -49,10 +50,11 @@ std::unique_ptr<io::sim::Program> LeaseClients::start(io::sim::Node& node, Clien
   options.listener = setting.listener;
   options.faults_until = plan_.faults_until;
   options.patience = setting.request_timeout;
+  options.library = setting.library;
   options.broken = std::move(setting.broken);
   const std::uint32_t client = setting.client;
-  return std::make_unique<ClientProgram<Lessee>>(node, std::move(options), lines_.of(client), book_, answers_, oracle_,
-                                                 lines_.is_finished(client));
+  return std::make_unique<StockProgram<Lessee>>(node, setting.library, std::move(options), lines_.of(client), book_, answers_, oracle_,
+                                                lines_.is_finished(client));
 }
 
 std::optional<Tenant::Waiting> LeaseClients::unanswered() const {

@@ -16,8 +16,9 @@ constexpr base::Duration kUnansweredMax = std::chrono::seconds(3);
 constexpr base::Duration kLookAgain = std::chrono::minutes(1);
 }  // namespace
 
-Renewer::Renewer(const io::World& world, std::uint32_t client, ServerChoiceOptions servers, LeaseOracle& oracle, RenewerListener& listener)
-    : world_(world), client_(client), server_(world, std::move(servers)), oracle_(oracle), listener_(listener) {}
+Renewer::Renewer(const io::World& world, std::uint32_t client, Library library, ServerChoiceOptions servers, LeaseOracle& oracle,
+                 RenewerListener& listener)
+    : world_(world), client_(client), library_(library), server_(world, std::move(servers)), oracle_(oracle), listener_(listener) {}
 
 Renewer::~Renewer() { world_.clock.disarm(*this); }
 
@@ -41,13 +42,18 @@ void Renewer::go_on() {
   if (!sent_.empty() && now >= silent_until()) go_elsewhere();
   if (kept_.empty()) return;
   base::Instant next = std::max(stalls_until_, open_again_at_);
-  if (now >= next) {
-    if (channel_ == nullptr) open();
+  const bool closes_its_half = library_ == Library::python;
+  if (closes_its_half && handle.is_open()) {
+    if (now >= opened_at_ + kUnansweredMax) return go_elsewhere();
+    next = opened_at_ + kUnansweredMax;
+  } else if (now >= next) {
+    if (!closes_its_half && !handle.is_open()) open();
     next = now + kLookAgain;
     for (auto& [lease, kept] : kept_) {
       if (now >= kept.renew_at) renew(lease, kept);
       next = std::min(next, kept.renew_at);
     }
+    if (closes_its_half && handle.is_open()) channel_->half_close(*this);
   }
   if (!sent_.empty()) next = std::min(next, silent_until());
   world_.clock.arm(*this, next);
@@ -55,6 +61,7 @@ void Renewer::go_on() {
 
 void Renewer::renew(const OperationName& name, Kept& kept) {
   const base::Instant now = world_.clock.now();
+  if (!handle.is_open()) open();
   kept.renew_at = now + kept.habit.every;
   sent_.push_back({name, oracle_.ask({client_, kept.habit.line}, LeaseAsked::renew, kept.lease.id, now.since_start())});
   etcdserverpb::LeaseKeepAliveRequest request;
@@ -65,9 +72,10 @@ void Renewer::renew(const OperationName& name, Kept& kept) {
 // --- the stream -------------------------------------------------------------------------------------
 
 void Renewer::open() {
-  channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), rpc::ChannelOptions{}, nullptr);
+  if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel_options_of(library_), nullptr);
+  opened_at_ = world_.clock.now();
   rpc::CallOptions call;
-  call.metadata.emplace_back("hasleader", "true");
+  if (library_ != Library::python) call.metadata.emplace_back("hasleader", "true");
   channel_->open_stream(kKeepAlivePath, call, *this);
 }
 
@@ -92,7 +100,11 @@ void Renewer::on_calm() {
   if (server_.is_broken()) go_elsewhere();
 }
 
-void Renewer::on_status(const rpc::Status&) { go_elsewhere(); }
+void Renewer::on_status(const rpc::Status& status) {
+  if (status.code != rpc::StatusCode::ok) return go_elsewhere();
+  if (!sent_.empty()) return oracle_.accuse(sent_.front().question, LeaseGuarantee::answered, "its stream ended with OK and without an answer");
+  world_.clock.arm(*this, world_.clock.now());
+}
 
 void Renewer::on_message(std::string_view message) {
   if (sent_.empty()) return oracle_.accuse({{client_, 0}, LeaseAsked::renew, 0, {}, {}}, LeaseGuarantee::answered, "nobody has asked for it");

@@ -1,6 +1,8 @@
 // sim/etcd/lease/renewer.h: keeps leases of a client alive, all over one stream.
 //
 //   no stream -> open (a renewal of each lease at every third of its time) -> broken, or silent -> no stream, to another member …
+//
+// A client like python-etcd3 opens a stream for the renewals that are due, and closes its half at once. It keeps the connection.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +15,7 @@
 #include "io/world.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/server_choice.h"
+#include "sim/etcd/stock_library.h"
 
 namespace sim::etcd {
 
@@ -29,7 +32,8 @@ class RenewerListener {
 class Renewer final : private io::Timer, private rpc::ClientCall {
  public:
   // All references outlive it.
-  Renewer(const io::World& world, std::uint32_t client, ServerChoiceOptions servers, LeaseOracle& oracle, RenewerListener& listener);
+  Renewer(const io::World& world, std::uint32_t client, Library library, ServerChoiceOptions servers, LeaseOracle& oracle,
+          RenewerListener& listener);
   ~Renewer();
 
   struct Habit {
@@ -69,12 +73,14 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
 
   const io::World& world_;
   const std::uint32_t client_;
+  const Library library_;
   ServerChoice server_;
   LeaseOracle& oracle_;
   RenewerListener& listener_;
   std::map<OperationName, Kept> kept_;
-  std::unique_ptr<rpc::Channel> channel_;  // while there is a stream
-  std::deque<Sent> sent_;                  // on it, and not answered
+  std::unique_ptr<rpc::Channel> channel_;
+  std::deque<Sent> sent_;  // on the stream, and not answered
+  base::Instant opened_at_;
   base::Instant stalls_until_;
   base::Instant open_again_at_;
 };

@@ -19,6 +19,7 @@
 #include "sim/etcd/room/room_plan.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/stock_library.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/swarm.h"
 
@@ -84,6 +85,7 @@ class ClusterScenario final : public GroupScenario {
     draw_metrics(decisions, plan);
     draw_together(decisions, plan);
     draw_looks(decisions, plan);
+    draw_libraries(decisions, plan);
     draw_round(decisions, plan);
     return plan;
   }

@@ -235,6 +235,7 @@ class Group final : public Tenant, private CommittedListener {
     for (const Broken& broken : plan_.broken) {
       if (broken.ailment != Ailment::undialled) setting.broken.insert(broken.member);
     }
+    setting.library = library_of(plan_, client);
     setting.listener = teller_.listener();
     const auto kind = std::find_if(kinds_.begin(), kinds_.end(), [&](const std::unique_ptr<ClientKind>& one) { return one->has(client); });
     // A client whose lines were all taken away asks for nothing.

@@ -219,6 +219,7 @@ TEST_CASE("single faults that a trace pins are told, each with its time and whos
 TEST_CASE("it is told to whom a client spoke, also of who watches") {
   Plan plan = told_plan();
   plan.clients = 2;
+  plan.sizes.erase("first_client_library");  // such a watcher also reads
   plan.operations.push_back({1, 0, std::chrono::seconds(1), "watch new *"});
   plan.operations.push_back({1, 1, std::chrono::seconds(3), "watch move"});
   Outcome outcome;

@@ -3,11 +3,12 @@
 #include <utility>
 
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/stock_network.h"
 #include "sim/progress.h"
 
 namespace sim::etcd {
 
-WatchClients::WatchClients(const Plan& plan, const KvOracle& answers, Findings& findings)
+WatchClients::WatchClients(const Plan& plan, KvOracle& answers, Findings& findings)
     : plan_(plan), answers_(answers), oracle_(answers.model(), plan.duration - kCaughtUpWithin, findings), lines_(plan.clients) {}
 
 base::Result<bool> WatchClients::take(const Operation& line) {
@@ -25,8 +26,9 @@ std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, Clien
   options.listener = setting.listener;
   options.faults_until = plan_.faults_until;
   options.window_bytes = watch_window_bytes(plan_);
+  options.library = setting.library;
   options.broken = std::move(setting.broken);
-  return std::make_unique<ClientProgram<Watcher>>(node, std::move(options), lines_.of(setting.client), answers_, oracle_);
+  return std::make_unique<StockProgram<Watcher>>(node, setting.library, std::move(options), lines_.of(setting.client), answers_, oracle_);
 }
 
 void WatchClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -11,7 +11,7 @@ namespace sim::etcd {
 class WatchClients final : public ClientKind {
  public:
   // All references outlive it.
-  WatchClients(const Plan& plan, const KvOracle& answers, Findings& findings);
+  WatchClients(const Plan& plan, KvOracle& answers, Findings& findings);
 
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
@@ -23,7 +23,7 @@ class WatchClients final : public ClientKind {
 
  private:
   const Plan& plan_;
-  const KvOracle& answers_;
+  KvOracle& answers_;
   WatchOracle oracle_;
   ClientLines<ScheduledWatchLine> lines_;
 };

@@ -24,10 +24,11 @@ std::vector<ScheduledWatchLine> by_time(std::vector<ScheduledWatchLine> lines) {
 
 }  // namespace
 
-Watcher::Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, const KvOracle& answers,
+Watcher::Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, KvOracle& answers,
                  WatchOracle& oracle)
     : world_(world), options_(std::move(options)), answers_(answers), oracle_(oracle),
-      server_(world, {options_.servers, options_.faults_until, options_.broken, "watcher-server", "watcher-next-server"}) {
+      server_(world, {options_.servers, options_.faults_until, options_.broken, "watcher-server", "watcher-next-server"}),
+      side_read_(options_.client, answers) {
   const std::vector<ScheduledWatchLine> sorted = by_time(lines);
   lines_.assign(sorted.begin(), sorted.end());
 }
@@ -46,6 +47,7 @@ void Watcher::go_on() {
     do_line(line);
   }
   if (stream_ && unanswered_since_ && is_reading() && now >= *unanswered_since_ + kSilenceMax) go_elsewhere();
+  if (stream_ && owns_.empty() && (options_.library == Library::go || options_.library == Library::node)) close();
   if (!stream_ && !owns_.empty() && now >= open_again_at_) open();
   if (has_paused_ && is_reading()) {
     has_paused_ = false;
@@ -84,7 +86,8 @@ void Watcher::do_line(const ScheduledWatchLine& scheduled) {
       has_paused_ = true;
       if (stream_) channel_->pause_receiving(*this, true);
       return;
-    case WatchLineKind::move: return go_elsewhere();
+    // Stock clients open a new stream on the connection that they have.
+    case WatchLineKind::move: return options_.library != Library::own && scheduled.number % 2 == 0 ? close() : go_elsewhere();
   }
   ASSERT(false && "a kind outside the enumeration");
 }
@@ -125,9 +128,9 @@ void Watcher::forget(std::uint32_t number, OperationEnd end, const std::string& 
 
 void Watcher::open() {
   ASSERT(!stream_);
-  rpc::ChannelOptions channel;
+  rpc::ChannelOptions channel = channel_options_of(options_.library);
   if (options_.window_bytes) channel.stream_window_bytes = static_cast<std::size_t>(*options_.window_bytes);
-  channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel, nullptr);
+  if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel, nullptr);
   stream_.emplace(oracle_, options_.client);
   rpc::CallOptions call;
   // Who is not told that there is no leader waits for one, perhaps on a member that nobody else sees.
@@ -140,7 +143,7 @@ void Watcher::open() {
 }
 
 void Watcher::close() {
-  channel_.reset();
+  if (channel_ != nullptr) channel_->cancel(*this);
   stream_.reset();
   asked_.clear();
   numbers_.clear();
@@ -156,6 +159,8 @@ void Watcher::close() {
 }
 
 void Watcher::go_elsewhere() {
+  if (channel_ != nullptr) side_read_.give_up(*channel_);
+  channel_.reset();
   close();
   server_.go_elsewhere();
 }
@@ -180,6 +185,7 @@ void Watcher::send_cancel(std::int64_t id) {
 void Watcher::ask_whether_anybody_is_there() {
   const base::Instant now = world_.clock.now();
   ask_again_at_ = now + kAskEvery;
+  if (options_.library != Library::own && !is_calm()) side_read_.ask(*channel_);
   if (unanswered_since_ || !is_reading()) return;
   unanswered_since_ = now;
   etcdserverpb::WatchCreateRequest nothing;
@@ -238,8 +244,8 @@ void Watcher::on_canceled(std::uint32_t number, const etcdserverpb::WatchRespons
   if (own.is_unwanted || response.compact_revision() == 0) return forget(number, OperationEnd::answered, "cancelled");
   own.create.set_start_revision(response.compact_revision());
   own.is_asked_for = false;
-  // The id stays taken until it is given back.
-  if (own.create.watch_id() != 0) send_cancel(response.watch_id());
+  // The id stays taken until it is given back. python-etcd3 gives back every id.
+  if (own.create.watch_id() != 0 || options_.library == Library::python) send_cancel(response.watch_id());
   go_on_soon();
 }
 

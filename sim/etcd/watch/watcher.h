@@ -20,6 +20,8 @@
 #include "io/world.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/server_choice.h"
+#include "sim/etcd/stock_library.h"
+#include "sim/etcd/watch/side_read.h"
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/etcd/watch/watch_stream.h"
@@ -39,12 +41,13 @@ struct WatcherOptions {
   base::Duration faults_until{};
   std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
+  Library library = Library::own;
 };
 
 class Watcher final : private io::Timer, private rpc::ClientCall {
  public:
   // Which revisions are old or to come is what anybody was told, as `answers` knows. All references outlive it.
-  Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, const KvOracle& answers,
+  Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, KvOracle& answers,
           WatchOracle& oracle);
   ~Watcher();
   void start() { go_on(); }
@@ -67,7 +70,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall {
   void create(std::uint32_t number, const WatchLine& line);
   void cancel(std::uint32_t number);
   void open();
-  void close();
+  void close();  // the stream; the connection stays
   void go_elsewhere();
   void send(const etcdserverpb::WatchRequest& request);
   void send_create(const etcdserverpb::WatchCreateRequest& create, std::optional<std::uint32_t> number);
@@ -89,6 +92,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall {
   std::map<std::uint32_t, Own> owns_;  // by the line that began it
   ServerChoice server_;
   std::uint64_t streams_ = 0;  // opened
+  SideRead side_read_;
   std::unique_ptr<rpc::Channel> channel_;
   std::optional<WatchStream> stream_;                // while there is one
   std::deque<std::optional<std::uint32_t>> asked_;   // creations on the stream that are not answered; none: nobody watches
