@@ -19,11 +19,13 @@ class Caller::Call final : public rpc::ClientCall {
       : caller_(caller), then_(std::move(then)), patience_(patience), is_stream_(is_stream) {}
 
   void on_message(std::string_view message) override {
+    if (each_) return each_(message);
     answer_ = message;
     if (is_stream_) caller_.on_over(*this, {});  // and this is gone
   }
   void on_status(const rpc::Status& status) override { caller_.on_over(*this, status); }
   void tell(const rpc::Status& status) const { then_(status, answer_); }
+  void follow(std::function<void(std::string_view)> each) { each_ = std::move(each); }
   Patience patience() const { return patience_; }
 
  private:
@@ -31,6 +33,7 @@ class Caller::Call final : public rpc::ClientCall {
   const Then then_;
   const Patience patience_;
   const bool is_stream_;
+  std::function<void(std::string_view)> each_;
   std::string answer_;
 };
 
@@ -63,6 +66,14 @@ void Caller::ask_stream(std::string_view path, const std::string& request, Then 
   Call& call = begin(std::move(then), Patience::usual, true);
   channel_->open_stream(path, options(Patience::usual), call);
   channel_->send(call, request);
+}
+
+void Caller::follow_stream(std::string_view path, const std::string& request, std::function<void(std::string_view answer)> each) {
+  Call& call = begin([](const rpc::Status&, std::string_view) {}, Patience::longer, true);
+  call.follow(std::move(each));
+  channel_->open_stream(path, options(Patience::longer), call);
+  channel_->send(call, request);
+  channel_->half_close(call);
 }
 
 void Caller::on_over(Call& call, const rpc::Status& status) {

@@ -35,6 +35,8 @@ class Caller {
   void ask(std::string_view path, const std::string& request, Then then, Patience patience = Patience::usual);
   // Opens a stream, and leaves with the first answer.
   void ask_stream(std::string_view path, const std::string& request, Then then);
+  // Opens a stream, and stays for as long as its longer patience lasts. `each` gets every answer, and is not told of the end.
+  void follow_stream(std::string_view path, const std::string& request, std::function<void(std::string_view answer)> each);
   // Shown with whatever is asked from now on; empty: none.
   void use_token(std::string token) { token_ = std::move(token); }
   std::uint32_t server() const { return server_.number(); }

@@ -183,10 +183,15 @@ void LockAttempt::ask_who_leads() {
 void LockAttempt::observe() {
   v3electionpb::LeaderRequest request;
   request.set_name(line_.key);
-  client_.caller().ask_stream("/v3electionpb.Election/Observe", request.SerializeAsString(),
-                              [&lines = lines_, question = lines_.ask(lease_), name = line_.key](const rpc::Status& status, std::string_view answer) {
-                                if (const auto led = good_answer<v3electionpb::LeaderResponse>(status, answer)) lines.on_led(question, name, *led);
-                              });
+  const auto each = [&lines = lines_, question = lines_.ask(lease_), name = line_.key,
+                     before = std::optional<v3electionpb::LeaderResponse>()](std::string_view answer) mutable {
+    const auto led = good_answer<v3electionpb::LeaderResponse>({}, answer);
+    if (!led) return;
+    if (before) lines.on_led_next(question, name, *before, *led);
+    else lines.on_led(question, name, *led);
+    before = led;
+  };
+  client_.caller().follow_stream("/v3electionpb.Election/Observe", request.SerializeAsString(), each);
 }
 
 void LockAttempt::resign(Caller::Then then) {

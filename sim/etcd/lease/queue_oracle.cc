@@ -1,5 +1,7 @@
 #include "sim/etcd/lease/queue_oracle.h"
 
+#include <utility>
+
 #include "core/base/text.h"
 
 namespace sim::etcd {
@@ -81,6 +83,23 @@ void QueueOracle::on_led(const Question& question, std::string_view name, const 
   accuse(question, "it was told that " + base::escaped(told.key()) + " leads" + at_revision(revision) + " and says " +
                        base::escaped(told.value()) + ", where " +
                        (first == nullptr ? "nobody leads" : base::escaped(first->key) + " does and says " + base::escaped(first->value)));
+}
+
+void QueueOracle::on_led_next(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& before,
+                              const v3electionpb::LeaderResponse& response) {
+  if (!is_revision(question, response.header().revision(), "it was told who leads")) return;
+  const mvccpb::KeyValue& told = response.kv();
+  const std::string what = "it observed that " + base::escaped(told.key()) + " leads and says " + base::escaped(told.value());
+  const auto is_so = [&](std::int64_t revision) {
+    const ModelKeyValue* const first = revision <= response.header().revision() ? oldest(name, revision) : nullptr;
+    return first != nullptr && first->key == told.key() && first->value == told.value() && first->mod_revision == told.mod_revision();
+  };
+  if (!was_so(question, is_so)) return accuse(question, what + ", which was never so since it asked");
+  const std::pair place(told.create_revision(), told.mod_revision());
+  const std::pair place_before(before.kv().create_revision(), before.kv().mod_revision());
+  if (place < place_before) return accuse(question, what + ", which is older than what it had observed before");
+  // An observer that a compaction overtakes begins anew with the leader of then.
+  if (place == place_before && log_.model().compacted() <= told.mod_revision()) accuse(question, what + " twice");
 }
 
 void QueueOracle::on_proclaimed(const Question& question, const v3electionpb::ProclaimRequest& request,

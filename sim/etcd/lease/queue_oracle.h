@@ -33,8 +33,11 @@ class QueueOracle {
   void on_locked(const Question& question, std::string_view name, std::int64_t lease, const v3lockpb::LockResponse& response);
   void on_unlocked(const Question& question, const std::string& key, const v3lockpb::UnlockResponse& response);
   void on_elected(const Question& question, std::string_view name, std::int64_t lease, const v3electionpb::CampaignResponse& response);
-  // Of Leader, and of each message of Observe.
+  // Of Leader, and of the first message of Observe.
   void on_led(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& response);
+  // Of each later message of Observe. Its header may name a revision at which the leader has gone already.
+  void on_led_next(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& before,
+                   const v3electionpb::LeaderResponse& response);
   void on_proclaimed(const Question& question, const v3electionpb::ProclaimRequest& request,
                      const v3electionpb::ProclaimResponse& response);
   void on_resigned(const Question& question, const v3electionpb::LeaderKey& leader, const v3electionpb::ResignResponse& response);

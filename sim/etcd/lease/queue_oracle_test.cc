@@ -169,4 +169,33 @@ TEST_CASE("nobody is told that there is no leader while there is one, nor that h
   CHECK_EQ(other.oracle.count(), 1);
 }
 
+TEST_CASE("an observer is told leaders in their order, each once") {
+  struct Told {
+    std::string key, value;
+    std::int64_t created, changed;
+  };
+  struct Case {
+    Told before, next;
+    std::string finding;
+  };
+  const Told seven{"a/7", "", 2, 2};
+  const Told eight{"a/8", "hello", 3, 4};
+  for (const Case& c :
+       {Case{seven, eight, ""}, Case{seven, seven, "twice"}, Case{eight, seven, "is older"}, Case{seven, {"a/8", "", 3, 3}, "never so"}}) {
+    WaitingLine line;
+    line.leave("a/7");
+    const auto message = [&line](const Told& told) {
+      auto response = line.at<v3electionpb::LeaderResponse>(5);
+      response.mutable_kv()->set_key(told.key);
+      response.mutable_kv()->set_value(told.value);
+      response.mutable_kv()->set_create_revision(told.created);
+      response.mutable_kv()->set_mod_revision(told.changed);
+      return response;
+    };
+    line.oracle.on_led_next(line.question, "a", message(c.before), message(c.next));
+    CHECK_EQ(line.found().empty(), c.finding.empty());
+    CHECK_MESSAGE(line.found().find(c.finding) != std::string::npos, line.found());
+  }
+}
+
 }  // namespace sim::etcd
