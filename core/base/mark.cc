@@ -76,6 +76,8 @@ Described describe(Mark mark) {
     case Mark::call_refused_for_memory: return {"call_refused_for_memory", member};
     case Mark::connection_ended_for_memory: return {"connection_ended_for_memory", member};
     case Mark::caller_blamed: return {"caller_blamed", group};
+    case Mark::call_refused_as_many_wait: return {"call_refused_as_many_wait", member};
+    case Mark::overdue_requests_put_off: return {"overdue_requests_put_off", member};
     case Mark::message_lost_for_room: return {"message_lost_for_room", group};
     case Mark::peer_silent: return {"peer_silent", group};
     case Mark::lane_opened_anew: return {"lane_opened_anew", group};
@@ -130,12 +132,16 @@ Described describe(Mark mark) {
     case Mark::txn_refused_as_many_wait: return {"txn_refused_as_many_wait", member};
     case Mark::answer_given_in_parts: return {"answer_given_in_parts", member};
     case Mark::tokens_looked_at_later: return {"tokens_looked_at_later", member};
+    case Mark::waiting_client_dropped: return {"waiting_client_dropped", member};
+    case Mark::observer_held_back: return {"observer_held_back", member};
+    case Mark::backup_untaken: return {"backup_untaken", member};
     case Mark::removed_was_told: return {"removed_was_told", change};
     case Mark::group_told_by_others: return {"group_told_by_others", change};
     case Mark::change_at_other_leader: return {"change_at_other_leader", change};
     case Mark::added_id_was_removed: return {"added_id_was_removed", change};
     case Mark::join_list_refused: return {"join_list_refused", change};
     case Mark::call_held_for_token: return {"call_held_for_token", group};
+    case Mark::held_call_refused: return {"held_call_refused", group};
     case Mark::login_repeated: return {"login_repeated", group};
     case Mark::write_of_earlier_rights: return {"write_of_earlier_rights", group};
     case Mark::tokens_lost_at_install: return {"tokens_lost_at_install", group};

@@ -89,7 +89,9 @@ enum class Mark : std::uint8_t {
   connection_ended_for_memory,  // its client took nothing while others waited
 
   // --- core/rpc: HTTP/2 ---
-  caller_blamed,  // told that he breaks its rules: on the way between members a byte may change
+  caller_blamed,              // told that he breaks its rules: on the way between members a byte may change
+  call_refused_as_many_wait,  // on its connection
+  overdue_requests_put_off,   // to the next turn: there are many
 
   // --- core/peer ---
   message_lost_for_room,     // the connection has too much to send
@@ -158,6 +160,9 @@ enum class Mark : std::uint8_t {
   txn_refused_as_many_wait,   // for the worker
   answer_given_in_parts,      // of a write
   tokens_looked_at_later,     // more have run out than a scan takes
+  waiting_client_dropped,     // too many wait for the member to serve
+  observer_held_back,         // it has not taken what it was told of an election
+  backup_untaken,             // and given up
 
   // --- core/etcd: the group ---
   removed_was_told,        // by others, for its own log does not say so
@@ -168,6 +173,7 @@ enum class Mark : std::uint8_t {
 
   // --- core/etcd: users and roles ---
   call_held_for_token,      // the member has not applied that login yet
+  held_call_refused,        // too many bytes wait for that
   login_repeated,           // users or roles changed while the password was checked
   write_of_earlier_rights,  // they changed before it was applied, and it was refused
   tokens_lost_at_install,   // who was logged in has to do it again

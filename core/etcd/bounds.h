@@ -34,13 +34,21 @@ struct Bounds {
   std::uint64_t large_answer_part_bytes = 1U << 20U;  // of this size
 
   // --- users ---
-  std::uint64_t tokens_per_scan = 1000;  // that are looked at in one turn; a scan comes every second
+  std::uint64_t tokens_per_scan = 1000;        // that are looked at in one turn; a scan comes every second
+  std::uint64_t held_call_bytes = 64U << 20U;  // of calls whose login is not applied yet
+
+  // --- clients ---
+  std::uint64_t waiting_clients = 256;  // of one address, before the member serves. Some may have given up, so the oldest goes
+  std::uint64_t observer_untaken_bytes = 64U << 10U;  // an observer of an election that leaves this much gets nothing new
+  std::uint64_t backup_untaken_seconds = 60;          // a backup is given up when its client takes nothing for so long
 
   // --- below core/etcd ---
   std::uint64_t readers_per_turn = 1000;   // replica::Options
   std::uint64_t cut_entries_max = 10'000;  // likewise
   std::uint64_t freed_changes = 10'000;    // sqlite::BackendOptions
   std::uint64_t recent_rows = 1U << 14U;   // likewise
+  std::uint64_t parked_calls = 1000;       // rpc::ServerOptions
+  std::uint64_t overdue_per_turn = 500;    // likewise
 };
 
 }  // namespace etcd

@@ -16,7 +16,6 @@ namespace {
 
 // Frames that a blocked connection may have waiting inside the session: answers without a body, resets, acks.
 constexpr std::size_t kWaitingFramesMax = 10'000;
-constexpr std::size_t kParkedCallsMax = 1'000;
 constexpr std::size_t kWriteBytesMin = 16U << 10U;  // about one frame
 constexpr std::size_t kFeedBytes = 4U << 10U;       // of small requests a hundred
 constexpr base::Duration kLingerTime = std::chrono::seconds(1);
@@ -39,7 +38,7 @@ Connection::Connection(ServerCore& core, std::uint64_t number_, std::unique_ptr<
       core_(core),
       traffic_(traffic),
       stream_(std::move(stream)),
-      unfinished_(core.world.clock, core.memory, core.options.unfinished_bytes_max, core.options.request_timeout),
+      unfinished_(core.world, core.memory, core.options),
       ping_policy_(core.options.keepalive_min_time) {
   core_.memory.add_connection();
   stream_->set_handler(*this);
@@ -325,7 +324,8 @@ bool Connection::is_in_the_way() const {
 void Connection::ask_room(Exchange& call) { wanting_room_.push_back(call.stream_id()); }
 
 bool Connection::park(Exchange& call) {
-  if (parked_.size() >= kParkedCallsMax) {
+  if (parked_.size() >= core_.options.parked_calls_max) {
+    core_.world.observer.reached(base::Mark::call_refused_as_many_wait);
     // It has had no effect, and says so: the client may try it again.
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, call.stream_id(), NGHTTP2_REFUSED_STREAM);
     return false;

@@ -176,6 +176,8 @@ struct ServerOptions {
   HttpLimits http;
   HttpAccess* http_access = nullptr;  // is asked before each page; null: nobody is
   CallWatch* watch = nullptr;         // outlives the server; null: nobody watches
+  std::size_t parked_calls_max = 1000;  // of a connection, that wait for their turn or for room; beyond: REFUSED_STREAM
+  std::size_t overdue_per_turn = 500;   // unfinished requests of a connection that one turn ends
 };
 
 // What a listener is for. Who asks for anything else there is turned away.

@@ -1,13 +1,9 @@
 #include "core/rpc/unfinished.h"
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 
 namespace rpc {
-namespace {
-
-constexpr int kOverduePerTurn = 500;
-
-}  // namespace
 
 bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   remove(request);
@@ -30,11 +26,12 @@ void UnfinishedRequests::take_out(UnfinishedRequest& request) {
 // The timer runs when there may be something to do, not for each request. It looks more often than usual patience needs: that can end.
 void UnfinishedRequests::on_timer() {
   const base::Instant now = clock_.now();
-  for (int count = 0; !requests_.is_empty(); ++count) {
+  for (std::size_t count = 0; !requests_.is_empty(); ++count) {
     UnfinishedRequest& request = requests_.front();
     const base::Duration patience = this->patience();
     const base::Instant due = request.last_part_ + patience;
-    if (now < due || count == kOverduePerTurn) return clock_.arm(*this, std::min(due, now + patience_ / kHaste));
+    if (now >= due && count == overdue_per_turn_) observer_.reached(base::Mark::overdue_requests_put_off);
+    if (now < due || count == overdue_per_turn_) return clock_.arm(*this, std::min(due, now + patience_ / kHaste));
     if (request.is_held_back()) {
       note(request, request.bytes_);  // it has all its time again
     } else {

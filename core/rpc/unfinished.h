@@ -8,6 +8,7 @@
 
 #include "core/base/intrusive_list.h"
 #include "core/base/time.h"
+#include "core/rpc/server.h"
 #include "io/clock.h"
 #include "io/memory_ledger.h"
 
@@ -35,8 +36,13 @@ class UnfinishedRequest : public base::ListNode<UnfinishedRequest> {
 
 class UnfinishedRequests final : private io::Timer {
  public:
-  UnfinishedRequests(io::Clock& clock, io::MemoryLedger& memory, std::size_t bytes_max, base::Duration patience)
-      : clock_(clock), memory_(memory), bytes_max_(bytes_max), patience_(patience) {}
+  UnfinishedRequests(const io::World& world, io::MemoryLedger& memory, const ServerOptions& options)
+      : clock_(world.clock),
+        observer_(world.observer),
+        memory_(memory),
+        bytes_max_(options.unfinished_bytes_max),
+        overdue_per_turn_(options.overdue_per_turn),
+        patience_(options.request_timeout) {}
   ~UnfinishedRequests() { clock_.disarm(*this); }
 
   // Another part has come, and the request holds `bytes` now. False: together they hold too much, and this one has to go. One alone never
@@ -59,8 +65,10 @@ class UnfinishedRequests final : private io::Timer {
   static constexpr int kHaste = 6;  // when memory is short
 
   io::Clock& clock_;
+  io::Observer& observer_;
   io::MemoryLedger& memory_;
   const std::size_t bytes_max_;
+  const std::size_t overdue_per_turn_;
   const base::Duration patience_;
   base::IntrusiveList<UnfinishedRequest> requests_;  // the one that waits longest first
   std::size_t bytes_ = 0;

@@ -44,6 +44,12 @@ constexpr std::array kBounds = {
     BoundRange{"cut_entries_max", 1, 40, &Bounds::cut_entries_max},
     BoundRange{"freed_changes", 1, 20, &Bounds::freed_changes},
     BoundRange{"recent_rows", 1, 8, &Bounds::recent_rows},
+    BoundRange{"held_call_bytes", 1, 64, &Bounds::held_call_bytes},
+    BoundRange{"waiting_clients", 1, 6, &Bounds::waiting_clients},
+    BoundRange{"observer_untaken_bytes", 1, 128, &Bounds::observer_untaken_bytes},
+    BoundRange{"backup_untaken_seconds", 1, 3, &Bounds::backup_untaken_seconds},
+    BoundRange{"parked_calls", 1, 4, &Bounds::parked_calls},
+    BoundRange{"overdue_per_turn", 1, 4, &Bounds::overdue_per_turn},
 };
 
 }  // namespace

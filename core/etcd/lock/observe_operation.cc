@@ -5,15 +5,12 @@
 #include "core/api/kv.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/lock/queue_recipe.h"
 #include "core/etcd/parse.h"
 
 namespace etcd {
-
-namespace {
-constexpr std::size_t kUntakenBytesOfObserverMax = 64U << 10U;  // a client that leaves this much is told no more until it has taken it
-}  // namespace
 
 void ObserveOperation::start(rpc::StreamCall& call) {
   ASSERT(client_ == nullptr);
@@ -68,7 +65,8 @@ void ObserveOperation::watch(Stage stage, const std::string& key, const std::str
 }
 
 void ObserveOperation::mind_room() {
-  if (client_->queued_bytes() < kUntakenBytesOfObserverMax) return;
+  if (client_->queued_bytes() < untaken_bytes_max_) return;
+  observer_.reached(base::Mark::observer_held_back);
   stream_.hold();
   client_->want_room();
 }

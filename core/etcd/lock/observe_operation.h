@@ -10,6 +10,7 @@
 
 #include "core/api/election.pb.h"
 #include "core/api/header.pb.h"
+#include "core/etcd/bounds.h"
 #include "core/etcd/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "io/world.h"
@@ -18,8 +19,9 @@ namespace etcd {
 
 class ObserveOperation final : public rpc::StreamReceiver, private LocalCallListener, private LocalStreamListener {
  public:
-  ObserveOperation(const io::World& world, const LocalServices& services, Pool<ObserveOperation>& pool)
-      : services_(services), pool_(pool), call_(world, *this), stream_(world, *this) {}
+  ObserveOperation(const io::World& world, const LocalServices& services, Pool<ObserveOperation>& pool, const Bounds& bounds = {})
+      : observer_(world.observer), untaken_bytes_max_(bounds.observer_untaken_bytes),
+        services_(services), pool_(pool), call_(world, *this), stream_(world, *this) {}
   void start(rpc::StreamCall& call);
 
  private:
@@ -43,6 +45,8 @@ class ObserveOperation final : public rpc::StreamReceiver, private LocalCallList
   void finish(const rpc::Status& status);
   void reset();
 
+  io::Observer& observer_;
+  const std::uint64_t untaken_bytes_max_;
   const LocalServices& services_;
   Pool<ObserveOperation>& pool_;
   rpc::StreamCall* client_ = nullptr;  // null: idle

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/etcd/request/callers.h"
 #include "storage/mvcc/proto_wire.h"
@@ -21,7 +22,6 @@ constexpr std::uint32_t kVersion = 4;
 constexpr std::size_t kBlobBytes = 32U << 10U;  // as etcd cuts
 constexpr std::size_t kSentAtOnce = 8;          // of them, in a turn
 constexpr base::Duration kLookInterval = std::chrono::seconds(1);
-constexpr base::Duration kUntakenMax = std::chrono::minutes(1);
 
 io::LogField total_bytes(const BackupWriter& file) { return {"total-bytes", static_cast<std::int64_t>(file.size())}; }
 
@@ -142,7 +142,9 @@ void SnapshotOperation::on_timer() {
   const std::size_t untaken = call_->queued_bytes();
   if (untaken < untaken_ || untaken == 0) waits_since_ = now;  // none: the member has no memory for more at the moment
   untaken_ = untaken;
-  if (now - waits_since_ < kUntakenMax) return context_.world.clock.arm(*this, now + kLookInterval);
+  const std::chrono::seconds patience(context_.config.tuning.bounds.backup_untaken_seconds);
+  if (now - waits_since_ < patience) return context_.world.clock.arm(*this, now + kLookInterval);
+  context_.world.observer.reached(base::Mark::backup_untaken);
   on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: the snapshot was given up: its client has taken nothing for a minute"});
 }
 

@@ -11,7 +11,6 @@ namespace etcd {
 namespace {
 
 constexpr std::size_t kSignedMax = 10'000;
-constexpr std::size_t kHeldBytesMax = 64U << 20U;
 
 std::optional<std::string_view> token_of(const rpc::CallContext& call) {
   constexpr std::string_view kBearer = "Bearer ";
@@ -35,7 +34,11 @@ std::optional<base::LogIndex> index_in(std::string_view token) {
 }  // namespace
 
 Callers::Callers(const io::World& world, const ServerConfig& config, StateMachine& machine)
-    : world_(world), config_(config.auth), machine_(machine), tokens_(world, config.auth.token_ttl, config.tuning.bounds.tokens_per_scan) {
+    : world_(world),
+      config_(config.auth),
+      machine_(machine),
+      tokens_(world, config.auth.token_ttl, config.tuning.bounds.tokens_per_scan),
+      held_bytes_max_(config.tuning.bounds.held_call_bytes) {
   machine.set_login_listener(this);
 }
 
@@ -101,7 +104,7 @@ tl::expected<Access, ErrorId> Callers::access_of(const rpc::CallContext& call) {
 }
 
 bool Callers::hold(std::size_t bytes) {
-  if (held_bytes_ + bytes > kHeldBytesMax) return false;
+  if (held_bytes_ + bytes > held_bytes_max_) return false;
   held_bytes_ += bytes;
   return true;
 }

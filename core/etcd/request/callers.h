@@ -57,6 +57,7 @@ class Callers final : private LoginListener {
   const AuthConfig& config_;
   StateMachine& machine_;
   SimpleTokens tokens_;
+  const std::size_t held_bytes_max_;
   std::size_t held_bytes_ = 0;
   std::map<std::string, TokenClaims, std::less<>> signed_;  // tokens of the provider that were found to be right
 };

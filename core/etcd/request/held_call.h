@@ -27,6 +27,7 @@ class HeldCall final : private LinearizableRead {
       : LinearizableRead(context), handler_(handler), pool_(pool) {}
   void start(rpc::UnaryCall& call, std::string_view request) {
     if (!context_.callers.hold(request.size())) {
+      context_.world.observer.reached(base::Mark::held_call_refused);
       pool_.give_back(*this);
       return call.fail(to_status(ErrorId::request_too_many_requests));
     }

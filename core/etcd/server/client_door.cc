@@ -4,15 +4,9 @@
 #include <cstddef>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 
 namespace etcd {
-
-namespace {
-
-// Of one address. A client that gave up may still be among them, so beyond this the oldest goes.
-constexpr std::size_t kWaitingClientsMax = 256;
-
-}  // namespace
 
 // A client whose bytes nobody has read yet.
 class ClientDoor::Waiting final : private io::StreamHandler {
@@ -40,7 +34,7 @@ class ClientDoor::Waiting final : private io::StreamHandler {
 
 class ClientDoor::Place final : public io::Listener, private io::ListenHandler, private io::EndOfTurn {
  public:
-  explicit Place(const io::World& world) : world_(world) {}
+  Place(const io::World& world, std::size_t waiting_max) : world_(world), waiting_max_(waiting_max) {}
   ~Place() override { world_.loop.forget(*this); }
 
   base::Status open(const io::Address& address) {
@@ -59,7 +53,10 @@ class ClientDoor::Place final : public io::Listener, private io::ListenHandler, 
  private:
   void on_accept(std::unique_ptr<io::Stream> stream) override {
     if (handler_ != nullptr && waiting_.empty()) return handler_->on_accept(std::move(stream));
-    if (waiting_.size() == kWaitingClientsMax) waiting_.erase(waiting_.begin());
+    if (waiting_.size() == waiting_max_) {
+      world_.observer.reached(base::Mark::waiting_client_dropped);
+      waiting_.erase(waiting_.begin());
+    }
     waiting_.push_back(std::make_unique<Waiting>(std::move(stream)));
   }
 
@@ -70,17 +67,18 @@ class ClientDoor::Place final : public io::Listener, private io::ListenHandler, 
   }
 
   const io::World& world_;
+  const std::size_t waiting_max_;
   std::unique_ptr<io::Listener> listener_;
   std::vector<std::unique_ptr<Waiting>> waiting_;  // from the oldest
   io::ListenHandler* handler_ = nullptr;           // of who has taken over
 };
 
-ClientDoor::ClientDoor(const io::World& world) : world_(world) {}
+ClientDoor::ClientDoor(const io::World& world, const Bounds& bounds) : world_(world), waiting_max_(bounds.waiting_clients) {}
 ClientDoor::~ClientDoor() = default;
 
 base::Status ClientDoor::open(const std::vector<io::Address>& addresses) {
   for (const io::Address& address : addresses) {
-    auto place = std::make_unique<Place>(world_);
+    auto place = std::make_unique<Place>(world_, waiting_max_);
     if (base::Status opened = place->open(address); !opened) return opened;
     places_.emplace_back(address, std::move(place));
   }

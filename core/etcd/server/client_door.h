@@ -6,11 +6,13 @@
 //   listener:  waiting (clients are kept) -> taken over (they are passed on)
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/etcd/bounds.h"
 #include "io/network.h"
 #include "io/world.h"
 
@@ -18,7 +20,7 @@ namespace etcd {
 
 class ClientDoor final : public io::Network {
  public:
-  explicit ClientDoor(const io::World& world);
+  explicit ClientDoor(const io::World& world, const Bounds& bounds = {});
   ~ClientDoor() override;
 
   // Binds each address. What is bound already stays so after an error.
@@ -37,6 +39,7 @@ class ClientDoor final : public io::Network {
   class Place;
 
   const io::World& world_;
+  const std::size_t waiting_max_;
   std::vector<std::pair<io::Address, std::unique_ptr<Place>>> places_;  // by the address that was asked for
 };
 

@@ -23,6 +23,8 @@ rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& 
   options.keepalive_min_time = config.grpc_keepalive_min_time;
   options.keepalive_interval = config.grpc_keepalive_interval;
   options.keepalive_timeout = config.grpc_keepalive_timeout;
+  options.parked_calls_max = config.tuning.bounds.parked_calls;
+  options.overdue_per_turn = config.tuning.bounds.overdue_per_turn;
   options.http_access = &access;
   // The largest request in JSON: base64 makes four bytes of three.
   if (config.has_json_gateway) options.http.body_bytes_max += options.receive_bytes_max / 2 * 3;

@@ -130,7 +130,7 @@ Server::Impl::Impl(const io::World& world, ServerConfig config, ServerListener& 
       timeouts_(world_.clock, config_.request_timeout()),
       group_news_(world_, *this),
       passwords_(world_.workers, config_.auth.bcrypt_cost),
-      door_(world_),
+      door_(world_, config_.tuning.bounds),
       damage_notice_(world_, *this),
       stopping_(*this) {
   ASSERT(validate(config_).has_value());

@@ -24,6 +24,7 @@ KvOperation reading(const TogetherLine& line, std::uint32_t request) {
   for (std::uint32_t i = 0; i < line.reads; ++i) {
     KvOperation get;
     get.key = "k" + std::to_string((request + i) % line.reads);
+    get.is_serializable = line.is_stale;
     // One of them may be there.
     if (i > 0) get.key.resize(std::max<std::size_t>(get.key.size(), line.key_bytes), '-');
     txn.success.push_back(std::move(get));
@@ -35,20 +36,21 @@ KvOperation reading(const TogetherLine& line, std::uint32_t request) {
 
 std::string to_text(const TogetherLine& line) {
   return std::string(kTogetherWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.reads) + " " +
-         std::to_string(line.key_bytes);
+         std::to_string(line.key_bytes) + (line.is_stale ? " stale" : "");
 }
 
 base::Result<std::optional<TogetherLine>> parse_together_line(const Operation& line) {
   const std::vector<std::string_view> words = split_words(line.what);
   if (words.empty() || words[0] != kTogetherWord) return std::optional<TogetherLine>();
-  TogetherLine out{line.number, line.at, 0, 0, 0};
-  const bool is_read = words.size() == 4 && parse_decimal(words[1], out.requests) && parse_decimal(words[2], out.reads) &&
-                       parse_decimal(words[3], out.key_bytes);
+  TogetherLine out{line.number, line.at, 0, 0, 0, words.back() == "stale"};
+  const bool is_read = words.size() == (out.is_stale ? 5 : 4) && parse_decimal(words[1], out.requests) &&
+                       parse_decimal(words[2], out.reads) && parse_decimal(words[3], out.key_bytes);
   const bool is_fit = out.requests <= kTogetherRequestsMax && out.reads <= kTogetherReadsMax && out.key_bytes <= kTogetherKeyBytesMax;
   if (!is_read || !is_fit) {
     return base::fail(
         base::Code::invalid,
-        "`" + line.what + "` is no `together REQUESTS READS BYTES` with up to 1000 requests, 128 reads in each and keys of 1000 bytes");
+        "`" + line.what +
+            "` is no `together REQUESTS READS BYTES [stale]` with up to 1000 requests, 128 reads in each and keys of 1000 bytes");
   }
   return std::optional<TogetherLine>(out);
 }
@@ -64,6 +66,8 @@ void draw_together(io::sim::Decisions& decisions, Plan& plan) {
     line.requests = 30 + static_cast<std::uint32_t>(decisions.below("plan-together-requests", {i}, 50));
     line.reads = 1 + static_cast<std::uint32_t>(decisions.below("plan-together-reads", {i}, kTogetherReadsMax));
     line.key_bytes = 20 + static_cast<std::uint32_t>(decisions.below("plan-together-key", {i}, 180));
+    // Calls are parked when many come in one read, and the first ones use up the turn.
+    if (i == 1 && plan.sizes.count("parked_calls") > 0) line = {0, line.at, 4 * line.requests, 1 + line.reads % 8, 1, true};
     lines.push_back({plan.clients, static_cast<std::uint32_t>(i), line.at, to_text(line)});
   }
   std::sort(lines.begin(), lines.end(),

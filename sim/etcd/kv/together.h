@@ -1,6 +1,7 @@
 // sim/etcd/kv/together.h: clients that ask for much at once, over one connection, as lines of a trace.
 //
 //   together 60 100 80            sends sixty transactions without waiting for an answer. Each reads a hundred keys, whose names have 80 bytes
+//   together 300 4 1 stale        likewise, but the reads are serializable, so the member serves each as it comes
 //
 // Programs with many threads and one client do that. Answers are judged like all others; who gets none asks for nothing again.
 #pragma once
@@ -30,6 +31,7 @@ struct TogetherLine {
   std::uint32_t requests = 0;
   std::uint32_t reads = 0;      // of each
   std::uint32_t key_bytes = 0;  // of each key
+  bool is_stale = false;
 };
 
 std::string to_text(const TogetherLine& line);

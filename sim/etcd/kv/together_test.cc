@@ -15,9 +15,10 @@ TEST_CASE("a line of requests at once reads back, and one that asks for too much
     bool is_one, is_good;
   };
   constexpr Case cases[] = {
-      {"together 60 100 80", true, true}, {"together 1 0 0", true, true},     {"put k0 10", false, true},
-      {"together 60 100", true, false},   {"together 1001 1 1", true, false}, {"together 1 129 1", true, false},
-      {"together 1 1 1001", true, false}, {"together 1 1 1 1", true, false},  {"together -1 1 1", true, false},
+      {"together 60 100 80", true, true},   {"together 1 0 0", true, true},     {"put k0 10", false, true},
+      {"together 60 100", true, false},     {"together 1001 1 1", true, false}, {"together 1 129 1", true, false},
+      {"together 1 1 1001", true, false},   {"together 1 1 1 1", true, false},  {"together -1 1 1", true, false},
+      {"together 9 1 1 stale", true, true},
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);
