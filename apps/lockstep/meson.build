@@ -83,7 +83,7 @@ test('compare', lockstep_exe, suite: 'long', timeout: 1800,
 # Failures that were repaired: traces/README.md.
 foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91-no-space-for-a-spare-segment',
     'single/seed-26-entries-moved-by-a-start-that-ended', 'single/seed-647-message-lost-before-a-reset', 'single/seed-1897-rename-in-progress-at-kill',
-    'single/seed-2681-turn-on-a-slow-disk', 'cluster/seed-39-hanging-leader',
+    'single/seed-2681-turn-on-a-slow-disk', 'single/seed-143530-inner-page-missed-a-write', 'cluster/seed-39-hanging-leader',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',
     'cluster/seed-54-full-disk-and-full-segment',

@@ -1,6 +1,7 @@
 // One bad bit must not turn time back: damage is found out, at start or when the page is read.
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <span>
 #include <string>
@@ -73,7 +74,7 @@ TEST_CASE("a flipped bit in any page of the database is found, or the page holds
     member.flip_bit("store-1/db", offset);
     if (member.disk().exists("store-1/db-wal").value()) REQUIRE(member.disk().remove("store-1/db-wal"));
   }
-  CHECK_GE(found, pages - 2);  // the pages of the pointer map are not read
+  CHECK_EQ(found, pages);
   REQUIRE(member.open());
 }
 
@@ -90,6 +91,45 @@ TEST_CASE("a page that another page or another generation wrote is found") {
   REQUIRE(member.disk().rename("store-1", "store-2"));
   member.mark().generation = base::StoreGeneration(2);
   CHECK_EQ(full.refused().code, base::Code::damaged);
+}
+
+TEST_CASE("a page that missed a write is found, also when it holds no row") {
+  struct Case {
+    std::uint64_t last_discarded;
+    std::string_view finding;
+  };
+  // A few rows less move others between their leaves, so only the keys of the inner page change. Many rows less free pages.
+  for (const Case& c : {Case{55, "out of order"}, Case{90, "ptr map"}}) {
+    CAPTURE(c.finding);
+    Full full(5);
+    TestMember& member = full.member;
+    const std::string before = member.file("store-1/db");
+    REQUIRE(member.open());
+    for (std::uint64_t id = 50; id <= c.last_discarded; ++id) member.backend().discard(Bucket::key, id);
+    member.put(201, "x");
+    REQUIRE(member.run_until_durable());
+    member.close();
+    const std::string after = member.file("store-1/db");
+    std::string findings;
+    for (std::size_t at = kPageBytes; at < std::min(before.size(), after.size()); at += kPageBytes) {
+      if (before.compare(at, kPageBytes, after, at, kPageBytes) == 0) continue;
+      CAPTURE(at / kPageBytes);
+      if (member.disk().exists("store-1/db-wal").value()) REQUIRE(member.disk().remove("store-1/db-wal"));
+      member.overwrite("store-1/db", at, before.substr(at, kPageBytes));
+      if (const base::Status opened = member.open(); !opened) {
+        CHECK_EQ(opened.error().code, base::Code::damaged);
+        findings += opened.error().detail;
+      } else {  // what a free page holds does not matter
+        for (std::uint64_t id = 1; id <= 201; ++id) {
+          CHECK_EQ(member.backend().read(Bucket::key, id).value().has_value(), id < 50 || id > c.last_discarded);
+        }
+        member.close();
+      }
+      member.overwrite("store-1/db", 0, after);
+    }
+    CHECK_MESSAGE(findings.find(c.finding) != std::string::npos, findings);
+    CHECK(member.open());
+  }
 }
 
 TEST_CASE("what -wal loses is missed: a flipped bit in a frame, a frame header, or the file's end") {

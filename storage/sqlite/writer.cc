@@ -1,5 +1,6 @@
 #include "storage/sqlite/writer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -137,6 +138,20 @@ base::Result<base::Hash128> Writer::visit(RowVisitor& visitor) {
     }
   }
   return sum;
+}
+
+base::Status Writer::check_structure(const Store& store) {
+  base::Result<Statement> check = connection_.prepare("PRAGMA quick_check(1)");
+  if (!check) return base::fail(check.error());
+  const base::Result<bool> row = check->step();
+  if (!row) return base::fail(row.error());
+  ASSERT(*row);
+  std::string finding(check->bytes(0));
+  if (finding == "ok") return {};
+  // SQLite reports a read that failed as a finding, and that is no damage.
+  if (const std::optional<base::Error>& error = Call::current()->error()) return base::fail(*error);
+  std::replace(finding.begin(), finding.end(), '\n', ' ');
+  return base::fail(base::Code::damaged, store.directory() + ": its pages do not fit together (" + finding + ")");
 }
 
 std::optional<Space> Writer::space(Store& store) const {

@@ -56,6 +56,9 @@ class Writer {
 
   // Shows every row to `visitor`, by bucket and id, and returns the sum of their hashes.
   base::Result<base::Hash128> visit(RowVisitor& visitor);
+  // `damaged` when the pages do not fit together. A page that missed a write still matches its checksum. If it holds no rows, their sum
+  // matches too: an inner page of a tree then hides rows from a search, and an old free list gives away pages that are in use.
+  base::Status check_structure(const Store& store);
 
   // As open() says, from the next time on.
   base::Status limit_wal(std::uint64_t wal_bytes_max);

@@ -151,7 +151,7 @@ TEST_CASE("a Range whose rows memory does not have waits for them, and answers t
   fill(test);
   test.let_time_pass();
   test.reopen();
-  test.node().disk_faults().read.tail_per_million = 700'000;
+  test.node().disk_faults().read.tail_per_million = 900'000;
   TestRowWait wait;
   int waited = 0;
   for (const std::string_view get : {"a", "aa", "a..z", "a..z limit=2", "a..z limit=4", "a..z order=2 limit=2", "a..z by=4", "a..z order=1 by=4 limit=3",
