@@ -354,7 +354,10 @@ std::optional<std::string> Volume::durable_bytes(VirtualTime now, std::string_vi
 
 bool Volume::is_intact(VirtualTime now, std::string_view path, std::uint64_t offset, std::uint64_t size) {
   const std::shared_ptr<Inode> file = find_durable(now, path);
-  return file == nullptr || file->is_intact(offset, size);
+  if (file != nullptr && !file->is_intact(offset, size)) return false;
+  // Behind a rename that is not durable the member reads another file than a power loss would leave.
+  const base::Result<std::shared_ptr<Inode>> seen = find_file(path);
+  return !seen || *seen == file || (*seen)->is_intact(offset, size);
 }
 
 bool Volume::is_durable(VirtualTime now, std::string_view path) {
