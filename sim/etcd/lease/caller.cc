@@ -43,7 +43,9 @@ Caller::Caller(const io::World& world, ServerChoiceOptions servers, base::Durati
 Caller::~Caller() = default;
 
 Caller::Call& Caller::begin(Then then, Patience patience, bool is_stream) {
+  if (calls_.empty()) draining_.clear();
   if (channel_ == nullptr || channel_->is_closed()) {
+    if (!calls_.empty()) draining_.push_back(std::move(channel_));
     channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), rpc::ChannelOptions{}, nullptr);
   }
   calls_.push_back(std::make_unique<Call>(*this, std::move(then), patience, is_stream));
@@ -88,6 +90,7 @@ void Caller::on_over(Call& call, const rpc::Status& status) {
 
 void Caller::go_elsewhere() {
   channel_.reset();
+  draining_.clear();
   server_.go_elsewhere();
   // Whoever is told may ask again.
   const std::list<std::unique_ptr<Call>> over = std::exchange(calls_, {});

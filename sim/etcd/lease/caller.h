@@ -54,6 +54,7 @@ class Caller {
   ServerChoice server_;
   const base::Duration patience_;
   std::unique_ptr<rpc::Channel> channel_;
+  std::list<std::unique_ptr<rpc::Channel>> draining_;  // they take no new calls, as after a GOAWAY, and still end those that they have
   std::list<std::unique_ptr<Call>> calls_;
   std::string token_;
 };
