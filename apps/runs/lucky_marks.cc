@@ -14,6 +14,9 @@ constexpr Lucky kLucky[] = {
     {base::Mark::snapshot_not_taken, "somebody is to send a snapshot while he installs one himself"},
     {base::Mark::transferee_left_group, "the next leader is removed in the milliseconds of the hand-over"},
     {base::Mark::range_lost_store, "a snapshot takes the store's place between two parts of one stream"},
+    {base::Mark::recall_failed, "a leader cannot read back the very entries that a lagging member needs next"},
+    {base::Mark::connection_ended_for_memory, "a client takes nothing for half a minute, and others wait for its memory just then"},
+    {base::Mark::backup_untaken, "a client with a small window rests for longer than a member with a small queue waits"},
 };
 
 }  // namespace
