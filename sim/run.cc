@@ -284,7 +284,8 @@ class Engine final : private Truth, private Machines {
         }
         is_over = is_over && progress_.is_reached(milestone);
       });
-      if (!is_over) return look_again();
+      // A fault is not over while bytes that it has delayed are on their way.
+      if (!is_over || sim_.now() < sim_.network().backlog_until()) return look_again();
       sim_.after(kRestsAfter, [this] {
         if (!course_->is_inspecting) begin_rest();
       });

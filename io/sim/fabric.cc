@@ -43,6 +43,12 @@ Link& Fabric::link(const Host& from, const Host& to) {
   return found->second;
 }
 
+VirtualTime Fabric::backlog_until() const {
+  VirtualTime last;
+  for (const auto& [hosts, one] : links_) last = std::max(last, one.busy_until);
+  return last;
+}
+
 void Fabric::set_all_faults(const LinkFaults& faults) {
   default_faults_ = faults;
   for (auto& [ends, link] : links_) {

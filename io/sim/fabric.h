@@ -59,6 +59,8 @@ class Fabric {
   std::uint64_t blocked_dial_count() const { return blocked_dial_count_; }  // connections that did not come about for that
   bool is_cut(const Host& from, const Host& to) { return link(from, to).is_cut; }
   void reset_connections(const Host& one, const Host& other);  // all open ones between the two
+  // A narrow link keeps its pace for the bytes that it has taken, also when it is wide again. The last of them leave then.
+  VirtualTime backlog_until() const;
   std::size_t connection_count() const { return connections_.size(); }
   // Outlives the fabric. Null, as at first: nobody listens.
   void set_wire_listener(WireListener* listener) { wire_listener_ = listener; }

@@ -317,6 +317,19 @@ TEST_CASE("a narrow link carries so many bytes a second, and its writer is held 
   CHECK(pair.sim.run_until([&] { return pair.client.received.size() == bytes.size(); }, 500ms));
 }
 
+TEST_CASE("the backlog of a narrow link outlasts the fault, and the network says until when") {
+  Pair pair;
+  pair.to_server().bytes_per_second = 1000;
+  pair.client.send(pattern(10'000));
+  pair.to_server().bytes_per_second = 0;
+  pair.sim.run_for(9s);
+  CHECK_LT(pair.served().received.size(), 10'000);
+  CHECK(pair.sim.now() < pair.sim.network().backlog_until());
+  pair.sim.run_for(1100ms);
+  CHECK_EQ(pair.served().received.size(), 10'000);
+  CHECK(pair.sim.network().backlog_until() < pair.sim.now());
+}
+
 TEST_CASE("streams share a narrow link, and a few bytes of one do not wait for all of another") {
   Pair pair;
   TestPeer second;
