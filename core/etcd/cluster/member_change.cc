@@ -201,7 +201,7 @@ raft::Configuration target_of(const MemberChange& change, const raft::Configurat
 bool is_done(const MemberChange& change, const raft::Configuration& configuration) {
   const raft::Member* const member = configuration.find(change.id);
   switch (change.kind) {
-    case ChangeKind::add: return member != nullptr;
+    case ChangeKind::add: return member != nullptr && member->is_learner == change.is_learner && context_urls(*member) == change.peer_urls;
     case ChangeKind::remove: return member == nullptr;
     case ChangeKind::update: return member != nullptr && context_urls(*member) == change.peer_urls;
     case ChangeKind::promote: return member != nullptr && !member->is_learner;

@@ -63,7 +63,8 @@ std::optional<ErrorId> objection(const MemberChange& change, const GroupFacts& f
 // The group that it leads to. Requires: objection() had none.
 raft::Configuration target_of(const MemberChange& change, const raft::Configuration& configuration);
 
-// The group is as the change wants it. Ids are never given twice, so nothing but this change can have brought a member that it adds.
+// The group is as the change wants it. The id alone does not prove an addition: the next leader gives the same id to the same URLs
+// within a second, and it may have been asked for a voter in place of a learner.
 bool is_done(const MemberChange& change, const raft::Configuration& configuration);
 
 }  // namespace etcd

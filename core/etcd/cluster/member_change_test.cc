@@ -174,6 +174,15 @@ TEST_CASE("where a change leads, and when it is done") {
   CHECK(updated.find(base::MemberId(3))->is_learner);  // an update promotes nobody
 }
 
+TEST_CASE("an addition is not done by another one that got the same id") {
+  const raft::Configuration before = group("v1 v2 v3").configuration;
+  const MemberChange voter = add("http://new:1");
+  const MemberChange learner = add("http://new:1", true);
+  CHECK_FALSE(is_done(learner, target_of(voter, before)));
+  CHECK_FALSE(is_done(voter, target_of(learner, before)));
+  CHECK_FALSE(is_done(voter, target_of(add("http://moved:1"), before)));
+}
+
 TEST_CASE("a change travels as bytes, and others are refused") {
   const MemberChange change{Kind::update, base::MemberId(7), {"http://a:1", "http://b:1"}, true};
   const std::optional<MemberChange> read = decode_change(encode_change(change));
