@@ -11,9 +11,14 @@
 namespace io::tape {
 
 namespace {
+
+// A member takes a large read apart over several turns, and a blanker does it at once. So many of the worst bytes take it 3 ms.
+constexpr std::size_t kBlankedReadBytesMax = 64U << 10U;
+
 std::uint64_t hash_of(const Address& address) {
   return base::hash64(address.host, address.port + (std::uint64_t{static_cast<std::uint8_t>(address.security)} << 16U));
 }
+
 }  // namespace
 
 class Network::Stream final : public io::Stream, private io::StreamHandler {
@@ -98,6 +103,7 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
 
   ReadResult record_read(std::span<std::byte> into) {
     log_.hand_over_if_many();
+    if (blanker_ != nullptr) into = into.first(std::min(into.size(), kBlankedReadBytesMax));
     const ReadResult result = below_->read(into);
     if (log_.strand().is_over) return result;
     const Record record{Entry::read, id_, 0, result.finished ? 1U : 0U, base::as_text(into.first(result.count))};

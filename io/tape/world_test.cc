@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "io/results.h"
 #include "io/sim/simulation.h"
+#include "io/sim/test_programs.h"
 
 namespace io::tape {
 namespace {
@@ -168,6 +169,15 @@ struct Again final : Driver {
   int mark_count = 0;
 };
 
+struct NothingToBlank final : Blanking {
+  struct Idle final : Blanker {
+    void feed(std::span<char> /*bytes*/) override {}
+  };
+  std::unique_ptr<Blanker> open(Origin /*origin*/) override { return std::make_unique<Idle>(); }
+  bool has_blanked() const override { return false; }
+  std::string_view obstacle() const override { return {}; }
+};
+
 }  // namespace
 
 TEST_CASE("a life is played again from its tape alone, and was not changed by being recorded") {
@@ -198,6 +208,26 @@ TEST_CASE("what a member has shown the witness is the same in a playback") {
   Life life(true, LooksAside::before_the_witness);
   hidden = 2;
   CHECK_EQ(Again(life).playback.difference(), "");
+}
+
+TEST_CASE("a read that has to be blanked is short, and the next one has the rest") {
+  sim::Simulation sim(7);
+  sim::Node& node = sim.add_node("m1");
+  MemoryTape tape;
+  NothingToBlank blanking;
+  Recording recording(node.world(), tape, {.blanking = &blanking});
+  sim::testing::TestServer server;
+  server.listener = recording.world().network.listen({"", 80}, server).value();
+  sim::testing::TestPeer client;
+  client.stream = node.world().network.connect({"m1", 80}, client);
+  sim.run_for(1s);
+  Stream& accepted = *server.peers.at(0)->stream;
+  accepted.pause_reading(true);
+  std::string bytes(100'000, 'x');
+  client.send(bytes);
+  sim.run_for(1s);
+  CHECK_EQ(accepted.read(base::as_writable_bytes(bytes)).count, 65'536);
+  CHECK_EQ(accepted.read(base::as_writable_bytes(bytes)).count, bytes.size() - 65'536);
 }
 
 TEST_CASE("a record has the bytes that the format says, and a part of one is none") {
