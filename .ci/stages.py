@@ -30,11 +30,11 @@ ASAN_ENVIRONMENT = {'ASAN_OPTIONS': 'detect_stack_use_after_return=1:strict_stri
 CLANG = Build('build with Clang', 'build-clang', 'clang++', ('-Dunity=off',), ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd'))
 DIGESTS = Path(__file__).resolve().with_name('digests.py')
 
-# Threads exist only in io/real, TLS included, and in the store's shared index, so only their tests can race.
+# Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
 TSAN = Build('build with TSan', 'build-tsan', 'clang++', ('-Db_sanitize=thread', '-Db_lundef=false', '-Doptimization=1'),
              ('io/real/io_real_test', 'storage/sqlite/sqlite_backend_test', 'storage/sqlite/sqlite_shm_stress_test',
-              'property_tests/worlds/worlds_real_test', 'property_tests/worlds/worlds_tls_real_test'))
-TSAN_TESTS = ('-t', '10', 'io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real')
+              'property_tests/worlds/worlds_real_test', 'property_tests/worlds/worlds_tls_real_test', 'apps/flight/flight_test'))
+TSAN_TESTS = ('-t', '10', 'io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
 
 # Tests of the suite `long`, from the most valuable on. One that is not named here comes after them.
 LONG_GROUPS = ('cluster_long', 'membership_long')
