@@ -11,18 +11,26 @@ import time
 READY = 'ready to serve client requests'
 # Generous: the machine may be busy with other tests.
 START_SECONDS_MAX = 60
+# Descriptors of abstract sockets that are named after the newest ports given out. They end with the process.
+PORT_CLAIMS = []
+PORT_CLAIMS_MAX = 100
 
 
 def free_port():
-    """A port that nobody listens on at this moment, and that no connection is given meanwhile: those begin at 32768."""
+    """A port that nobody listens on at this moment, and that no connection is given meanwhile: those begin at 32768.
+    Neither this test nor one beside it gets the port again while its server is still to start, or is down."""
     while True:
         port = random.randrange(10_000, 32_768)
-        with socket.socket() as probe:
+        with socket.socket() as probe, socket.socket(socket.AF_UNIX) as claim:
             try:
+                claim.bind(f'\0lockstep-test-port-{port}')
                 probe.bind(('127.0.0.1', port))
-                return port
             except OSError:
-                pass  # somebody has it
+                continue  # somebody has it
+            PORT_CLAIMS.append(claim.detach())
+        if len(PORT_CLAIMS) > PORT_CLAIMS_MAX:
+            os.close(PORT_CLAIMS.pop(0))
+        return port
 
 
 def environment(**more):
