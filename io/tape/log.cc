@@ -111,8 +111,10 @@ std::optional<Reply> Log::expect(const Question& question) {
   if (!record) return std::nullopt;
   const bool has_shape = record->entry == question.entry && record->object == question.object && record->asked == question.asked;
   if (has_shape && (record->content == 0 || record->content == hash_of(question.content))) return Reply{record->number, record->bytes};
-  differ("it " + words_of(question.entry, question.object, question.asked) +
-         "; on the tape: " + (has_shape ? "other bytes" : words_of(record->entry, record->object, record->asked)));
+  // By the hash one sees whether two playbacks also differ from each other.
+  const std::string taped = has_shape ? "other bytes than these, whose hash is " + std::to_string(hash_of(question.content))
+                                      : words_of(record->entry, record->object, record->asked);
+  differ("it " + words_of(question.entry, question.object, question.asked) + "; on the tape: " + taped);
   return std::nullopt;
 }
 

@@ -203,6 +203,17 @@ TEST_CASE("what reaches a member past its world is noticed") {
   }
 }
 
+TEST_CASE("two playbacks name the same difference only if they wrote the same bytes") {
+  const auto difference_with = [](int seen) {
+    hidden = 1;
+    Life life(true, LooksAside::to_write_it);
+    hidden = seen;
+    return Again(life).playback.difference();
+  };
+  CHECK_EQ(difference_with(2), difference_with(2));
+  CHECK_NE(difference_with(2), difference_with(3));
+}
+
 TEST_CASE("what a member has shown the witness is the same in a playback") {
   hidden = 1;
   Life life(true, LooksAside::before_the_witness);
