@@ -348,6 +348,8 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
       judges_.users.on_error(asked, status, now());
     }
     if (scheduled.line.verb == AuthVerb::login) return end(scheduled, {});
+    // Each failure moves it on. Of two servers it would always log in at the dead one, and ask the other without a token.
+    if (must_be_decided(scheduled) && is_no_answer(status)) return end(scheduled, status);
     go_on_soon({});  // with the line, whatever came of it
   });
 }
