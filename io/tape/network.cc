@@ -12,7 +12,7 @@ namespace io::tape {
 
 namespace {
 
-// A member takes a large read apart over several turns, and a blanker does it at once. So many of the worst bytes take it 3 ms.
+// A member takes a large read apart over several turns, and a blanker does it at once. 256 KiB of header names would outlast a turn.
 constexpr std::size_t kBlankedReadBytesMax = 64U << 10U;
 
 std::uint64_t hash_of(const Address& address) {
