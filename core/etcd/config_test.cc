@@ -49,6 +49,12 @@ TEST_CASE("contradictions are refused before anything is touched") {
       {"no request", [](ServerConfig& c) { c.max_request_bytes = 0; }, "--max-request-bytes must be >0 (set to 0)"},
       {"a request that no other member would get", [](ServerConfig& c) { c.max_request_bytes = 300'000'000; },
        "--max-request-bytes 300000000 is more than members can send each other: at most 268369920"},
+      {"others, and nothing for them to call",
+       [](ServerConfig& c) {
+         c.initial_cluster.push_back({"second", {"http://second:2380"}});
+         c.listen_peer.clear();
+       },
+       "--listen-peer-urls must name at least one URL: --initial-cluster names other members"},
       {"a URL of two members",
        [](ServerConfig& c) { c.initial_cluster.push_back({"second", {"http://localhost:2380"}}); },
        "--initial-cluster names the URL http://localhost:2380 twice"},

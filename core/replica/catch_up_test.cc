@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/replica/command.h"
 #include "core/replica/counter_machine.h"
 #include "core/replica/replica.h"
 #include "io/sim/simulation.h"
@@ -44,6 +45,10 @@ class FarEnd final : public Transport {
     source_.reset();
     listener_->on_snapshot_over(kLearner, {});
     take(*snapshot_);
+  }
+  void forward(std::string_view command) {
+    const auto record = std::make_shared<const std::string>(encode_command({}, command));
+    listener_->on_message(kLearner, raft::ForwardedProposal{raft_.term(), {{base::EntryKind::command, record}}});
   }
   base::LogIndex last() const { return raft_.log().last().index; }
 
@@ -165,6 +170,24 @@ TEST_CASE("a member for which there is no room on the disk gets another snapshot
   f.far_end.takes_snapshots = true;
   REQUIRE(f.catch_up());
   CHECK_EQ(f.far_end.snapshot_count, 2);
+}
+
+TEST_CASE("a leader that slows writes for a member loses none that are forwarded to it") {
+  constexpr int kForwarded = 20;  // the gate lets so many in
+  CatchUpFixture f(64U << 10U);
+  f.write(200);
+  f.far_end.is_up = true;
+  REQUIRE(f.run_until([&] { return f.far_end.snapshot_count == 1; }));
+  f.write(10);
+  f.far_end.takes_snapshots = true;
+  f.far_end.deliver();
+  f.sim.run_for(300ms);  // it has its snapshot, and takes nothing of the log yet
+  const base::LogIndex all = f.replica->status().applied.plus(kForwarded);
+  for (int i = 0; i < kForwarded; ++i) f.far_end.forward(std::string(4000, 'x'));
+  f.sim.run_for(50ms);
+  REQUIRE_LT(f.replica->status().applied, all);
+  f.sim.run_for(30s);
+  CHECK_EQ(f.replica->status().applied, all);
 }
 
 TEST_CASE("a log that stays half full for members that lag does not ask the store to be durable for each entry") {

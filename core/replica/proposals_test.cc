@@ -85,6 +85,16 @@ TEST_CASE("an abandoned command goes nowhere while it is queued, and nobody is f
   CHECK(f.proposals.is_queue_empty());
 }
 
+TEST_CASE("thousands of abandoned commands leave a queue that no leader empties, and the others stay") {
+  ProposalsFixture f;
+  f.add("first");
+  for (int i = 0; i < 5000; ++i) f.proposals.abandon(f.add("gone"));
+  f.add("last");
+  const Proposals::Batch rest = f.proposals.next_batch(1'000);
+  CHECK_EQ(ProposalsFixture::commands(rest), std::vector<std::string>{"first", "last"});
+  CHECK_LT(rest.queued_count, 2000);
+}
+
 TEST_CASE("whoever is refused may end another one that waits, which then hears nothing") {
   ProposalsFixture f;
   WaitingProposal& first = f.add("first");

@@ -157,6 +157,18 @@ TEST_SUITE("bbolt reader") {
     CHECK(contents.error().code == base::Code::damaged);
   }
 
+  TEST_CASE("a page that goes on behind the end of the file is refused") {
+    std::string bytes = sample({}).bytes();
+    const std::size_t pages = bytes.size() / bbolt::kPageBytes;
+    for (std::size_t page = 2; page < pages; ++page) {
+      const std::size_t begin = page * bbolt::kPageBytes;
+      if (bytes[begin + 8] == 1) bytes[begin + 12] = static_cast<char>(pages - page);  // the overflow of a branch, by one too long
+    }
+    const base::Result<Contents> contents = read_all(bytes);
+    REQUIRE_FALSE(contents.has_value());
+    CHECK_NE(contents.error().detail.find("goes on behind the end of the file"), std::string::npos);
+  }
+
   TEST_CASE("a page that two buckets share is found") {
     TestFile file(Shape{});
     file["one"]["a"] = "1";

@@ -68,6 +68,7 @@ TEST_CASE("what is damaged, what is torn, and what is all right") {
        "damaged wal/0000000000000002.log at offset 5632"},
       {"all batches gone", [](TestLog& log) { log.files.erase(2); log.files.erase(3); log.files[1].replace(4096, 4096, 4096, '\0'); },
        "damaged wal/0000000000000001.log at offset 4096"},
+      {"a segment that begins without the state", [](TestLog& log) { log.add_empty(9); }, "damaged wal/0000000000000003.log at offset 4096"},
       {"an empty batch at the end proves the one before", [](TestLog& log) { log.begin_segment(3); log.add(9); log.add_empty(10); flip(log, 9); },
        "damaged wal/0000000000000003.log at offset 4096"},
   };

@@ -106,6 +106,17 @@ using Lines = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE("the record of a member leaves out a name and client URLs that it does not have") {
+  MachineFixture machine;
+  membershippb::Member member;
+  member.set_id(7);
+  member.mutable_raft_attributes()->add_peer_urls("http://a:1");
+  machine.apply(CommandKind::publish_member, member);
+  const base::Result<Backup> backup = backup_of(machine);
+  REQUIRE(backup.has_value());
+  CHECK(Walk(backup->file).read()["members"] == Records{{"7", R"({"id":7,"peerURLs":["http://a:1"]})"}});
+}
+
 // What etcd 3.7.1 has stored after the same changes (docs/etcd/vectors/small.dump).
 TEST_CASE("records are those that etcd writes, byte for byte") {
   MachineFixture machine;

@@ -97,6 +97,16 @@ TEST_CASE("paths and names of HTTP/2 count by their index too, behind padding an
   CHECK_EQ(blanked(connection("\x85xyzzy", "secret")), connection(counted("AAAAA"), "AAAAAA"));
 }
 
+TEST_CASE("a client that changes the size of its header table still has its secrets blanked") {  // RFC 7541 §6.3
+  for (const std::string& update : {" "s, ">"s, "\x3f\xe1\x1f"s, " \x3f\xe1\x1f"s}) {            // to 0, to 30, to 4096, and twice
+    const auto connection = [&update](const std::string& secret) {
+      const std::string headers = update + '\4' + counted("/etcdserverpb.Auth/Authenticate") + '\0' + counted("token") + counted(secret);
+      return h2_call("/first", "") + h2_frame(1, 4, 3, headers) + h2_frame(0, 1, 3, grpc_message(proto_field(2, secret)));
+    };
+    CHECK_EQ(blanked(connection("secret")), connection("AAAAAA"));
+  }
+}
+
 TEST_CASE("entries of another member say nothing of a token, nor do their checksums, also in parts and on a reverse connection") {
   for (const std::size_t packet_bytes : {5U, 1000U}) {
     const auto lane = [packet_bytes](const std::string& prefix) {

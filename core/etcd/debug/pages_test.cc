@@ -130,6 +130,8 @@ TEST_CASE("profiles are there if they were asked for, one at a time") {
               .answer()
               .starts_with("500 Could not enable CPU profiling: cpu profiling already in use"));
     CHECK(first.answer() == "200 pprof");
+    CHECK_NE(first.peer.received.find("Content-Type: application/octet-stream\r\n"), std::string::npos);
+    CHECK(PageCall(server, "POST", "/debug/pprof/profile?seconds=1").answer().starts_with("405 "));
     CHECK(PageCall(server, "GET", "/debug/pprof/profile?seconds=1&debug=1").answer() == "200 folded");
     {
       PageCall impatient(server, "GET", "/debug/pprof/profile?seconds=5");

@@ -78,5 +78,29 @@ TEST_CASE("an observer that takes nothing is sent no more than fits, and then al
   CHECK(services.watcher == nullptr);
 }
 
+TEST_CASE("an observer whose watch is overtaken by a compaction hears who leads now, and follows again") {
+  io::sim::Simulation sim(1);
+  FakeServices services;
+  Pool<ObserveOperation> pool;
+  testing::FakeStreamCall client;
+  ObserveOperation& operation = pool.take(sim.add_node("m1").world(), services.local, pool);
+  operation.start(client);
+  rpc::StreamReceiver& receiver = operation;
+  receiver.on_message(v3electionpb::LeaderRequest().SerializeAsString());
+  sim.run_for(10ms);
+  REQUIRE(services.watcher != nullptr);
+  etcdserverpb::WatchResponse overtaken;
+  overtaken.set_canceled(true);
+  overtaken.set_compact_revision(9);
+  services.watcher->send(overtaken.SerializeAsString());
+  sim.run_for(10ms);
+  CHECK_EQ(client.messages, 2);
+  REQUIRE(services.watcher != nullptr);
+  services.proclaim(1);
+  sim.run_for(10ms);
+  CHECK_EQ(client.messages, 3);
+  receiver.on_cancelled();
+}
+
 }  // namespace
 }  // namespace etcd

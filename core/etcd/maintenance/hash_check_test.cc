@@ -107,6 +107,23 @@ TEST_CASE("the periodic comparison finds a follower with another value") {
   CHECK_EQ(test.alarms(), std::to_string(test.id) + " ");
 }
 
+TEST_CASE("a member that leads no more compares no more, wherever its comparison stood") {
+  TestCluster cluster(3);
+  for (std::size_t member = 0; member < 3; ++member) cluster[member].config.corrupt_check_time = 1ms;
+  cluster.start();
+  for (int i = 0; i < 30; ++i) {
+    const std::size_t former = cluster.leader();
+    const std::size_t next = (former + 1) % 3;
+    etcdserverpb::MoveLeaderRequest request;
+    request.set_targetid(cluster.id(next));
+    REQUIRE(cluster.call<etcdserverpb::MoveLeaderResponse>(former, "/etcdserverpb.Maintenance/MoveLeader", request).ok());
+    cluster[former].node.observation().log.clear();
+    cluster.sim.run_for(200ms);
+    CHECK(cluster[next].has_logged("finished peer corruption check"));
+    CHECK_FALSE(cluster[former].has_logged("finished peer corruption check"));
+  }
+}
+
 TEST_CASE("the comparison of compactions finds it when the next one comes") {
   Differing test([](ServerConfig& config) {
     config.compact_hash_check = true;

@@ -36,6 +36,13 @@ TEST_CASE("numbers have the form that Go gives them") {
   for (const Case& c : cases) CHECK_EQ(MetricsText::number(c.value), c.text);
 }
 
+TEST_CASE("a summary ends with its sum and its count") {
+  MetricsText text;
+  text.add(MetricsText::Kind::summary, "a", "What it is.", 1, {{"quantile", "0.5"}});
+  text.end_summary("a", 7, 3);
+  CHECK_EQ(text.take(), "# HELP a What it is.\n# TYPE a summary\na{quantile=\"0.5\"} 1\na_sum 7\na_count 3\n");
+}
+
 TEST_CASE("families come by name, each with its help once, and histograms add up") {
   MetricsText text;
   text.gauge("b", "What it is.", 1, {{"a", "x\"\\\n"}, {"b", "y"}});
@@ -129,6 +136,8 @@ TEST_CASE("the page tells what clients and the log have done") {
           "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
           "grpc_server_handled_total{grpc_code=\"InvalidArgument\",grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n",
           "grpc_server_started_total{grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n",
+          "grpc_server_msg_received_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
+          "grpc_server_msg_sent_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
           "lockstep_log_unsynced_entries 0\n",
           "lockstep_store_cleared_revision 0\n",
       }) {

@@ -292,6 +292,18 @@ TEST_CASE("the more watchers learn of the past together, the less a turn gathers
   CHECK_EQ(events_of_first_response(10), 1);
 }
 
+TEST_CASE("old changes that nobody watches count for the bytes of a turn too") {
+  ServerConfig config;
+  config.tuning.watch_slice_bytes = 4'000;
+  WatchFixture f(config);
+  f.test.put("k", "1");
+  f.test.put("other", std::string(5'000, 'x'));
+  f.test.put("k", "2");
+  f.watch->create("k", {}, 2);
+  f.test.sim.run_for(1s);
+  CHECK_EQ(f.watch->responses.size(), 3);  // created, and one for each change
+}
+
 TEST_CASE("a compaction ends a watcher that is too far behind, and says so") {  // §4.6
   ServerConfig config;
   config.tuning.stream_queued_bytes_max = 1'000;
