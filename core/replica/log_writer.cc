@@ -59,6 +59,12 @@ void LogWriter::drop_tail(base::LogIndex from) {
     observer_.reached(base::Mark::promise_never_sent);
     promises_.pop_back();
   }
+  if (from > last_taken()) return;
+  // An acknowledgement that was repeated may wait for the very batch that replaces its entries.
+  std::erase_if(promises_, [&](const Promise& one) {
+    const auto* const reply = std::get_if<raft::AppendReply>(&one.message.message);
+    return one.batch > batch_number_ && reply != nullptr && reply->index >= from;
+  });
 }
 
 bool LogWriter::is_idle() const { return entries_.empty() && !hard_state_ && !store_mark_ && !start_; }

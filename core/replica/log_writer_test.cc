@@ -153,6 +153,18 @@ TEST_CASE("a promise of entries that lost before they were written never leaves"
   CHECK_EQ(f.recovered.entries.back().id, base::EntryId{base::Term(2), base::LogIndex(2)});
 }
 
+TEST_CASE("a repeated promise does not leave behind the batch that replaces its entries") {  // membership, seed 171311
+  LogWriterFixture f;
+  f.accept(1, 1, 5);
+  f.flush();
+  f.accept(1, 5, 5);  // the leader asks again, and something else waits for the next batch
+  f.accept(2, 4, 5);
+  f.run();
+  f.flush();
+  f.run();
+  CHECK_EQ(f.left, std::vector<std::string>{reply(1, 4), reply(2, 4)});
+}
+
 TEST_CASE("what was in a batch when it lost is replaced on the disk by the next one") {
   LogWriterFixture f;
   f.accept(1, 1, 5);
