@@ -91,6 +91,8 @@ const Configuration& Raft::configuration_at(base::LogIndex index) const {
 bool Raft::is_configuration_certain() const {
   const base::LogIndex index = configurations_.back().index;
   if (index <= committed_) return true;
+  // The end of a joint one waits for no newcomer, so it can wait for its commit. Whoever has left may lose its disk then.
+  if (configuration_at(index.previous()).is_joint()) return false;
   const std::vector<base::MemberId> voters = configuration().is_joint() ? configuration().outgoing_voters() : configuration().voters();
   // Who decides alone decides by what is on its disk, whether it leads just now or not.
   if (voters == std::vector<base::MemberId>{options_.self}) return persisted_.index >= index;

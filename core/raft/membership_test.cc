@@ -265,4 +265,22 @@ TEST_CASE("a change is certain when those whom it replaces have it") {
   CHECK(again.is_configuration_certain());
 }
 
+TEST_CASE("the last voter takes the other one for gone only when that is committed") {  // membership, seed 170235
+  RaftFixture two(group({1, 2}), {});
+  two.elect({2});
+  two.persist_all();
+  two.acknowledge(2, 1);
+  two.step(ProposeConfiguration{group({1})});
+  two.persist_all();
+  two.acknowledge(2, 2);
+  Remembered remembered = RaftFixture::remembered(group({1, 2}), {});
+  remembered.hard_state.term = two.raft.term();
+  for (const std::uint64_t index : {1U, 2U, 3U}) remembered.entries.push_back(two.raft.log().at(base::LogIndex(index)));
+  const Raft follower({kSelf, 10, {}, 1U << 20U}, std::move(remembered));
+  CHECK(follower.configuration() == group({1}));
+  CHECK_FALSE(follower.is_configuration_certain());
+  two.persist_all();
+  CHECK(two.raft.is_configuration_certain());
+}
+
 }  // namespace raft
