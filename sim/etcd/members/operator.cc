@@ -411,7 +411,8 @@ void Operator::go_on_adding() {
   roster_.make_room(current_->machine);
   etcdserverpb::MemberAddRequest request;
   request.add_peerurls(peer_url(current_->machine));
-  request.set_islearner(current_->is_learner);
+  // By an old list it may add a twin, which nobody can start. As a voter that one could cost the quorum that its removal needs.
+  request.set_islearner(current_->is_learner || roster_.is_taken(current_->machine));
   ask_for_change("/etcdserverpb.Cluster/MemberAdd", request);
 }
 

@@ -68,6 +68,8 @@ class Roster {
   void on_identified(std::uint32_t machine, base::MemberId member);
   void on_served(std::uint32_t machine) { machines_[machine].has_served = true; }
   bool has_served(std::uint32_t machine) const { return machines_[machine].has_served; }
+  // A member has its files there, and no list has shown that it was removed.
+  bool is_taken(std::uint32_t machine) const { return machines_[machine].is_identified && !machines_[machine].is_gone; }
   // It was started for somebody who has been removed, and has not served, though it may have joined in vain: nobody will tell it.
   bool is_given_up(std::uint32_t machine) const { return machines_[machine].is_gone && !machines_[machine].has_served; }
   // It runs this member, or will.
