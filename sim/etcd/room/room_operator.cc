@@ -64,13 +64,17 @@ void RoomOperator::go_on() {
 
 void RoomOperator::plan_acts(RoomVerb verb) {
   if (verb == RoomVerb::compact || verb == RoomVerb::make) acts_.push_back({Step::compact});
-  if (verb == RoomVerb::defragment || verb == RoomVerb::make) {
-    for (std::uint32_t server = 0; server < members_.size(); ++server) {
-      if (!is_calm() || setting_.broken.count(server) == 0) acts_.push_back({Step::defragment, server});
-    }
-  }
+  if (verb == RoomVerb::defragment || verb == RoomVerb::make) plan_at_each_member(Step::defragment);
   if (verb == RoomVerb::disarm || verb == RoomVerb::make) acts_.push_back({Step::list});
-  if (verb == RoomVerb::raise) acts_.push_back({Step::raise});
+  if (verb != RoomVerb::raise) return;
+  acts_.push_back({Step::raise});
+  plan_at_each_member(Step::look);
+}
+
+void RoomOperator::plan_at_each_member(Step step) {
+  for (std::uint32_t server = 0; server < members_.size(); ++server) {
+    if (!is_calm() || setting_.broken.count(server) == 0) acts_.push_back({step, server});
+  }
 }
 
 void RoomOperator::do_act(const Act& act) {
@@ -81,7 +85,7 @@ void RoomOperator::do_act(const Act& act) {
       return members_[act.server]->ask(kDefragmentPath, {}, [this](const rpc::Status&, std::string_view) { done({}); });
     case Step::list: return list();
     case Step::disarm: return disarm(act.alarm);
-    case Step::look: return look();
+    case Step::look: return look(act.server);
     case Step::raise: return raise();
   }
 }
@@ -128,23 +132,25 @@ void RoomOperator::disarm(const ModelAlarm& alarm) {
     if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer)) {
       judges_.alarms.on_ended(alarm, response, asked_at);
       // Another operator may do the same, who comes too late.
-      if (response.alarms_size() > 0) acts_.push_back({Step::disarm, 0, alarm});
-      acts_.push_back({Step::look});
+      if (response.alarms_size() > 0) {
+        acts_.push_back({Step::disarm, 0, alarm});
+        plan_at_each_member(Step::look);
+      }
     }
     done(status);
   });
 }
 
-// Whether somebody else knows it, too.
-void RoomOperator::look() {
-  caller_.go_elsewhere();
+// Whether that one knows it, too. One that is cut off is the likeliest to say otherwise.
+void RoomOperator::look(std::uint32_t server) {
   const base::LogIndex asked_at = judges_.alarms.committed();
-  caller_.ask(kAlarmPath, etcdserverpb::AlarmRequest().SerializeAsString(),
-              [this, asked_at](const rpc::Status& status, std::string_view answer) {
-                etcdserverpb::AlarmResponse response;
-                if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer)) judges_.alarms.on_listed(response, asked_at);
-                done({});
-              });
+  members_[server]->ask(kAlarmPath, etcdserverpb::AlarmRequest().SerializeAsString(),
+                        [this, asked_at](const rpc::Status& status, std::string_view answer) {
+                          etcdserverpb::AlarmResponse response;
+                          if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer))
+                            judges_.alarms.on_listed(response, asked_at);
+                          done({});
+                        });
 }
 
 void RoomOperator::raise() {

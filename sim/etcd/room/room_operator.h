@@ -46,11 +46,12 @@ class RoomOperator final : private io::Timer {
   void on_timer() override { go_on(); }
   void go_on();
   void plan_acts(RoomVerb verb);
+  void plan_at_each_member(Step step);
   void do_act(const Act& act);
   void compact();
   void list();
   void disarm(const ModelAlarm& alarm);
-  void look();
+  void look(std::uint32_t server);
   void raise();
   void done(const rpc::Status& status);
   bool is_calm() const { return world_.clock.now() >= base::Instant(faults_until_); }
