@@ -14,7 +14,7 @@ Oracles::Oracles(const Truth& truth, Founders founders, base::Duration election_
       durability_(truth, logs_, configurations_, findings),
       raft_(logs_, committed_, findings),
       state_(findings),
-      timer_(truth, election_timeout, findings),
+      timer_(truth, configurations_, election_timeout, findings),
       votes_(truth, configurations_, findings),
       calm_(findings),
       all_{&logs_, &configurations_, &ledger_, &committed_, &changes_, &durability_, &raft_, &state_, &timer_, &votes_, &calm_} {}

@@ -13,6 +13,11 @@ std::string milliseconds(base::Duration time) { return std::to_string(std::chron
 
 void TimerOracle::on_start(std::string_view name) { members_[std::string(name)] = {truth_.now(), std::nullopt}; }
 
+bool TimerOracle::is_sole_voter(std::string_view name) const {
+  const Configurations::Change* const group = configurations_.newest(name);
+  return group != nullptr && is_quorum(group->configuration, {configurations_.id_of(name)});
+}
+
 void TimerOracle::on_event(std::string_view name, const io::Event& event) {
   const auto* vote = std::get_if<io::VoteGiven>(&event);
   const auto* taken = std::get_if<io::PartTaken>(&event);
@@ -24,7 +29,7 @@ void TimerOracle::on_event(std::string_view name, const io::Event& event) {
     return;
   }
   const bool is_sooner = member.voted && now - *member.voted < true_time(least_);
-  if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && now - member.started > kBeginning) {
+  if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && now - member.started > kBeginning && !is_sole_voter(name)) {
     findings_.safety(kName, "member " + std::string(name) + " campaigned " + milliseconds(now - *member.voted) +
                                 " after it had given its vote to another, and waits " + milliseconds(least_) + " at least");
   }

@@ -2,6 +2,7 @@
 //
 // A member that voted for another campaigns no sooner than an election timeout later, unless its leader asks it to (thesis §3.10):
 // else elections get in each other's way. Members in their first seconds are let alone, for they may shorten their first timeout.
+// So is the only voter of its group, who waits for nobody.
 #pragma once
 
 #include <map>
@@ -9,6 +10,7 @@
 #include <string>
 
 #include "core/base/time.h"
+#include "sim/configurations.h"
 #include "sim/oracle.h"
 
 namespace sim {
@@ -17,7 +19,8 @@ class TimerOracle final : public Oracle {
  public:
   static constexpr std::string_view kName = "election timer";
   // `least`: that a member waits, on its own clock; zero: nothing is known. All references outlive the oracle.
-  TimerOracle(const Truth& truth, base::Duration least, Findings& findings) : truth_(truth), least_(least), findings_(findings) {}
+  TimerOracle(const Truth& truth, const Configurations& configurations, base::Duration least, Findings& findings)
+      : truth_(truth), configurations_(configurations), least_(least), findings_(findings) {}
 
   void on_start(std::string_view member) override;
   void on_event(std::string_view member, const io::Event& event) override;
@@ -28,7 +31,10 @@ class TimerOracle final : public Oracle {
     std::optional<base::Duration> voted;  // for another, and has not heard of a leader since; in this incarnation
   };
 
+  bool is_sole_voter(std::string_view name) const;
+
   const Truth& truth_;
+  const Configurations& configurations_;
   const base::Duration least_;
   Findings& findings_;
   std::map<std::string, Member, std::less<>> members_;

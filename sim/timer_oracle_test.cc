@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/test_events.h"
+
 namespace sim {
 
 using namespace std::chrono_literals;
@@ -9,7 +11,13 @@ using namespace std::chrono_literals;
 namespace {
 
 struct TimedWorld final : Truth {
-  TimedWorld() { oracle.on_start("m1"); }
+  explicit TimedWorld(std::string_view members = "m1 m2") : configurations(logs, founders_of(members), findings) {
+    const std::string group = raft::encode(group_of(members));
+    const io::Event began = told_by("m1", recovered({}, 0), group);
+    logs.on_event("m1", began);
+    configurations.on_event("m1", began);
+    oracle.on_start("m1");
+  }
   std::string durable_bytes(std::string_view, std::string_view, std::uint64_t, std::uint64_t) const override { return {}; }
   bool is_store_durable(std::string_view, base::StoreGeneration) const override { return true; }
   base::Duration now() const override { return time; }
@@ -26,7 +34,9 @@ struct TimedWorld final : Truth {
 
   base::Duration time{};
   Findings findings;
-  TimerOracle oracle{*this, 1000ms, findings};
+  GroupLog logs{findings};
+  Configurations configurations;
+  TimerOracle oracle{*this, configurations, 1000ms, findings};
 };
 
 }  // namespace
@@ -37,6 +47,13 @@ TEST_CASE("who campaigns soon after a vote for another is accused") {
   world.take(20s + 100ms, io::Part::candidate);
   CHECK_FALSE(world.is_clean());
   CHECK_EQ(world.findings.verdict().oracle, TimerOracle::kName);
+}
+
+TEST_CASE("the only voter of a group may campaign at once") {
+  TimedWorld world("m1");
+  world.vote(20s);
+  world.take(20s + 15ms, io::Part::candidate);
+  CHECK(world.is_clean());
 }
 
 TEST_CASE("who waits an election timeout is not, on a fast clock either") {

@@ -96,7 +96,8 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-150816-learner-added-as-a-voter', 'membership/seed-160875-login-always-at-the-dead-member',
     'membership/seed-171311-acknowledged-behind-its-replacement',
     'membership/seed-170235-removal-answered-before-its-commit',
-    'membership/seed-171438-twin-added-as-a-voter']
+    'membership/seed-171438-twin-added-as-a-voter',
+    'membership/seed-180340-sole-voter-campaigns-at-once']
   test('replay ' + trace, lockstep_exe, suite: 'sim', args: ['replay', files('../../traces' / trace + '.trace.json')])
 endforeach
 # Up to a turn of it, and beyond its end.
