@@ -1,6 +1,7 @@
 // io/blanking.h: puts fillers in place of the secrets in what a member reads, before a tape keeps it (io/tape).
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -24,6 +25,8 @@ class Blanking {
   virtual bool has_blanked() const = 0;
   // Why bytes had to be wiped so that no member can read them; empty: none had.
   virtual std::string_view obstacle() const = 0;
+  // What the blankers have done since the last call beyond one pass over the bytes, as so many of Work::kilobyte (budget.h).
+  virtual std::uint64_t take_unpaid_kilobytes() = 0;
 
  protected:
   ~Blanking() = default;

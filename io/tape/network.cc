@@ -127,7 +127,12 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
     return {reply->bytes.size(), reply->number != 0};
   }
 
-  void on_readable() override { hear(Entry::readable); }
+  // The blankers' work is paid for behind the handler, so a playback has it from the next input, and needs no record of its own.
+  void on_readable() override {
+    const Network& network = network_;  // the handler may end the stream
+    hear(Entry::readable);
+    if (Blanking* const blanking = network.context_.blanking) network.loop_.budget().pay(Work::kilobyte, blanking->take_unpaid_kilobytes());
+  }
   void on_writable() override { hear(Entry::writable); }
   void on_closed(const base::Error& why) override {
     network_.loop_.input(Entry::closed, id_, to_bytes(why));

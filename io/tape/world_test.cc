@@ -35,6 +35,7 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
     world_.clock.arm(*this, world_.clock.now() + 1ms);
   }
   void stop() { world_.observer.log(Level::info, "stop", {{"rounds", std::int64_t{rounds_}}}); }
+  std::uint64_t kilobytes_paid = 0;  // as it has seen at the ends of turns
 
  private:
   void on_timer() override {
@@ -69,7 +70,10 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
     is_logging_ = false;
     world_.loop.on_next_turn(*this);
   }
-  void on_end_of_turn() override { world_.loop.budget().pay(Work::slice); }
+  void on_end_of_turn() override {
+    world_.loop.budget().pay(Work::slice);
+    kilobytes_paid += world_.loop.budget().count(Work::kilobyte);
+  }
   void on_accept(std::unique_ptr<Stream> stream) override {
     stream_ = std::move(stream);
     stream_->set_handler(*this);
@@ -78,6 +82,7 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
     std::string bytes(64, '\0');
     const ReadResult got = stream_->read(base::as_writable_bytes(bytes));
     static_cast<void>(stream_->write(base::as_bytes(bytes.substr(0, got.count))));
+    world_.loop.at_end_of_turn(*this);
   }
   void on_writable() override {}
   void on_closed(const base::Error& why) override {
@@ -114,9 +119,21 @@ class Client final : public sim::Program, private StreamHandler {
   std::unique_ptr<Stream> stream_;
 };
 
+struct NothingToBlank final : Blanking {
+  struct Idle final : Blanker {
+    void feed(std::span<char> /*bytes*/) override {}
+  };
+  std::unique_ptr<Blanker> open(Origin /*origin*/) override { return std::make_unique<Idle>(); }
+  bool has_blanked() const override { return false; }
+  std::string_view obstacle() const override { return {}; }
+  std::uint64_t take_unpaid_kilobytes() override { return kilobytes_of_each_read; }
+  std::uint64_t kilobytes_of_each_read = 0;
+};
+
 // The life of a member and its tape; none: it was not recorded.
 struct Life final : sim::ProgramFactory {
-  explicit Life(bool records, LooksAside aside = LooksAside::never) : is_recorded(records), looks_aside(aside) {
+  explicit Life(bool records, LooksAside aside = LooksAside::never, Blanking* blanks = nullptr)
+      : is_recorded(records), looks_aside(aside), blanking(blanks) {
     sim::Simulation sim(7);
     sim::Node& member = sim.add_node("m1");
     sim::Node& client = sim.add_node("c1");
@@ -127,7 +144,8 @@ struct Life final : sim::ProgramFactory {
     member.crash(sim::CrashKind::process_kill);
   }
   struct Member final : sim::Program, private EndOfTurn {
-    Member(Life& of, const World& world) : recording(of.is_recorded ? std::make_unique<Recording>(world, of.tape) : nullptr) {
+    Member(Life& of, const World& world) : life(of) {
+      if (life.is_recorded) recording = std::make_unique<Recording>(world, life.tape, RecordingOptions{.blanking = life.blanking});
       busy = std::make_unique<Busy>(recording ? recording->world() : world, of.looks_aside);
       busy->start();
       world.loop.on_next_turn(*this);
@@ -138,8 +156,10 @@ struct Life final : sim::ProgramFactory {
     }
     ~Member() override {
       if (recording) recording->end();
+      life.kilobytes_paid = busy->kilobytes_paid;
       busy.reset();
     }
+    Life& life;
     std::unique_ptr<Recording> recording;
     std::unique_ptr<Busy> busy;
   };
@@ -149,6 +169,8 @@ struct Life final : sim::ProgramFactory {
   }
   const bool is_recorded;
   const LooksAside looks_aside;
+  Blanking* const blanking;
+  std::uint64_t kilobytes_paid = 0;
   base::Hash128 digest;
   MemoryTape tape;
 };
@@ -167,15 +189,6 @@ struct Again final : Driver {
   Playback playback;
   Busy busy;
   int mark_count = 0;
-};
-
-struct NothingToBlank final : Blanking {
-  struct Idle final : Blanker {
-    void feed(std::span<char> /*bytes*/) override {}
-  };
-  std::unique_ptr<Blanker> open(Origin /*origin*/) override { return std::make_unique<Idle>(); }
-  bool has_blanked() const override { return false; }
-  std::string_view obstacle() const override { return {}; }
 };
 
 }  // namespace
@@ -239,6 +252,16 @@ TEST_CASE("a read that has to be blanked is short, and the next one has the rest
   sim.run_for(1s);
   CHECK_EQ(accepted.read(base::as_writable_bytes(bytes)).count, 65'536);
   CHECK_EQ(accepted.read(base::as_writable_bytes(bytes)).count, bytes.size() - 65'536);
+}
+
+TEST_CASE("the turn of a read pays for its blanking, also in a playback") {
+  NothingToBlank blanking;
+  blanking.kilobytes_of_each_read = 3;
+  Life life(true, LooksAside::never, &blanking);
+  CHECK_GE(life.kilobytes_paid, 3 * 100);  // the client says hello a hundred times
+  const Again again(life);
+  CHECK_EQ(again.playback.difference(), "");
+  CHECK_EQ(again.busy.kilobytes_paid, life.kilobytes_paid);
 }
 
 TEST_CASE("a record has the bytes that the format says, and a part of one is none") {

@@ -19,6 +19,7 @@ class Blanking final : public io::Blanking {
   std::unique_ptr<io::Blanker> open(Origin origin) override;
   bool has_blanked() const override { return filler_.has_blanked(); }
   std::string_view obstacle() const override { return filler_.obstacle(); }
+  std::uint64_t take_unpaid_kilobytes() override { return filler_.take_unpaid_kilobytes(); }
   Filler& filler() { return filler_; }
 
  private:

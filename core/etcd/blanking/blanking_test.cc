@@ -107,6 +107,20 @@ TEST_CASE("a client that changes the size of its header table still has its secr
   }
 }
 
+TEST_CASE("each new name of a header is work to pay for, and a known one is not") {
+  Blanking blanking(Scope::secrets);
+  const std::unique_ptr<io::Blanker> blanker = blanking.open(Origin::accepted);
+  const auto unpaid_for = [&](std::string bytes) {
+    blanker->feed(bytes);
+    return blanking.take_unpaid_kilobytes();
+  };
+  const auto header = [](int number) { return '\0' + counted("name-" + std::to_string(number)) + counted(""); };
+  const std::uint64_t of_one = unpaid_for(h2_call("/first", ""));
+  CHECK_GT(of_one, 0);
+  CHECK_EQ(unpaid_for(h2_frame(1, 5, 3, header(1) + header(2) + header(3))), 3 * of_one);
+  CHECK_EQ(unpaid_for(h2_frame(1, 5, 5, header(3) + header(1))), 0);
+}
+
 TEST_CASE("entries of another member say nothing of a token, nor do their checksums, also in parts and on a reverse connection") {
   for (const std::size_t packet_bytes : {5U, 1000U}) {
     const auto lane = [packet_bytes](const std::string& prefix) {

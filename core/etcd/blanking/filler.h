@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "core/base/hash.h"
 
@@ -42,6 +43,9 @@ class Filler {
     if (obstacle_.empty()) obstacle_ = why;
   }
 
+  void owe(std::uint64_t kilobytes) { unpaid_kilobytes_ += kilobytes; }
+  std::uint64_t take_unpaid_kilobytes() { return std::exchange(unpaid_kilobytes_, 0); }
+
   bool has_blanked() const { return has_blanked_; }
   std::string_view obstacle() const { return obstacle_; }
 
@@ -49,6 +53,7 @@ class Filler {
   const Scope scope_;
   bool has_blanked_ = false;
   std::uint64_t count_ = 0;
+  std::uint64_t unpaid_kilobytes_ = 0;
   std::string_view obstacle_;
 };
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t kKnownMax = 32;
 constexpr std::uint64_t kStaticCount = 61;
+constexpr std::uint64_t kKilobytesPerDecoding = 2;  // 400 ns; 256 KiB of names that all differ took 11 ms
 
 // A string literal, as the value of the only field of a block. Empty: it cannot be decoded.
 std::string decoded_literal(std::string_view literal) {
@@ -134,6 +135,7 @@ HeaderBlanker::Field HeaderBlanker::meaning_of_text() {
   for (const auto& known : known_) {
     if (known.first == coded) return known.second;
   }
+  filler_.owe(kKilobytesPerDecoding);
   const std::string text = decoded_literal(coded);
   const Name name = text == ":path" ? Name::path : text.empty() || is_secret_header(rpc::lower(text)) ? Name::secret : Name::other;
   if (known_.size() == kKnownMax) known_.clear();
