@@ -107,6 +107,31 @@ TEST_CASE("a client that changes the size of its header table still has its secr
   }
 }
 
+TEST_CASE("a block of headers that comes again is blanked again, and means what the table says by then") {
+  const std::string login = "/etcdserverpb.Auth/Authenticate";
+  const auto connection = [&login](const std::string& secret) {
+    std::size_t stream = 1;
+    const auto call = [&stream](const std::string& headers, const std::string& second_field) {
+      stream += 2;
+      return h2_frame(1, 4, stream, headers) + h2_frame(0, 1, stream, grpc_message(proto_field(2, second_field)));
+    };
+    const std::pair<std::string, std::string> calls[] = {
+        {"\xbe", "kept"},                   // the newest path of the table
+        {'\x44' + counted(login), secret},  // which is this one from now on
+        {"\xbe", secret},
+        {"\xc0", "kept"},                 // behind the two entries of the login
+        {'\4' + counted(login), secret},  // spelt out
+        {"\xc0\0"s + counted("token") + counted(secret), "kept"},
+    };
+    std::string bytes = h2_call("/etcdserverpb.KV/Range", "");
+    for (const auto& [headers, second_field] : calls) {
+      for (int time = 0; time < 2; ++time) bytes += call(headers, second_field);
+    }
+    return bytes;
+  };
+  CHECK_EQ(blanked(connection("secret")), connection("AAAAAA"));
+}
+
 TEST_CASE("each new name of a header is work to pay for, and a known one is not") {
   Blanking blanking(Scope::secrets);
   const std::unique_ptr<io::Blanker> blanker = blanking.open(Origin::accepted);

@@ -12,6 +12,7 @@ namespace etcd::blanking {
 namespace {
 
 constexpr std::size_t kKnownMax = 32;
+constexpr std::size_t kRepeatableBytesMax = 256;
 constexpr std::uint64_t kStaticCount = 61;
 constexpr std::uint64_t kKilobytesPerDecoding = 2;  // 400 ns; 256 KiB of names that all differ took 11 ms
 
@@ -52,6 +53,19 @@ inline std::span<char> HeaderBlanker::behind_indexed_fields(std::span<char> byte
 }
 
 void HeaderBlanker::feed(std::span<char> bytes) {
+  const std::string_view text(bytes.data(), bytes.size());
+  is_repeatable_ = stage_ == Stage::field && !body_ && text.size() <= kRepeatableBytesMax;
+  if (is_repeatable_ && text == last_.bytes) {
+    body_ = last_.body;
+    return;
+  }
+  walk(bytes);
+  if (!is_repeatable_ || stage_ != Stage::field) return;
+  last_.bytes = text;
+  last_.body = body_;
+}
+
+void HeaderBlanker::walk(std::span<char> bytes) {
   while (!bytes.empty()) {
     if (stage_ == Stage::field) {
       bytes = behind_indexed_fields(bytes);
@@ -61,6 +75,7 @@ void HeaderBlanker::feed(std::span<char> bytes) {
     const bool is_secret = !is_at_name_ && field_.name == Name::secret;
     if (stage_ == Stage::string_head) {
       if (is_secret) bytes.front() &= 0x7f;
+      is_repeatable_ = is_repeatable_ && !is_secret;
       text_[0] = bytes.front();
       text_size_ = 1;
       begin_number(Number::length, take_byte(bytes), 0x7fU);
@@ -125,8 +140,11 @@ void HeaderBlanker::on_string() {
     return;
   }
   if (field_.name == Name::path) body_ = field_.body = meaning_of_text().body;
-  if (is_to_add_) table_[added_++ % kTableMax] = field_;
   stage_ = Stage::field;
+  if (!is_to_add_) return;
+  table_[added_++ % kTableMax] = field_;
+  last_ = {};
+  is_repeatable_ = false;
 }
 
 // As a name, and as a path.

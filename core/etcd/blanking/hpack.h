@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -22,7 +23,7 @@ class HeaderBlanker final : public io::Blanker {
   explicit HeaderBlanker(Filler& filler) : filler_(filler) {}
   void feed(std::span<char> bytes) override;
   // By the last path since the last call.
-  Body take_body() { return std::exchange(body_, {}); }
+  Body take_body() { return std::exchange(body_, {}).value_or(Body()); }
 
  private:
   enum class Name : std::uint8_t { secret, path, other };
@@ -35,6 +36,7 @@ class HeaderBlanker final : public io::Blanker {
   static constexpr std::size_t kTableMax = 128;  // 4096 bytes, at 32 for each entry
 
   Field at(std::uint64_t index) const;
+  void walk(std::span<char> bytes);
   std::span<char> behind_indexed_fields(std::span<char> bytes);
   void on_field(std::uint8_t byte);
   void begin_number(Number what, std::uint8_t byte, unsigned mask);
@@ -46,7 +48,15 @@ class HeaderBlanker final : public io::Blanker {
   std::array<Field, kTableMax> table_{};  // a ring
   std::uint64_t added_ = 0;
   std::vector<std::pair<std::string, Field>> known_;  // by text_: some clients spell the path out in each request
-  Body body_;
+  std::optional<Body> body_;
+
+  // Many clients send one block again and again. Bytes that hold no secret and add nothing to the table need no second look.
+  struct Repeatable {
+    std::string bytes;
+    std::optional<Body> body;
+  };
+  Repeatable last_;             // empty since the table has changed
+  bool is_repeatable_ = false;  // the bytes that are being fed
 
   Stage stage_ = Stage::field;
   Number reading_ = Number::index;
