@@ -186,6 +186,8 @@ TEST_CASE("JSON loses its passwords however it was typed") {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {R"({"password" : "a\"b\\", "name":"password"})", R"({"password" : "AAAAAA", "name":"password"})"},
       {R"({"Password":"x","pa\u0073sword":"y"})", R"({"Password":"A","pa\u0073sword":"A"})"},
+      {R"({"k\u0065\u0079":"YQ==","\u0050\u0061\u0073\u0073word":"x"})", R"({"k\u0065\u0079":"YQ==","\u0050\u0061\u0073\u0073word":"A"})"},
+      {R"({"pa\ssword":"x","pa\u007":"y"})", R"({"pa\ssword":"A","pa\u007":"A"})"},
       {R"({"options":{"no_password":true},"password":null})", R"({"options":{"no_password":true},"password":null})"},
       {R"({"password":4711})", R"({"password":1111})"},
       {R"({"password" "x"})", R"({"password" "A"})"},

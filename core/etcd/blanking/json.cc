@@ -1,6 +1,7 @@
 #include "core/etcd/blanking/json.h"
 
 #include <cctype>
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +12,17 @@ namespace {
 constexpr std::size_t kJsonNameMax = 32;
 
 bool has_letter(std::string_view letters, char letter) { return letters.find(letter) != std::string_view::npos; }
+
+// `\u0065` at the end of a name becomes `e`. The member reads it so, and a filler for a key would change what a replay does.
+void resolve_last_escape(std::string& name) {
+  constexpr std::size_t kEscapeBytes = 6;
+  if (name.size() < kEscapeBytes) return;
+  const std::size_t at = name.size() - kEscapeBytes;
+  const char* const end = name.data() + name.size();
+  unsigned char code = 0;
+  if (name.compare(at, 4, "\\u00") != 0 || std::from_chars(end - 2, end, code, 16).ptr != end) return;
+  name.replace(at, kEscapeBytes, 1, static_cast<char>(std::tolower(code)));
+}
 
 }  // namespace
 
@@ -25,7 +37,7 @@ void JsonBlanker::feed(std::span<char> bytes) {
 JsonBlanker::Holds JsonBlanker::behind_name() const {
   if (name_.starts_with("hashed")) return Holds::hash;
   if (name_ == "no_password" || name_ == "nopassword") return Holds::nothing;
-  // With an escape in it a name could be any.
+  // With an escape that is left in it a name could be any.
   if (name_.find("pass") != std::string::npos || has_letter(name_, '\\')) return Holds::password;
   return name_ == "value" && filler_.blanks_values() ? Holds::value : Holds::nothing;
 }
@@ -65,6 +77,7 @@ void JsonBlanker::in_string(char& letter) {
   const auto code = static_cast<unsigned char>(letter);
   if (holds_ == Holds::nothing) {
     if (name_.size() < kJsonNameMax) name_.push_back(static_cast<char>(std::tolower(code)));
+    if (is_of_escape && !is_behind_backslash_ && digits_left_ == 0) resolve_last_escape(name_);
   } else if (holds_ == Holds::password) {
     filler_.fill(Fill::plain, letter);
   } else if (!is_of_escape && letter != '=') {
