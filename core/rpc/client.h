@@ -52,6 +52,7 @@ class ClientCall {
 struct CallOptions {
   std::optional<base::Instant> deadline;  // sent as grpc-timeout, and enforced here too
   std::vector<std::pair<std::string, std::string>> metadata;
+  bool is_packed = false;  // messages go as gzip, and answers may. Each is packed or unpacked in one go: not for a member's loop
 };
 
 class ChannelListener {

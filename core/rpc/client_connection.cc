@@ -120,8 +120,10 @@ std::size_t ClientConnection::unsent_bytes() const {
 void ClientConnection::start(OpenCall::Kind kind, std::string_view path, std::optional<std::string_view> request,
                              const CallOptions& options, ClientCall& user) {
   auto call = std::make_unique<OpenCall>(*this, world_.clock, user, kind, options_.receive_bytes_max);
+  call->is_packed = options.is_packed;
+  if (call->is_packed) call->reader.accept_packed();
   if (request) {
-    queued_bytes_ += call->queue.push(*request);
+    queued_bytes_ += push(*call, *request);
     call->is_half_closed = true;
   }
   if (options.deadline && *options.deadline <= world_.clock.now()) {
@@ -144,6 +146,10 @@ void ClientConnection::start(OpenCall::Kind kind, std::string_view path, std::op
   wake();
 }
 
+std::size_t ClientConnection::push(OpenCall& call, std::string_view message) {
+  return call.is_packed ? call.queue.push_packed(gzip_.pack({message})) : call.queue.push(message);
+}
+
 bool ClientConnection::submit(OpenCall& call, std::string_view path, const CallOptions& options) {
   const std::string timeout = options.deadline ? format_timeout(*options.deadline - world_.clock.now()) : std::string();
   std::vector<std::string> encoded;
@@ -156,6 +162,7 @@ bool ClientConnection::submit(OpenCall& call, std::string_view path, const CallO
                                      header("content-type", "application/grpc"),
                                      header("user-agent", kUserAgent)};
   if (options.deadline) headers.push_back(header("grpc-timeout", timeout, Copy::value));
+  if (options.is_packed) headers.push_back(header("grpc-encoding", "gzip"));
   for (const auto& [name, value] : options.metadata) {
     encoded.push_back(name.ends_with("-bin") ? base64_encode(value) : value);
     headers.push_back(header(name, encoded.back(), Copy::both));
@@ -177,7 +184,7 @@ void ClientConnection::send(OpenCall& call, std::string_view message, std::size_
   ASSERT(call.kind == OpenCall::Kind::stream);
   ASSERT(!call.is_half_closed);
   if (call.stream_id == 0) return;  // it never reached the connection, and will be told
-  queued_bytes_ += missing_bytes > 0 ? call.queue.push_begin(message, missing_bytes) : call.queue.push(message);
+  queued_bytes_ += missing_bytes > 0 ? call.queue.push_begin(message, missing_bytes) : push(call, message);
   nghttp2_session_resume_data(session_.get(), call.stream_id);  // refused when nothing was deferred: fine
   wake();
 }
@@ -405,8 +412,12 @@ void ClientConnection::on_data(std::int32_t stream_id, std::string_view bytes) {
           reset_stream(stream_id, NGHTTP2_CANCEL);
           return end(*call, {StatusCode::internal, "the server answered with more than one message"});
         }
+        if (step.is_packed && !gunzip_.unpack(step.message, options_.receive_bytes_max)) {
+          reset_stream(stream_id, NGHTTP2_CANCEL);
+          return end(*call, {StatusCode::internal, "grpc: failed to decompress the received message"});
+        }
         call->has_message = true;
-        call->user()->on_message(step.message);
+        call->user()->on_message(step.is_packed ? gunzip_.message() : step.message);
         break;
       case MessageReader::Outcome::too_large:
         reset_stream(stream_id, NGHTTP2_CANCEL);

@@ -15,6 +15,7 @@
 
 #include "core/base/assert.h"
 #include "core/rpc/client.h"
+#include "core/rpc/gzip.h"
 #include "core/rpc/h2.h"
 #include "core/rpc/open_call.h"
 
@@ -98,6 +99,7 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
   ClientConnection* open_predecessor() const;
   void start_session();
   // Queues the request's headers; false when this connection can carry no further call.
+  std::size_t push(OpenCall& call, std::string_view message);
   bool submit(OpenCall& call, std::string_view path, const CallOptions& options);
   void end(OpenCall& call, const Status& status);
   OpenCall& retire(OpenCall& call);
@@ -120,6 +122,8 @@ class ClientConnection final : public io::StreamHandler, public CallOwner, priva
   CallbacksPtr callbacks_;
   SessionPtr session_;
   SessionOutput output_;
+  Gzip gzip_;
+  Gunzip gunzip_;
   std::unique_ptr<io::Stream> stream_;
   Stage stage_ = Stage::connecting;
   bool is_connection_told_ = false;  // to the listener, by this one or by one before it

@@ -76,6 +76,12 @@ Gunzip::Outcome Gunzip::run(std::string_view& packed, std::size_t& work) {
   return Outcome::more;
 }
 
+bool Gunzip::unpack(std::string_view packed, std::size_t size_max) {
+  begin(size_max);
+  std::size_t work = SIZE_MAX;
+  return run(packed, work) == Outcome::whole;
+}
+
 void Gunzip::clear() {
   if (message_.capacity() > kGzipKeptCapacity) {
     base::release(message_);

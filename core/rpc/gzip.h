@@ -32,6 +32,8 @@ class Gunzip {
   void begin(std::size_t size_max);
   // Takes bytes off the front of `packed`, which has all that is left of the message. Each byte read or written costs one of `work`.
   Outcome run(std::string_view& packed, std::size_t& work);
+  // Both at once, however long that takes. False: it is not whole.
+  bool unpack(std::string_view packed, std::size_t size_max);
   std::string_view message() const { return message_; }  // until the next begin() or clear()
   // Empty, keeping a buffer of ordinary size.
   void clear();

@@ -49,6 +49,7 @@ class OpenCall final : private io::Timer {
   SendQueue queue;
   bool wants_room = false;       // the user waits for on_room()
   bool is_half_closed = false;   // by us: nothing follows what is queued
+  bool is_packed = false;
   bool is_paused = false;
   std::size_t unconsumed = 0;    // received bytes for which the stream's window was not opened again
   bool has_message = false;

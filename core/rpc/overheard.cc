@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/rpc/gzip.h"
 #include "core/rpc/h2.h"
 #include "core/rpc/status_wire.h"
 
@@ -13,6 +14,7 @@ namespace rpc {
 namespace {
 
 constexpr std::string_view kHeardPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+constexpr std::size_t kHeardUnpackedBytesMax = 64U << 20U;
 constexpr std::size_t kHeardHeaderBytes = 9;
 constexpr std::size_t kMessageBytesMax = 1U << 30U;
 
@@ -103,11 +105,15 @@ bool Overheard::on_data(Side from, const Frame& frame) {
   const auto found = streams_.find(frame.stream);
   if (found != streams_.end()) {
     Stream& stream = found->second;
+    MessageReader& reader = stream.readers[number_of(from)];
+    reader.accept_packed();
     for (;;) {
-      const MessageReader::Step step = stream.readers[number_of(from)].next(*body);
+      const MessageReader::Step step = reader.next(*body);
       if (step.outcome == MessageReader::Outcome::incomplete) break;
       if (step.outcome != MessageReader::Outcome::message) return false;
-      listener_.on_message(from, stream.call, step.message);
+      Gunzip gunzip;
+      if (step.is_packed && !gunzip.unpack(step.message, kHeardUnpackedBytesMax)) return false;
+      listener_.on_message(from, stream.call, step.is_packed ? gunzip.message() : step.message);
     }
   }
   if ((frame.flags & NGHTTP2_FLAG_END_STREAM) != 0) end(from, frame.stream);

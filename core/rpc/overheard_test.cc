@@ -12,6 +12,7 @@ namespace {
 // Listens on the wire of a cluster, and writes down what was said.
 struct Listener final : io::sim::WireListener, OverheardListener {
   void on_sent(const io::sim::Flow& flow, io::sim::VirtualTime, std::string_view bytes) override {
+    sent_bytes += bytes.size();
     const auto found = connections.try_emplace(flow.connection, *this).first;
     found->second.add(flow.is_of_dialer ? Side::caller : Side::answerer, bytes);
   }
@@ -39,6 +40,7 @@ struct Listener final : io::sim::WireListener, OverheardListener {
 
   std::map<std::uint64_t, Overheard> connections;
   std::vector<std::string> said;
+  std::size_t sent_bytes = 0;
 };
 
 }  // namespace
@@ -55,6 +57,20 @@ TEST_CASE("whoever listens hears requests, answers and how each call ended") {
   REQUIRE(cluster.until([&] { return first.done() && second.done(); }));
   CHECK_EQ(listener.text(),
            "> Unary: hello\n> Fail: no such thing\n< Fail: FAILED_PRECONDITION: no such thing\n< Unary: hello\n< Unary: OK\n");
+}
+
+TEST_CASE("a compressed call has its answer, and whoever listens hears both as they were meant") {
+  Listener listener;
+  Cluster cluster;
+  cluster.sim.network().set_wire_listener(&listener);
+  TestCall call;
+  CallOptions options;
+  options.is_packed = true;
+  cluster.dial().unary("/test.Echo/Unary", std::string(100'000, 'x'), options, call);
+  REQUIRE(cluster.until([&] { return call.done(); }));
+  CHECK_EQ(call.messages, std::vector{std::string(100'000, 'x')});
+  CHECK_EQ(listener.text(), "> Unary: 100000 bytes\n< Unary: 100000 bytes\n< Unary: OK\n");
+  CHECK_LT(listener.sent_bytes, 5000);
 }
 
 TEST_CASE("whoever listens hears long messages once, streams in order, and the metadata of a call") {
