@@ -139,6 +139,15 @@ TEST_CASE("an answer is packed while its turn has room for that") {
   CHECK_FALSE(packing.pack({""}).has_value());  // nothing is as short as can be
 }
 
+TEST_CASE("a packed answer is as long as the witness says") {
+  struct Replayed final : io::Witness {
+    std::uint64_t number(std::uint64_t /*found*/) override { return 77; }
+  } witness;
+  io::sim::Simulation sim(1);
+  Packing packing(sim.add_node("server").world().loop, witness);
+  CHECK_EQ(packing.pack({"a value"}).value().size(), 77);
+}
+
 TEST_CASE("a large answer is packed over several turns, and others after it") {
   io::sim::Simulation sim(1);
   Packing packing(sim.add_node("server").world().loop);

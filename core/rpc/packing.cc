@@ -65,8 +65,13 @@ std::optional<std::string_view> Packing::pack(std::initializer_list<std::string_
   if (size == 0 || size + kMessageWork > pack_work_) return std::nullopt;
   ask_next_turn();
   pack_work_ -= size + kMessageWork;
-  return gzip_.pack(parts);
+  gzip_.pack(parts);
+  witness_length(gzip_.packed());
+  return gzip_.packed();
 }
+
+// Fillers pack to another length than the values that they stand for. No client reads what a replay writes.
+void Packing::witness_length(std::string& packed) { packed.resize(witness_.number(packed.size())); }
 
 std::unique_ptr<PackingJob> Packing::pack_large(std::vector<std::string> parts, PackingListener& listener) {
   ask_next_turn();
@@ -95,6 +100,7 @@ void Packing::pack_some() {
     }
     const bool is_done = job.next_part_ == job.parts_.size();
     if (is_done) large_gzip_.end();
+    witness_length(large_gzip_.packed());
     if (is_done || large_gzip_.packed().size() >= kPartBytes) job.packed_.push_back(std::exchange(large_gzip_.packed(), {}));
     if (!is_done) return;
     begun_packing_ = nullptr;

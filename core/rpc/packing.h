@@ -16,6 +16,7 @@
 #include "core/base/intrusive_list.h"
 #include "core/rpc/gzip.h"
 #include "io/loop.h"
+#include "io/witness.h"
 
 namespace rpc {
 
@@ -53,7 +54,7 @@ class PackingJob final : public base::ListNode<PackingJob> {
 
 class Packing final : private io::EndOfTurn {
  public:
-  explicit Packing(io::Loop& loop) : loop_(loop) {}
+  explicit Packing(io::Loop& loop, io::Witness& witness = io::no_witness()) : loop_(loop), witness_(witness) {}
   ~Packing() { loop_.forget(*this); }
   Packing(const Packing&) = delete;
   Packing& operator=(const Packing&) = delete;
@@ -75,6 +76,7 @@ class Packing final : private io::EndOfTurn {
   void ask_next_turn();
   void unpack_some();
   void pack_some();
+  void witness_length(std::string& packed);
   void forget(const PackingJob& job);
 
   // In bytes. On a core of 2 GHz all together take 5 ms at worst, and 8 when calls come before the work is renewed.
@@ -85,6 +87,7 @@ class Packing final : private io::EndOfTurn {
   static constexpr std::size_t kPartBytes = 1U << 20U;    // a large answer is kept, and sent, in parts of about this size
 
   io::Loop& loop_;
+  io::Witness& witness_;
   Gunzip gunzip_;
   Gzip gzip_;
   Gzip large_gzip_;
