@@ -73,7 +73,7 @@ class RequestStager {
   // A word of a trace that is none of its keywords, and no key of a client that fills the store.
   std::string key_of(const std::string& key) {
     const auto is_plain = [](char letter) {
-      return letter > ' ' && letter < 0x7f && std::string_view("[];=*<>").find(letter) == std::string_view::npos;
+      return letter > ' ' && letter < 0x7f && std::string_view("[];=*<>\"").find(letter) == std::string_view::npos;
     };
     if (key.empty()) return key;
     if (key == std::string_view("\0", 1)) return "!";  // before all others

@@ -33,9 +33,6 @@ class Reader {
     operation.is_descending = range.sort_order() == etcdserverpb::RangeRequest::DESCEND;
     operation.sort_target = range.sort_target();
     if (range.revision() > 0) out_.wire.revision = out_.wire.revision == 0 ? range.revision() : std::min(out_.wire.revision, range.revision());
-    const bool is_bounded = range.min_mod_revision() != 0 || range.max_mod_revision() != 0 || range.min_create_revision() != 0 ||
-                            range.max_create_revision() != 0;
-    if (is_bounded) out_.is_judged = false;
     return true;
   }
 

@@ -13,7 +13,6 @@ namespace sim::etcd {
 struct ForeignRequest {
   KvOperation operation;  // kind, keys, and who may get stale data; the values stand in `wire` alone
   WireRequest wire;
-  bool is_judged = true;  // the model can say what the answer has to be; else only the revision in it is looked at
 };
 
 // `path` is one of Put, Range, DeleteRange, Txn and Compact of etcdserverpb.KV. invalid when the oracle could not follow what such a request

@@ -138,15 +138,15 @@ TEST_CASE("a read shows what the log made, and nothing older than what was told"
   CHECK_FALSE(shows(1, "1"));
 }
 
-TEST_CASE("of a read with bounds that the model does not know only the revision is judged") {
-  etcdserverpb::RangeRequest newest = range_request("a", "b");
-  newest.set_min_mod_revision(1);
-  for (const std::int64_t revision : {1, 2}) {
-    CAPTURE(revision);
+TEST_CASE("a read with bounds is judged by them") {
+  for (const std::int64_t least : {2, 3}) {
+    CAPTURE(least);
+    etcdserverpb::RangeRequest newest = range_request("a", "b");
+    newest.set_min_mod_revision(least);
     ForeignFixture f;
     f.put_a();
-    f.answer<etcdserverpb::RangeResponse>(f.send(kRange, newest), revision);
-    CHECK_EQ(f.is_clean(), revision == 2);
+    f.answer<etcdserverpb::RangeResponse>(f.send(kRange, newest), 2, [](etcdserverpb::RangeResponse& range) { range.set_count(1); });
+    CHECK_EQ(f.is_clean(), least == 3);
   }
 }
 

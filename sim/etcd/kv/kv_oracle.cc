@@ -36,6 +36,7 @@ bool may_be_programs_fault(rpc::StatusCode code) {
 std::string_view words_of(ModelRefusal why) {
   if (why == ModelRefusal::access) return "whoever wanted it may not do it";
   if (why == ModelRefusal::alarm) return "an alarm was active that forbids it";
+  if (why == ModelRefusal::key) return "a key is not there whose value or lease it keeps";
   return why == ModelRefusal::revision ? "a revision in it cannot be read" : "a lease in it is not there";
 }
 
@@ -173,24 +174,26 @@ KvOracle::Write* KvOracle::commit(const std::string& value, std::string_view wha
 void KvOracle::on_committed_put(std::string_view message) {
   etcdserverpb::PutRequest put;
   if (!parse(put, message)) return findings_.safety(kName, "a committed put cannot be read");
-  const bool has_changed = model_.put(put.key(), put.value(), put.lease());
+  if (const Invalid wrong = invalid_in(put)) return findings_.safety(kName, "a committed put had to be refused: " + wrong->message);
+  const std::optional<ModelRefusal> refused = run_put(model_, put);
   if (is_foreign()) return;
   Write* const write = commit(put.value(), "put", message);
   if (write == nullptr) return;
   write->revision = model_.revision();
-  write->has_changed = has_changed;
-  if (!has_changed) write->answer = tl::unexpected<ModelRefusal>(ModelRefusal::lease);
+  write->has_changed = !refused;
+  if (refused) write->answer = tl::unexpected<ModelRefusal>(*refused);
 }
 
 void KvOracle::on_committed_txn(std::string_view message) {
   etcdserverpb::TxnRequest txn;
   if (!parse(txn, message)) return findings_.safety(kName, "a committed transaction cannot be read");
+  if (const Invalid wrong = invalid_in(txn)) return findings_.safety(kName, "a committed transaction had to be refused: " + wrong->message);
   const std::int64_t before = model_.revision();
   TxnAnswer answer = run_txn(model_, txn);
   const std::string value = is_foreign() ? std::string() : first_value(txn);
   if (value.empty() || values_of_services_.count(value) > 0) {  // nobody can say whose it is
     if (answer) answers_[std::string(message)].emplace(answer->SerializeAsString(), model_.revision() > before);
-    else unreadable_.emplace(message);
+    else refusals_.emplace(message, answer.error());
     return;
   }
   Write* const write = commit(value, "transaction", message);
@@ -222,7 +225,6 @@ Request KvOracle::send(std::uint32_t client, std::uint32_t number, ForeignReques
   ASSERT(is_foreign());
   ++counts_.sent;
   Request request = {client, number, std::move(foreign.operation), std::move(foreign.wire), revealed_, revealed_by_, compacted_, {}};
-  request.is_judged = foreign.is_judged;
   request.context = std::move(context);
   newest_[client] = {number, {}};
   if (listener_ != nullptr) listener_->on_asked({client, number}, text_of(request));
@@ -318,6 +320,7 @@ void KvOracle::on_answer(const Request& request, std::string_view response) {
 
 void KvOracle::judge(const Request& request, std::string_view response) {
   ++counts_.acknowledged;
+  if (request.wire.invalid) return on_invalid(request, {});
   switch (request.operation.kind) {
     case OperationKind::put: return on_put(request, response);
     case OperationKind::get: return on_range(request, response);
@@ -331,6 +334,7 @@ void KvOracle::judge(const Request& request, std::string_view response) {
 }
 
 void KvOracle::on_part(Request& request, std::string_view message) {
+  if (request.wire.invalid) return on_invalid(request, {});
   if (const std::string wrong = request.stream.add(message); !wrong.empty()) accuse(request, wrong);
 }
 
@@ -380,21 +384,25 @@ void KvOracle::on_range(const Request& request, std::string_view response) {
   check_range(request, range);
 }
 
+etcdserverpb::RangeRequest KvOracle::range_asked(const Request& request) {
+  etcdserverpb::RangeRequest asked;
+  ASSERT(parse(asked, request.wire.bytes));
+  if (request.wire.is_stream && !request.stream.is_one_message()) asked.clear_sort_target();
+  return asked;
+}
+
 void KvOracle::check_range(const Request& request, const etcdserverpb::RangeResponse& range) {
   const std::int64_t revision = range.header().revision();
   if (!reveal(request, revision, false)) return;
   const std::int64_t at = request.wire.revision > 0 ? request.wire.revision : revision;
   if (at > revision) return accuse(request, "it read revision " + std::to_string(at) + " of a store at " + std::to_string(revision));
-  if (!request.is_judged) return;
   const std::string where = " at revision " + std::to_string(at);
   if (at < compacted_for(request, revision)) {
     return accuse(request, "it was answered" + where + ", although " + std::to_string(compacted_for(request, revision)) +
                                " was compacted before");
   }
-  etcdserverpb::RangeRequest asked;
-  ASSERT(parse(asked, request.wire.bytes));
   etcdserverpb::RangeResponse expected;
-  fill_range(model_, asked, revision, expected);
+  fill_range(model_, range_asked(request), revision, expected);
   const std::string wrong = difference(range, expected);
   if (!wrong.empty()) accuse(request, "its answer" + where + " is not what was written: " + wrong);
 }
@@ -404,8 +412,7 @@ void KvOracle::check_range(const Request& request, const etcdserverpb::RangeResp
 void KvOracle::check_beginning(const Request& request) {
   const KeyValues& came = request.stream.merged().kvs();
   if (came.empty()) return;
-  etcdserverpb::RangeRequest asked;
-  ASSERT(parse(asked, request.wire.bytes));
+  const etcdserverpb::RangeRequest asked = range_asked(request);
   const auto fits = [&](std::int64_t revision) {
     etcdserverpb::RangeResponse whole;
     fill_range(model_, asked, revision, whole);
@@ -451,7 +458,6 @@ void KvOracle::on_txn(const Request& request, std::string_view response) {
   etcdserverpb::TxnResponse txn;
   if (!parse(txn, response)) return accuse(request, "its answer cannot be read");
   const std::int64_t revision = txn.header().revision();
-  if (!request.is_judged) return static_cast<void>(reveal(request, revision, false));
   TxnAnswer expected;
   bool has_changed = false;
   if (!request.wire.is_write) {
@@ -524,38 +530,43 @@ void KvOracle::on_erase(const Request& request, std::string_view response) {
   if (!wrong.empty()) accuse(request, "its previous pairs are wrong: " + wrong);
 }
 
-// Only what was compacted may be refused: no request names a revision that nobody had been shown. But a member that lags does not know
+// Of the revisions that anybody had been shown only a compacted one may be refused. But a member that lags does not know
 // of it yet, and says so to whoever does not ask it to wait.
 void KvOracle::on_out_of_range(const Request& request, const std::string& text) {
   ++counts_.refused;
   const bool is_of_future = text.find("future revision") != std::string::npos;
   if (is_of_future && may_be_stale(request) && request.wire.revision > 1) return;
-  // A program of others may name any.
-  if (is_of_future && is_foreign() && request.wire.revision > request.floor) return;
+  if (is_of_future && request.wire.revision > request.floor) return;
   if (request.operation.kind == OperationKind::compact) {
     if (request.wire.revision > model_.compacted()) accuse(request, "it was refused, but nothing so new is compacted: " + text);
     return;
   }
-  if (!request.wire.first_value.empty()) return check_refused_write(request, ModelRefusal::revision, text);
-  if (request.operation.kind == OperationKind::txn) {
-    if (!request.wire.is_write) return on_read_txn_refused(request, text);
-    if (unreadable_.count(request.wire.bytes) == 0) accuse(request, "it was refused, but no transaction like it had to be: " + text);
-    return;
-  }
+  if (request.wire.is_write) return check_refused_write(request, ModelRefusal::revision, text);
+  if (request.operation.kind == OperationKind::txn) return on_read_txn_refused(request, text);
   // A stream that has said something keeps to its revision, which may be overtaken; whatever else names none has no such excuse.
   const bool has_begun = !request.stream.merged().kvs().empty();
   const std::int64_t oldest = has_begun && request.wire.revision == 0 ? request.floor : request.wire.revision;
   if (oldest == 0 || oldest >= model_.compacted()) accuse(request, "a revision that had been revealed was refused: " + text);
 }
 
-// Leases are looked at when the log is applied: there it is certain whether this one was there.
-void KvOracle::on_no_lease(const Request& request, const std::string& text) {
+// Leases and keys are looked at when the log is applied: there it is certain whether this one was there.
+void KvOracle::on_missing(const Request& request, ModelRefusal what, const std::string& text) {
   ++counts_.refused;
-  if (request.wire.first_value.empty()) return accuse(request, "an answer that no such request may get: " + text);
-  check_refused_write(request, ModelRefusal::lease, text);
+  if (!request.wire.is_write) return accuse(request, "an answer that no such request may get: " + text);
+  check_refused_write(request, what, text);
+}
+
+// `status` is what came in place of the refusal that it had to get.
+void KvOracle::on_invalid(const Request& request, const rpc::Status& status) {
+  const std::string came = status.code == rpc::StatusCode::ok ? "it was answered" : "it was told " + rpc::to_text(status);
+  accuse(request, came + ", but had to be refused with " + rpc::to_text(*request.wire.invalid));
 }
 
 void KvOracle::check_refused_write(const Request& request, ModelRefusal why, const std::string& text) {
+  if (request.wire.first_value.empty()) {
+    if (refusals_.count({request.wire.bytes, why}) == 0) accuse(request, "it was refused, but nothing like it in the log had to be: " + text);
+    return;
+  }
   const Write& write = writes_.at(request.wire.first_value);
   if (write.fate != WriteFate::committed) return accuse(request, "it was refused, but the log does not hold it: " + text);
   if (write.answer) return accuse(request, "it was refused, but took effect: " + text);
@@ -611,9 +622,19 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
     return;
   }
   if (alarms_.was_active(etcdserverpb::CORRUPT) && status == ::etcd::to_status(::etcd::ErrorId::corrupt)) return on_corrupt(request, text);
-  switch (meaning_of(status)) {
+  const ErrorMeaning meaning = meaning_of(status);
+  // A member that is busy, or does not know the caller, says so before it looks at the request.
+  const bool has_looked = meaning != ErrorMeaning::unknown && meaning != ErrorMeaning::refused && meaning != ErrorMeaning::forbidden;
+  if (request.wire.invalid && has_looked) {
+    ++counts_.refused;
+    ++counts_.invalid;
+    if (status != *request.wire.invalid) on_invalid(request, status);
+    return;
+  }
+  if (!is_foreign() && status == ::etcd::to_status(::etcd::ErrorId::key_not_found)) return on_missing(request, ModelRefusal::key, text);
+  switch (meaning) {
     case ErrorMeaning::out_of_range: return on_out_of_range(request, text);
-    case ErrorMeaning::no_lease: return on_no_lease(request, text);
+    case ErrorMeaning::no_lease: return on_missing(request, ModelRefusal::lease, text);
     case ErrorMeaning::forbidden: return judge_forbidden(request, text);
     case ErrorMeaning::unknown: {
       ++counts_.unknown;

@@ -12,6 +12,8 @@
 //   - a refused revision had been compacted, on the path that a transaction takes; and what had been compacted, as anybody had
 //     been told or as the revision of the answer shows, is refused;
 //   - a put is refused for its lease when that was not there at its place in the log, and then has no effect;
+//     likewise for a key whose value or lease it keeps;
+//   - a request that is not in order is refused in the right words, and never stands in the log (model/validation_model.h);
 //   - what somebody may not do has no effect, by users and roles as the log has them (model/user_log.h);
 //   - nor has what an active alarm forbids (model/alarm_log.h);
 //   - nothing was ever written that no client asked for, and nothing twice.
@@ -27,6 +29,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/etcd/command.h"
@@ -59,7 +62,6 @@ struct Request {
   std::optional<OperationName> floor_by = {};  // by the answer to this one; none: to nobody
   std::int64_t compacted = -1;  // the highest compaction that had been acknowledged by then; -1: none
   StreamAnswer stream;         // what has come of it so far
-  bool is_judged = true;       // ForeignRequest
   std::string context = {};    // what a program of others does it for
 };
 
@@ -67,6 +69,7 @@ struct KvCounts {
   std::uint64_t sent = 0;
   std::uint64_t acknowledged = 0;  // answered with a result, and checked
   std::uint64_t refused = 0;       // certainly without effect
+  std::uint64_t invalid = 0;       // of those, since the request was not in order
   std::uint64_t unknown = 0;       // no answer, or one that leaves the outcome open
   std::uint64_t resolved = 0;      // of those, later found in the log
 };
@@ -165,6 +168,7 @@ class KvOracle final : public CommittedListener {
   void on_put(const Request& request, std::string_view response);
   void on_range(const Request& request, std::string_view response);
   void check_range(const Request& request, const etcdserverpb::RangeResponse& range);
+  static etcdserverpb::RangeRequest range_asked(const Request& request);
   void check_beginning(const Request& request);
   void on_hash(const Request& request, std::string_view response);
   void on_erase(const Request& request, std::string_view response);
@@ -172,7 +176,8 @@ class KvOracle final : public CommittedListener {
   void on_compact(const Request& request, std::string_view response);
   void on_foreign_refused(const Request& request, const std::string& text);
   void on_out_of_range(const Request& request, const std::string& text);
-  void on_no_lease(const Request& request, const std::string& text);
+  void on_missing(const Request& request, ModelRefusal what, const std::string& text);
+  void on_invalid(const Request& request, const rpc::Status& status);
   // A put, or a transaction with one, was refused for this: so says the log, or the request is accused.
   void check_refused_write(const Request& request, ModelRefusal why, const std::string& text);
   void on_read_txn_refused(const Request& request, const std::string& text);
@@ -208,7 +213,7 @@ class KvOracle final : public CommittedListener {
   // Of transactions that write without a put: by their bytes, what the log answers to each of them, and whether it changed anything;
   // and those that had to be refused.
   std::map<std::string, std::map<std::string, bool>> answers_;
-  std::set<std::string> unreadable_;
+  std::set<std::pair<std::string, ModelRefusal>> refusals_;
   std::set<std::string> values_of_services_;
   ForeignWrites foreign_writes_;
   struct Asked {

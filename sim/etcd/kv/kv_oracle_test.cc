@@ -557,4 +557,39 @@ TEST_CASE("a finding is about the operation that got the wrong answer") {
   CHECK_EQ(f.findings.subject().operation->number, 4);
 }
 
+TEST_CASE("a request that is not in order is refused in the right words, or not looked at") {
+  const auto is_clean_after = [](const rpc::Status& status) {
+    KvOracleFixture f;
+    f.oracle.on_error(f.send(1, "put a 1 keep_value"), status);
+    return f.findings.is_clean();
+  };
+  CHECK(is_clean_after({rpc::StatusCode::invalid_argument, "etcdserver: value is provided"}));
+  CHECK(is_clean_after({rpc::StatusCode::unavailable, "etcdserver: no leader"}));
+  CHECK_FALSE(is_clean_after({rpc::StatusCode::invalid_argument, "etcdserver: lease is provided"}));
+  CHECK_FALSE(is_clean_after({rpc::StatusCode::invalid_argument, "etcdserver: key not found"}));
+
+  KvOracleFixture answered;
+  answered.oracle.on_answer(answered.send(1, "get a bad_order"), answered.right_range("a", 1).SerializeAsString());
+  CHECK_FALSE(answered.findings.is_clean());
+
+  KvOracleFixture committed;
+  etcdserverpb::TxnRequest txn;
+  REQUIRE(txn.ParseFromString(committed.send(1, "txn [ ] [ put a 0 ; delete a ] [ ]").wire.bytes));
+  committed.commit(::etcd::CommandKind::txn, txn);
+  CHECK_FALSE(committed.findings.is_clean());
+}
+
+TEST_CASE("a put that keeps something is refused for its key where the log has none") {
+  for (const char* const key : {"a", "b"}) {
+    KvOracleFixture f;
+    f.put(1, key);
+    const Request request = f.send(2, "txn [ ] [ put a 0 keep_value ] [ ]");
+    etcdserverpb::TxnRequest txn;
+    REQUIRE(txn.ParseFromString(request.wire.bytes));
+    f.commit(::etcd::CommandKind::txn, txn);
+    f.oracle.on_error(request, {rpc::StatusCode::invalid_argument, "etcdserver: key not found"});
+    CHECK_EQ(f.findings.is_clean(), *key == 'b');
+  }
+}
+
 }  // namespace sim::etcd

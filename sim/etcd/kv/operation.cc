@@ -20,12 +20,20 @@ struct Flag {
   std::string_view word;
   bool KvOperation::* field;
 };
-constexpr std::array<Flag, 6> kFlags = {{{"prev", &KvOperation::prev_kv},
-                                         {"serializable", &KvOperation::is_serializable},
-                                         {"keys", &KvOperation::keys_only},
-                                         {"count", &KvOperation::count_only},
-                                         {"descending", &KvOperation::is_descending},
-                                         {"physical", &KvOperation::is_physical}}};
+constexpr std::array<Flag, 13> kFlags = {{{"prev", &KvOperation::prev_kv},
+                                          {"serializable", &KvOperation::is_serializable},
+                                          {"keys", &KvOperation::keys_only},
+                                          {"count", &KvOperation::count_only},
+                                          {"descending", &KvOperation::is_descending},
+                                          {"physical", &KvOperation::is_physical},
+                                          {"keep_value", &KvOperation::keeps_value},
+                                          {"keep_lease", &KvOperation::keeps_lease},
+                                          {"unordered", &KvOperation::is_unordered},
+                                          {"ahead", &KvOperation::is_ahead},
+                                          {"bad_order", &KvOperation::has_bad_order},
+                                          {"bad_target", &KvOperation::has_bad_target},
+                                          {"blank", &KvOperation::is_blank}}};
+constexpr std::array<std::string_view, 4> kFilters = {"min_mod=", "max_mod=", "min_create=", "max_create="};
 
 template <typename Names>
 int position(const Names& names, std::string_view word) {
@@ -116,9 +124,13 @@ bool parse_option(std::string_view word, KvOperation& operation) {
   }
   if (word.substr(0, 5) == "back=") return parse_number(word.substr(5), operation.back);
   if (word.substr(0, 6) == "limit=") return parse_number(word.substr(6), operation.limit);
+  const bool is_read = operation.kind == OperationKind::get || operation.kind == OperationKind::stream;
+  for (std::size_t i = 0; i < kFilters.size(); ++i) {
+    if (word.starts_with(kFilters[i])) return is_read && parse_number(word.substr(kFilters[i].size()), operation.filters[i]);
+  }
   if (word.substr(0, 3) == "by=") {
     operation.sort_target = 1 + position(kTargets, word.substr(3));
-    return operation.kind == OperationKind::get && operation.sort_target > 0 && operation.sort_target <= kSortTargets;
+    return is_read && operation.sort_target > 0 && operation.sort_target <= kSortTargets;
   }
   if (word.substr(0, 6) == "lease=") {
     return operation.kind == OperationKind::put && parse_number(word.substr(6), operation.lease) && operation.lease > 0;
@@ -163,7 +175,8 @@ bool parse(Words& words, KvOperation& operation, int depth) {
   while (!words.at_end_of_item()) {
     if (!parse_option(words.take(), operation)) return false;
   }
-  return true;
+  // The oracle knows a put by its value, and a transaction by its lowest revision.
+  return depth > 0 ? !operation.is_ahead : !operation.keeps_value || operation.value_bytes > 0;
 }
 
 }  // namespace
@@ -200,6 +213,9 @@ std::string to_text(const KvOperation& operation) {
       if (operation.back >= 0) out += " back=" + std::to_string(operation.back);
       if (operation.limit > 0) out += " limit=" + std::to_string(operation.limit);
       if (operation.sort_target > 0) out += " by=" + std::string(kTargets[static_cast<std::size_t>(operation.sort_target) - 1]);
+      for (std::size_t i = 0; i < kFilters.size(); ++i) {
+        if (operation.filters[i] >= 0) out += " " + std::string(kFilters[i]) + std::to_string(operation.filters[i]);
+      }
       break;
   }
   for (const Flag& flag : kFlags) {

@@ -1,20 +1,26 @@
 // sim/etcd/kv/operation.h: what a simulated client asks, as a line of a trace.
 //
-//   put KEY SIZE [lease=ID] [prev]          the value is unique: client, number, and padding up to SIZE bytes
-//   get KEY [END] [back=N] [limit=N] [by=version|create|mod|value] [serializable] [keys] [count] [descending]
-//   stream KEY [END] [back=N] [limit=N] [serializable] [keys] [count]     the same as a RangeStream, read whole
+//   put KEY SIZE [lease=ID] [prev] [keep_value] [keep_lease]    the value is unique: client, number, and padding up to SIZE bytes
+//   get KEY [END] [back=N] [limit=N] [by=version|create|mod|value] [min_mod=N] [max_mod=N] [min_create=N] [max_create=N]
+//       [serializable] [keys] [count] [descending] [unordered] [ahead] [bad_order] [bad_target] [blank]
+//   stream KEY [END] …                      the same as a RangeStream, read whole
 //   delete KEY [END] [prev]
 //   txn [ COMPARE ; … ] [ OPERATION ; … ] [ OPERATION ; … ]     if, then, else; txns may be nested
 //   compact N [physical]                    to N revisions before the newest that anybody has been shown
-//   hash [back=N]                           HashKV
+//   hash [back=N] [ahead]                   HashKV
 //   move N                                  MoveLeader to the member with this number, counted from 0; only the leader does that
 //
 //   COMPARE: KEY [END] version|create|mod|value|lease =|!=|<|> NUMBER|seen
 //
 // KEY and END are words; END `*` stands for "every key from KEY on". `back=N` reads N revisions before the newest that
-// anybody has been shown; `seen` is what KEY has there, as a client that read it before would compare it.
+// anybody has been shown; `seen` is what KEY has there, as a client that read it before would compare it. The filters count back too, and
+// `ahead` reads the revision behind that newest one. `unordered` names a target to sort by, and no order.
+//
+// A line may be one that members have to refuse. The KEY `""` is empty. `keep_value` sends a value unless SIZE is 0, which it may be only in
+// a transaction. `bad_order` and `bad_target` send numbers that mean nothing. A `blank` read of a transaction is an operation of no kind.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -50,6 +56,14 @@ struct KvOperation {
   bool count_only = false;
   bool is_descending = false;
   bool is_physical = false;
+  bool keeps_value = false;
+  bool keeps_lease = false;
+  bool is_unordered = false;
+  bool is_ahead = false;
+  bool has_bad_order = false;
+  bool has_bad_target = false;
+  bool is_blank = false;
+  std::array<std::int64_t, 4> filters = {-1, -1, -1, -1};  // min_mod, max_mod, min_create, max_create; below zero: not set
   std::int64_t back = -1;  // below zero: the newest revision
   std::int64_t limit = 0;
   int sort_target = 0;  // etcdserverpb.RangeRequest.SortTarget
@@ -58,6 +72,8 @@ struct KvOperation {
   std::vector<KvOperation> success;
   std::vector<KvOperation> failure;
 };
+
+inline constexpr std::string_view kEmptyKeyWord = "\"\"";
 
 // The keys of clients that only fill the store begin with it.
 inline constexpr char kFillingKey = 'q';

@@ -11,6 +11,7 @@ std::string StreamAnswer::add(std::string_view message) {
   if (!range.has_header() && range.kvs().empty()) return "a message before the last one is empty";
   if (range.kvs().empty() && !merged_.kvs().empty()) return "its last message is empty, although keys came before";
   merged_.MergeFrom(range);
+  ++count_;
   return {};
 }
 

@@ -17,9 +17,12 @@ class StreamAnswer {
   std::string add(std::string_view message);
   bool is_whole() const { return merged_.has_header(); }
   const etcdserverpb::RangeResponse& merged() const { return merged_; }
+  // Only the keys of such a stream are sorted by a target. Those of several messages come in their own order.
+  bool is_one_message() const { return is_whole() && count_ == 1; }
 
  private:
   etcdserverpb::RangeResponse merged_;
+  unsigned count_ = 0;  // of messages
 };
 
 }  // namespace sim::etcd

@@ -18,8 +18,10 @@ class Builder {
       : client_(client), number_(number), model_(model), shown_(shown), out_(out) {}
 
   void fill(const KvOperation& operation, etcdserverpb::PutRequest& put) {
-    put.set_key(operation.key);
-    put.set_value(unique_value(client_, number_, parts_++, operation.value_bytes));
+    put.set_key(key_of(operation.key));
+    if (!operation.keeps_value || operation.value_bytes > 0) put.set_value(unique_value(client_, number_, parts_++, operation.value_bytes));
+    put.set_ignore_value(operation.keeps_value);
+    put.set_ignore_lease(operation.keeps_lease);
     put.set_lease(operation.lease);
     put.set_prev_kv(operation.prev_kv);
     if (out_.first_value.empty()) out_.first_value = put.value();
@@ -27,7 +29,7 @@ class Builder {
   }
 
   void fill(const KvOperation& operation, etcdserverpb::RangeRequest& range) {
-    range.set_key(operation.key);
+    range.set_key(key_of(operation.key));
     range.set_range_end(operation.range_end);
     range.set_limit(operation.limit);
     range.set_serializable(operation.is_serializable);
@@ -36,14 +38,21 @@ class Builder {
     range.set_sort_target(static_cast<etcdserverpb::RangeRequest::SortTarget>(operation.sort_target));
     if (operation.sort_target > 0) range.set_sort_order(etcdserverpb::RangeRequest::ASCEND);
     if (operation.is_descending) range.set_sort_order(etcdserverpb::RangeRequest::DESCEND);
-    if (operation.back < 0) return;
-    range.set_revision(back(operation.back));
+    if (operation.is_unordered) range.set_sort_order(etcdserverpb::RangeRequest::NONE);
+    if (operation.has_bad_order) range.set_sort_order(static_cast<etcdserverpb::RangeRequest::SortOrder>(etcdserverpb::RangeRequest::SortOrder_MAX + 1));
+    if (operation.has_bad_target) range.set_sort_target(static_cast<etcdserverpb::RangeRequest::SortTarget>(etcdserverpb::RangeRequest::SortTarget_MAX + 1));
+    const auto filter = [&](std::size_t which) { return operation.filters[which] < 0 ? 0 : back(operation.filters[which]); };
+    range.set_min_mod_revision(filter(0));
+    range.set_max_mod_revision(filter(1));
+    range.set_min_create_revision(filter(2));
+    range.set_max_create_revision(filter(3));
+    range.set_revision(revision_of(operation));
+    if (range.revision() == 0) return;
     out_.revision = out_.revision == 0 ? range.revision() : std::min(out_.revision, range.revision());
   }
 
   void fill(const KvOperation& operation, etcdserverpb::HashKVRequest& hash) {
-    if (operation.back < 0) return;
-    hash.set_revision(back(operation.back));
+    hash.set_revision(revision_of(operation));
     out_.revision = hash.revision();
   }
 
@@ -52,7 +61,7 @@ class Builder {
   }
 
   void fill(const KvOperation& operation, etcdserverpb::DeleteRangeRequest& erase) {
-    erase.set_key(operation.key);
+    erase.set_key(key_of(operation.key));
     erase.set_range_end(operation.range_end);
     erase.set_prev_kv(operation.prev_kv);
     out_.is_write = true;
@@ -73,8 +82,12 @@ class Builder {
 
  private:
   std::int64_t back(std::int64_t by) const { return std::max<std::int64_t>(1, shown_ - by); }
+  // 0: the newest.
+  std::int64_t revision_of(const KvOperation& read) const { return read.is_ahead ? shown_ + 1 : read.back < 0 ? 0 : back(read.back); }
+  static std::string key_of(const std::string& word) { return word == kEmptyKeyWord ? std::string() : word; }
 
   void fill(const KvOperation& operation, etcdserverpb::RequestOp& out) {
+    if (operation.is_blank) return;
     switch (operation.kind) {
       case OperationKind::put: return fill(operation, *out.mutable_request_put());
       case OperationKind::get: return fill(operation, *out.mutable_request_range());
@@ -93,7 +106,7 @@ class Builder {
     static_assert(static_cast<int>(CompareRelation::equal) == 0 && static_cast<int>(CompareRelation::not_equal) == 1);
     constexpr etcdserverpb::Compare::CompareResult kResults[] = {etcdserverpb::Compare::EQUAL, etcdserverpb::Compare::NOT_EQUAL,
                                                                  etcdserverpb::Compare::LESS, etcdserverpb::Compare::GREATER};
-    out.set_key(compare.key);
+    out.set_key(key_of(compare.key));
     out.set_range_end(compare.range_end);
     out.set_result(kResults[static_cast<std::size_t>(compare.relation)]);
     ModelKeyValue seen;
@@ -139,17 +152,18 @@ WireRequest make_request(std::uint32_t client, std::uint32_t number, const KvOpe
     builder.fill(operation, message);
     out.path = path;
     out.bytes = message.SerializeAsString();
+    return message;
   };
   switch (operation.kind) {
-    case OperationKind::put: make("/etcdserverpb.KV/Put", etcdserverpb::PutRequest()); break;
-    case OperationKind::get: make("/etcdserverpb.KV/Range", etcdserverpb::RangeRequest()); break;
-    case OperationKind::erase: make("/etcdserverpb.KV/DeleteRange", etcdserverpb::DeleteRangeRequest()); break;
-    case OperationKind::txn: make("/etcdserverpb.KV/Txn", etcdserverpb::TxnRequest()); break;
+    case OperationKind::put: out.invalid = invalid_in(make("/etcdserverpb.KV/Put", etcdserverpb::PutRequest())); break;
+    case OperationKind::get: out.invalid = invalid_in(make("/etcdserverpb.KV/Range", etcdserverpb::RangeRequest())); break;
+    case OperationKind::erase: out.invalid = invalid_in(make("/etcdserverpb.KV/DeleteRange", etcdserverpb::DeleteRangeRequest())); break;
+    case OperationKind::txn: out.invalid = invalid_in(make("/etcdserverpb.KV/Txn", etcdserverpb::TxnRequest())); break;
     case OperationKind::compact: make("/etcdserverpb.KV/Compact", etcdserverpb::CompactionRequest()); break;
     case OperationKind::hash: make("/etcdserverpb.Maintenance/HashKV", etcdserverpb::HashKVRequest()); break;
     case OperationKind::move: make("/etcdserverpb.Maintenance/MoveLeader", etcdserverpb::MoveLeaderRequest()); break;
     case OperationKind::stream:
-      make("/etcdserverpb.KV/RangeStream", etcdserverpb::RangeRequest());
+      out.invalid = invalid_in_stream(make("/etcdserverpb.KV/RangeStream", etcdserverpb::RangeRequest()));
       out.is_stream = true;
       break;
   }
@@ -159,7 +173,7 @@ WireRequest make_request(std::uint32_t client, std::uint32_t number, const KvOpe
 std::string first_value(const etcdserverpb::TxnRequest& txn) {
   for (const auto* branch : {&txn.success(), &txn.failure()}) {
     for (const etcdserverpb::RequestOp& operation : *branch) {
-      if (operation.has_request_put()) return operation.request_put().value();
+      if (!operation.request_put().value().empty()) return operation.request_put().value();
       if (!operation.has_request_txn()) continue;
       const std::string nested = first_value(operation.request_txn());
       if (!nested.empty()) return nested;

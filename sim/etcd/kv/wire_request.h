@@ -8,6 +8,7 @@
 #include "core/api/kv.pb.h"
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/model/model.h"
+#include "sim/etcd/model/validation_model.h"
 
 namespace sim::etcd {
 
@@ -16,15 +17,16 @@ struct WireRequest {
   bool is_stream = false;     // the answer comes in many messages
   std::string bytes;
   std::int64_t revision = 0;  // the lowest that is named in it; 0: none
-  std::string first_value;    // of the first put, in order of writing; empty: it has none
+  std::string first_value;    // of the first put that has one, in order of writing; empty: it has none
   bool is_write = false;      // goes through the log if it arrives
+  Invalid invalid;            // unless every member has to refuse it like this
 };
 
 // `shown`: the newest revision that anybody has been shown, to which `back=` and `seen` refer.
 WireRequest make_request(std::uint32_t client, std::uint32_t number, const KvOperation& operation, const Model& model,
                          std::int64_t shown);
 
-// The value of the first put in a committed transaction; empty when it has none.
+// The value of the first put that has one in a committed transaction; empty when it has none.
 std::string first_value(const etcdserverpb::TxnRequest& txn);
 
 }  // namespace sim::etcd

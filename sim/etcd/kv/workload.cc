@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "sim/etcd/kv/oddities.h"
 #include "sim/etcd/kv/operation.h"
 
 namespace sim::etcd {
@@ -335,12 +336,14 @@ std::uint32_t draw_client_count(Decisions& decisions, std::uint32_t few_max) {
 void draw_workload(Decisions& decisions, std::uint32_t operations, WorkloadTimes times, Plan& plan) {
   ASSERT(plan.clients > 0 && times.until >= plan.faults_until);
   const Habits habits = draw_habits(decisions, plan);
+  Oddities oddities(decisions, habits.keys);
   const std::uint32_t each = operations / plan.clients;
   for (std::uint32_t client = 0; client < plan.clients; ++client) {
     std::vector<Operation> own;
     Drawer drawer(decisions, habits, plan.members);
     for (std::uint32_t number = 0; number < each; ++number) {
-      const KvOperation operation = drawer.draw(client, number);
+      KvOperation operation = drawer.draw(client, number);
+      oddities.vary(client, number, operation);
       const base::Duration at = draw_time(decisions, habits, operation.kind, Identity{client, number}, times.until);
       if (operation.kind == OperationKind::move && at >= plan.faults_until) continue;
       own.push_back({client, number, at, to_text(operation)});

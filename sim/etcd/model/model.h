@@ -109,13 +109,14 @@ class Model {
   // Requires: 1 <= revision <= newest(). `limit` 0 means all.
   ModelRange range(std::string_view key, std::string_view range_end, std::int64_t revision, std::int64_t limit) const;
 
+  static bool is_in_range(std::string_view candidate, std::string_view key, std::string_view range_end);
+
  private:
   struct Version {
     ModelKeyValue kv;
     bool is_deleted = false;
     std::int64_t sub = 0;
   };
-  static bool is_in_range(std::string_view candidate, std::string_view key, std::string_view range_end);
   void note_change(std::string_view key);
   void detach(const std::vector<Version>& versions);  // what stands there now
   void finish_change();

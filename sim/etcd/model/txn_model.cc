@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "sim/etcd/model/validation_model.h"
 
 namespace sim::etcd {
 
@@ -40,6 +41,14 @@ bool holds(const Compare& compare, const ModelKeyValue& kv) {
   return false;
 }
 
+bool keeps_something(const etcdserverpb::PutRequest& put) { return put.ignore_value() || put.ignore_lease(); }
+
+std::optional<ModelRefusal> refusal_of_put(const Model& model, const etcdserverpb::PutRequest& put) {
+  if (put.lease() != 0 && model.lease(put.lease()) == nullptr) return ModelRefusal::lease;
+  if (keeps_something(put) && model.find(put.key(), model.newest()) == nullptr) return ModelRefusal::key;
+  return std::nullopt;
+}
+
 // Which way each transaction of the tree goes: decided before anything is done.
 struct Path {
   bool succeeded = false;
@@ -69,9 +78,22 @@ class Evaluation {
       const RequestOp& operation = branch(txn, path).Get(i);
       if (operation.has_request_txn()) why = refusal(operation.request_txn(), path.nested[static_cast<std::size_t>(i)]);
       if (operation.has_request_range() && !is_readable(operation.request_range().revision())) why = ModelRefusal::revision;
-      if (operation.has_request_put() && !has_lease(operation.request_put())) why = ModelRefusal::lease;
+      if (operation.has_request_put()) why = refusal_of_put(model_, operation.request_put());
     }
     return why;
+  }
+
+  // A put on the path keeps something of a key that an earlier delete of the path removes (docs/compatibility.md).
+  bool loses_key(const TxnRequest& txn, const Path& path, std::vector<const etcdserverpb::DeleteRangeRequest*>& deletes) const {
+    for (int i = 0; i < branch(txn, path).size(); ++i) {
+      const RequestOp& operation = branch(txn, path).Get(i);
+      if (operation.has_request_delete_range()) deletes.push_back(&operation.request_delete_range());
+      if (operation.has_request_txn() && loses_key(operation.request_txn(), path.nested[static_cast<std::size_t>(i)], deletes)) return true;
+      const etcdserverpb::PutRequest& put = operation.request_put();
+      const auto removes = [&put](const auto* erase) { return Model::is_in_range(put.key(), erase->key(), erase->range_end()); };
+      if (keeps_something(put) && std::any_of(deletes.begin(), deletes.end(), removes)) return true;
+    }
+    return false;
   }
 
   bool is_write(const TxnRequest& txn, const Path& path) const {
@@ -96,7 +118,6 @@ class Evaluation {
   }
 
   bool is_readable(std::int64_t revision) const { return revision == 0 || (revision <= newest() && revision >= position_.compacted); }
-  bool has_lease(const etcdserverpb::PutRequest& put) const { return put.lease() == 0 || model_.lease(put.lease()) != nullptr; }
 
   bool is_true(const Compare& compare) const {
     const ModelRange there = model_.range(compare.key(), compare.range_end(), newest(), 0);
@@ -118,8 +139,8 @@ class Evaluation {
   void put(const etcdserverpb::PutRequest& put, etcdserverpb::PutResponse& out) {
     const ModelRange before = model_.range(put.key(), "", newest(), 0);
     if (put.prev_kv() && !before.kvs.empty()) *out.mutable_prev_kv() = to_wire(before.kvs[0]);
-    const bool is_done = writable_->put(put.key(), put.value(), put.lease());
-    ASSERT(is_done);
+    const std::optional<ModelRefusal> refused = run_put(*writable_, put);
+    ASSERT(!refused);
     out.mutable_header()->set_revision(newest());
   }
 
@@ -140,6 +161,8 @@ class Evaluation {
 TxnAnswer answer(Evaluation& run, const TxnRequest& txn) {
   const Path path = run.choose(txn);
   if (const std::optional<ModelRefusal> why = run.refusal(txn, path)) return tl::unexpected<ModelRefusal>(*why);
+  std::vector<const etcdserverpb::DeleteRangeRequest*> deletes;
+  if (run.loses_key(txn, path, deletes)) return tl::unexpected<ModelRefusal>(ModelRefusal::key);
   TxnResponse response;
   run.perform(txn, path, response);
   response.mutable_header()->set_revision(run.newest());
@@ -175,12 +198,15 @@ void sort_by(Of of, bool is_descending, Found& found) {
   });
 }
 
+bool is_within(std::int64_t revision, std::int64_t least, std::int64_t most) { return revision >= least && (most == 0 || revision <= most); }
+
 // They come by key.
 void sort_as_asked(const etcdserverpb::RangeRequest& range, Found& found) {
   using Request = etcdserverpb::RangeRequest;
   const bool is_descending = range.sort_order() == Request::DESCEND;
   // Without an order, but by something else than the key, those beyond the limit are left out first, but for one (behaviour reference §2.2).
-  const bool is_cut_first = range.sort_order() == Request::NONE && range.limit() > 0 && static_cast<std::int64_t>(found.size()) > range.limit();
+  const bool is_cut_first = range.sort_order() == Request::NONE && !has_revision_filter(range) && range.limit() > 0 &&
+                            static_cast<std::int64_t>(found.size()) > range.limit();
   if (is_cut_first) found.resize(static_cast<std::size_t>(range.limit()) + 1);
   if (range.sort_target() == Request::KEY && is_descending) std::reverse(found.begin(), found.end());
   if (range.sort_target() == Request::VERSION) sort_by([](const ModelKeyValue& kv) { return kv.version; }, is_descending, found);
@@ -199,6 +225,10 @@ void fill_range(const Model& model, const etcdserverpb::RangeRequest& range, std
   out.mutable_header()->set_revision(newest);
   out.set_count(static_cast<std::int64_t>(there.size()));
   if (range.count_only()) return;
+  std::erase_if(there, [&range](const ModelKeyValue* kv) {
+    return !is_within(kv->mod_revision, range.min_mod_revision(), range.max_mod_revision()) ||
+           !is_within(kv->create_revision, range.min_create_revision(), range.max_create_revision());
+  });
   sort_as_asked(range, there);
   for (const ModelKeyValue* const kv : there) {
     if (range.limit() > 0 && out.kvs_size() == range.limit()) {
@@ -209,8 +239,16 @@ void fill_range(const Model& model, const etcdserverpb::RangeRequest& range, std
     to_wire(*kv, shown);
     if (!range.keys_only()) continue;
     shown.clear_value();
-    shown.clear_lease();  // since 3.7 (behaviour reference §2.2)
+    if (range.sort_target() != etcdserverpb::RangeRequest::VALUE) shown.clear_lease();  // since 3.7 (behaviour reference §2.2)
   }
+}
+
+std::optional<ModelRefusal> run_put(Model& model, const etcdserverpb::PutRequest& put) {
+  if (const std::optional<ModelRefusal> why = refusal_of_put(model, put)) return why;
+  const ModelKeyValue before = keeps_something(put) ? *model.find(put.key(), model.newest()) : ModelKeyValue();
+  const bool is_done = model.put(put.key(), put.ignore_value() ? before.value : put.value(), put.ignore_lease() ? before.lease : put.lease());
+  ASSERT(is_done);
+  return std::nullopt;
 }
 
 TxnAnswer run_txn(Model& model, const TxnRequest& txn) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include <tl/expected.hpp>
 
@@ -17,12 +18,16 @@ mvccpb::KeyValue to_wire(const ModelKeyValue& kv);
 enum class ModelRefusal : std::uint8_t {
   revision,  // one that it names cannot be read
   lease,     // one that it names is not there
+  key,       // a put keeps the value or the lease of one that is not there
   access,    // whoever wanted it may not do it
   alarm,     // one was active that forbids it
 };
 
 // The whole answer but for who gave it, or what the first part of the path that is taken is refused for.
 using TxnAnswer = tl::expected<etcdserverpb::TxnResponse, ModelRefusal>;
+
+// Of a committed put: changes the model, unless it is refused.
+std::optional<ModelRefusal> run_put(Model& model, const etcdserverpb::PutRequest& put);
 
 // Of a committed transaction: changes the model.
 TxnAnswer run_txn(Model& model, const etcdserverpb::TxnRequest& txn);

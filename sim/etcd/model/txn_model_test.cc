@@ -57,6 +57,33 @@ TEST_CASE("changes share one revision, and what follows them sees them") {
            "responses { response_txn { header { } succeeded: true responses { response_put { header { revision: 5 } } } } }");
 }
 
+TEST_CASE("a put keeps the value or the lease that it asks to keep") {
+  TxnModelFixture f;
+  REQUIRE(f.model.grant(7, 60));
+  f.run("txn [ ] [ put k1 0 keep_value lease=7 ] [ ]");
+  CHECK_EQ(f.model.find("k1", 5)->value, "b");
+  f.run("txn [ ] [ put k1 0 keep_lease ] [ ]");
+  CHECK_NE(f.model.find("k1", 6)->value, "b");
+  CHECK_EQ(f.model.find("k1", 6)->lease, 7);
+}
+
+TEST_CASE("filters leave keys out before the limit does, and change no count") {
+  const auto shown = [](const std::string& options) {
+    TxnModelFixture f;
+    const etcdserverpb::RangeResponse range = run_txn(f.model, f.request("txn [ ] [ get k1 * " + options + " ] [ ]"))->responses(0).response_range();
+    CHECK_EQ(range.count(), 2);
+    std::string keys;
+    for (const mvccpb::KeyValue& kv : range.kvs()) keys += kv.key();
+    return keys + (range.more() ? "+" : "");
+  };
+  CHECK_EQ(shown("limit=1 min_mod=0"), "k2");
+  CHECK_EQ(shown("limit=1 min_mod=1"), "k1+");
+  CHECK_EQ(shown("max_mod=1"), "k1");
+  CHECK_EQ(shown("min_create=1"), "k2");
+  CHECK_EQ(shown("max_create=2"), "k1");
+  CHECK_EQ(shown("max_create=3"), "");
+}
+
 TEST_CASE("a path that names an unreadable revision changes nothing") {
   TxnModelFixture f;
   REQUIRE(f.model.compact(3));
@@ -74,6 +101,11 @@ TEST_CASE("a path with a put whose lease is not there changes nothing, and the f
       {"txn [ k1 version > 9 ] [ put k3 0 lease=8 ] [ put k3 0 ]", std::nullopt},
       {"txn [ ] [ txn [ ] [ put k3 0 lease=8 ] [ ] ; get k1 back=2 ] [ ]", ModelRefusal::lease},
       {"txn [ ] [ get k1 back=2 ; put k3 0 lease=8 ] [ ]", ModelRefusal::revision},
+      {"txn [ ] [ put k1 0 keep_value ; put k2 0 keep_lease ] [ ]", std::nullopt},
+      {"txn [ ] [ put k3 0 keep_lease ] [ ]", ModelRefusal::key},
+      {"txn [ ] [ put k3 0 keep_value lease=8 ] [ ]", ModelRefusal::lease},
+      {"txn [ ] [ put k2 0 keep_value ; delete k1 * ] [ ]", std::nullopt},
+      {"txn [ ] [ delete k1 * ; txn [ ] [ put k2 0 keep_value ] [ ] ] [ ]", ModelRefusal::key},
   };
   for (const Case& c : cases) {
     CAPTURE(c.what);

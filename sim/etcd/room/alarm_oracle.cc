@@ -22,8 +22,16 @@ ModelAlarms alarms_in(const etcdserverpb::AlarmResponse& answer) {
 
 void AlarmOracle::on_committed(const base::Entry& entry) {
   committed_ = entry.id.index;
-  const auto bytes = static_cast<std::int64_t>(entry.bytes().size());
-  const auto rows = 1 + static_cast<std::int64_t>(log_.model().changed_keys().size());
+  const Model& model = log_.model();
+  // A put that keeps a value writes it again, and its entry does not have it.
+  std::size_t value_bytes = 0;
+  for (const std::string_view key : model.changed_keys()) {
+    if (const ModelKeyValue* const kv = model.revision() > revision_ ? model.find(key, model.revision()) : nullptr)
+      value_bytes += kv->value.size();
+  }
+  revision_ = model.revision();
+  const auto bytes = static_cast<std::int64_t>(std::max(entry.bytes().size(), value_bytes));
+  const auto rows = 1 + static_cast<std::int64_t>(model.changed_keys().size());
   // Pages may be half empty.
   written_bytes_ += 2 * (bytes + rows * kRowBytes) + (bytes > kLargeBytes ? rows * kPageBytes : 0);
   const ModelAlarms& now = log_.alarms().newest();

@@ -53,6 +53,7 @@ class AlarmOracle {
   base::LogIndex committed_;
   ModelAlarms active_;              // as of the last entry
   ModelAlarms asked_for_;           // by operators
+  std::int64_t revision_ = 1;       // of the model, after the entry before
   std::int64_t written_bytes_ = 0;  // that a store may have, if it never forgot anything
   AlarmCounts counts_;
 };

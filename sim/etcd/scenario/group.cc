@@ -285,6 +285,7 @@ class Group final : public Tenant, private CommittedListener {
       out.erase("resolved");  // of writes without a mark nobody can say which they were
       application_->add_counts(out);
     }
+    if (counts.invalid > 0) out["invalid"] = counts.invalid;
     for (const auto& kind : kinds_) kind->add_counts(out);
     return out;
   }
