@@ -31,6 +31,7 @@ struct ClientSetting {
   std::set<std::uint32_t> broken;         // servers that nobody has to go by when the faults have ended
   OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
   Library library = Library::own;
+  bool speaks_gzip = false;
 };
 
 class ClientKind {

@@ -104,6 +104,10 @@ constexpr std::uint32_t kMembersSpeakTlsPerMillion = 250'000;
 constexpr std::string_view kFirstJsonClient = "first_json_client";
 constexpr std::uint32_t kJsonClientsPerMillion = 250'000;
 
+// Likewise the first one whose messages of gRPC are compressed. Clients that watch, or ask for much at once, come behind it.
+constexpr std::string_view kFirstGzipClient = "first_gzip_client";
+constexpr std::uint32_t kGzipClientsPerMillion = 150'000;
+
 constexpr std::string_view kHeartbeat = "heartbeat_interval_ns";
 constexpr std::string_view kElection = "election_timeout_ns";
 constexpr std::string_view kClientTimeout = "client_timeout_ns";
@@ -176,6 +180,7 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
   }
   if (name == kClientTimeout || name == kVotersMin || name == kWatchWindow) return true;  // the clients' and operators' own
   if (name == kFirstJsonClient || name == kFirstLibrary) return true;                      // likewise
+  if (name == kFirstGzipClient) return true;                                               // likewise
   if (name == kMembersSpeakTls) return true;                                               // of the network between them
   for (const SizeRange& size : kSizes) {
     if (size.name != name) continue;
@@ -287,6 +292,8 @@ void draw_token_ttl(Decisions& decisions, Plan& plan) {
   plan.sizes.erase(std::string(kFirstJsonClient));  // the gateway goes by no certificate, and that is what these clients have
 }
 
+bool has_token_ttl(const Plan& plan) { return plan.sizes.contains(std::string(kTokenTtl)); }
+
 std::optional<std::uint64_t> watch_window_bytes(const Plan& plan) {
   const auto found = plan.sizes.find(std::string(kWatchWindow));
   if (found == plan.sizes.end()) return std::nullopt;
@@ -310,6 +317,16 @@ void draw_json_clients(Decisions& decisions, Plan& plan) {
 
 bool speaks_json(const Plan& plan, std::uint32_t client) {
   const auto found = plan.sizes.find(std::string(kFirstJsonClient));
+  return found != plan.sizes.end() && client >= found->second;
+}
+
+void draw_gzip_clients(Decisions& decisions, Plan& plan) {
+  if (!decisions.happens("plan-gzip-clients", {}, kGzipClientsPerMillion)) return;
+  plan.sizes[std::string(kFirstGzipClient)] = decisions.below("plan-first-gzip-client", {}, plan.clients);
+}
+
+bool speaks_gzip(const Plan& plan, std::uint32_t client) {
+  const auto found = plan.sizes.find(std::string(kFirstGzipClient));
   return found != plan.sizes.end() && client >= found->second;
 }
 

@@ -31,6 +31,7 @@ void draw_lease_sizes(io::sim::Decisions& decisions, Plan& plan);
 
 // And what matters to users: how soon their tokens run out.
 void draw_token_ttl(io::sim::Decisions& decisions, Plan& plan);
+bool has_token_ttl(const Plan& plan);  // so it has users
 
 // What may come on the stream of a client that watches and does not read, if the plan says so.
 std::optional<std::uint64_t> watch_window_bytes(const Plan& plan);
@@ -41,9 +42,12 @@ std::uint64_t voters_min(const Plan& plan);
 // TLS secures what members tell each other.
 bool members_speak_tls(const Plan& plan);
 
-// Has some of the clients that ask for keys and values do so in JSON. Requires: these are drawn, and no others yet.
+// Has some of the clients that ask for keys and values do so in JSON, and those that watch. Requires: these are drawn, and no others yet.
 void draw_json_clients(io::sim::Decisions& decisions, Plan& plan);
 bool speaks_json(const Plan& plan, std::uint32_t client);
+// Likewise with gzip.
+void draw_gzip_clients(io::sim::Decisions& decisions, Plan& plan);
+bool speaks_gzip(const Plan& plan, std::uint32_t client);
 
 // How long a client waits for an answer, if the plan says so.
 std::optional<base::Duration> client_timeout(const Plan& plan);

@@ -81,7 +81,7 @@ bool Client::wants_to_roam(std::uint32_t number) {
 void Client::dial() {
   rpc::ChannelListener& listener = *this;
   const io::Address& server = options_.servers[server_];
-  const CallHabits habits{options_.library, options_.calm_from};
+  const CallHabits habits{options_.library, options_.calm_from, options_.speaks_gzip};
   channel_ = options_.speaks_json ? make_json_line(world_, server, listener) : make_grpc_line(world_, server, listener, habits);
   dial_again_at_ = world_.clock.now() + options_.redial_delay;
 }

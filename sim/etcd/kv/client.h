@@ -30,6 +30,7 @@ struct ClientOptions {
   std::uint32_t client = 0;
   std::vector<io::Address> servers;
   bool speaks_json = false;  // to the gateway, instead of gRPC
+  bool speaks_gzip = false;
   Library library = Library::own;
   // Goes to any of them, and stays with one that answers only from this time on; what was to be asked since then is asked anew, as
   // another request, until somebody answers. None: it begins with the first, and asks once,

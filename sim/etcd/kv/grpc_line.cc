@@ -23,6 +23,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
   bool is_closed() const override { return channel_.is_closed(); }
   void ask(const WireRequest& request, base::Instant deadline, rpc::ClientCall& call) override {
     rpc::CallOptions options;
+    options.is_packed = habits_.speaks_gzip;
     world_.clock.disarm(*this);
     call_ = &call;
     if (tells_deadlines()) options.deadline = deadline;

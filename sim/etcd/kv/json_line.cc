@@ -1,16 +1,10 @@
 // sim/etcd/kv/json_line.cc: a connection to the JSON gateway, with one request at a time (behaviour reference §10.3).
-//
-// JSON is written and read by protobuf's own library, and not by the server's: a mistake of that one would be no mistake to itself.
-#include <google/protobuf/descriptor.h>
-#include <google/protobuf/message.h>
-#include <google/protobuf/util/json_util.h>
-
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,6 +12,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/base/text.h"
+#include "sim/etcd/http_answer.h"
+#include "sim/etcd/json_text.h"
 #include "sim/etcd/kv/request_line.h"
 
 namespace sim::etcd {
@@ -45,8 +42,13 @@ std::string_view json_path_of(std::string_view call) {
   return found->path;
 }
 
-std::unique_ptr<google::protobuf::Message> empty_message(const google::protobuf::Descriptor& type) {
-  return std::unique_ptr<google::protobuf::Message>(google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type)->New());
+std::string as_chunks(std::string_view body, std::size_t chunk_bytes) {
+  std::string out;
+  for (; !body.empty(); body.remove_prefix(std::min(chunk_bytes, body.size()))) {
+    const std::string_view chunk = body.substr(0, chunk_bytes);
+    out.append(base::hex(chunk.size())).append("\r\n").append(chunk).append("\r\n");
+  }
+  return out + "0\r\n\r\n";
 }
 
 // What an HTTP status says where no JSON says more.
@@ -78,19 +80,22 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
     ASSERT(call_ == nullptr);
     call_ = &call;
     if (is_closed_) return world_.loop.on_next_turn(*this);
-    std::string method(request.path.substr(1));
-    std::replace(method.begin(), method.end(), '/', '.');
-    method_ = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(method);
-    ASSERT(method_ != nullptr);
-    const auto message = empty_message(*method_->input_type());
-    ASSERT(message->ParseFromString(request.bytes));
-    std::string body;
-    ASSERT(google::protobuf::util::MessageToJsonString(*message, &body).ok());
+    method_ = &method_at(request.path);
+    answer_ = {};
+    const auto draw = [this](std::string_view what, std::uint64_t bound) {
+      return io::below(world_.random.draw(what, {static_cast<std::uint64_t>(world_.clock.now().since_start().count())}), bound);
+    };
+    const std::string json =
+        to_json_text(*method_->input_type(), request.bytes, static_cast<unsigned>(draw("json-spelling", kJsonSpellings)));
+    const bool is_chunked = draw("json-chunked", 4) == 0;
+    const bool asks_first = draw("json-asks-first", 8) == 0;
     // The member is to give up a little before the client does, so that the client hears of it.
     const auto patience = std::chrono::duration_cast<std::chrono::milliseconds>((deadline - world_.clock.now()) * 3 / 4);
     output_ = "POST " + std::string(json_path_of(request.path)) +
-              " HTTP/1.1\r\nHost: member\r\nGrpc-Timeout: " + std::to_string(patience.count()) +
-              "m\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+              " HTTP/1.1\r\nHost: member\r\nGrpc-Timeout: " + std::to_string(patience.count()) + "m\r\n" +
+              (asks_first ? "Expect: 100-continue\r\n" : "") +
+              (is_chunked ? "Transfer-Encoding: chunked" : "Content-Length: " + std::to_string(json.size())) + "\r\n\r\n";
+    (asks_first ? held_body_ : output_) += is_chunked ? as_chunks(json, 1 + json.size() / 3) : json;
     world_.clock.arm(*this, deadline);
     flush();
   }
@@ -127,30 +132,25 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   }
 
   void take_answer() {
-    constexpr std::string_view kLength = "\r\nContent-Length: ";
-    const std::size_t head = input_.find("\r\n\r\n");
-    if (call_ == nullptr || head == std::string::npos) return;
-    const std::size_t length_at = input_.find(kLength);
-    ASSERT(length_at < head);
-    std::size_t length = 0;
-    std::from_chars(input_.data() + length_at + kLength.size(), input_.data() + head, length);
-    if (input_.size() < head + 4 + length) return;
-    int http_status = 0;
-    std::from_chars(input_.data() + std::string_view("HTTP/1.1 ").size(), input_.data() + head, http_status);
-    const std::string body = input_.substr(head + 4, length);
-    input_.erase(0, head + 4 + length);
+    if (call_ == nullptr) return;
+    answer_.take(input_);
+    if (answer_.was_told_to_continue()) output_ += std::exchange(held_body_, {});
+    flush();
+    if (!answer_.is_whole() && !answer_.is_malformed()) return;
+    // The member may take the next request for the body that it has not asked for.
+    is_closed_ = is_closed_ || !held_body_.empty();
     world_.clock.disarm(*this);
-    answer(*std::exchange(call_, nullptr), http_status, body);
+    tell_answer(*std::exchange(call_, nullptr));
   }
 
-  void answer(rpc::ClientCall& call, int http_status, const std::string& body) const {
-    if (http_status != 200) return call.on_status(status_in(http_status, body));
-    const auto message = empty_message(*method_->output_type());
-    google::protobuf::util::JsonParseOptions options;
-    if (const auto read = google::protobuf::util::JsonStringToMessage(body, message.get(), options); !read.ok()) {
+  void tell_answer(rpc::ClientCall& call) {
+    const std::string body = std::move(answer_.body());
+    if (answer_.is_malformed()) return call.on_status({rpc::StatusCode::internal, "an answer that is no HTTP"});
+    if (answer_.status() != 200) return call.on_status(status_in(answer_.status(), body));
+    const std::optional<std::string> message = from_json_text(*method_->output_type(), body);
+    if (!message)
       return call.on_status({rpc::StatusCode::internal, "an answer that is no " + method_->output_type()->name() + ": " + body});
-    }
-    call.on_message(message->SerializeAsString());
+    call.on_message(*message);
     call.on_status({});
   }
 
@@ -161,7 +161,9 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   rpc::ClientCall* call_ = nullptr;                             // null: nothing is asked
   const google::protobuf::MethodDescriptor* method_ = nullptr;  // that was asked last
   std::string output_;
+  std::string held_body_;  // until the member says that it may come
   std::string input_;
+  HttpAnswer answer_;
   const std::unique_ptr<io::Stream> stream_;
 };
 

@@ -34,6 +34,7 @@ std::unique_ptr<io::sim::Program> KvClients::start(io::sim::Node& node, ClientSe
   options.speaks_json = speaks_json(plan_, client);
   if (options.speaks_json) setting.library = Library::own;
   options.library = setting.library;
+  options.speaks_gzip = setting.speaks_gzip;
   std::vector<ClientOperation> operations = lines_.of(client);
   // The gateway has no RangeStream. A Range reads the same.
   for (ClientOperation& one : operations) {

@@ -25,6 +25,7 @@ class RequestLine {
 struct CallHabits {
   Library library = Library::own;
   base::Duration cancels_until{};  // until then a client like Go's cancels some calls at once.
+  bool speaks_gzip = false;
 };
 inline constexpr std::string_view kCancelledByCaller = "the caller has cancelled it";  // the message of their status
 

@@ -153,6 +153,7 @@ TEST_CASE("clients that speak JSON are served through crashes and cut connection
   REQUIRE(outcome);
   CHECK_MESSAGE(outcome->verdict.kind == VerdictKind::pass, outcome->verdict.message);
   CHECK_GE(outcome->counts.at("acknowledged"), 100);
+  CHECK_GE(outcome->counts.at("watch_events"), 100);
 }
 
 }  // namespace sim::etcd

@@ -102,6 +102,7 @@ void Together::begin(const TogetherLine& line) {
   Batch& batch = batches_.emplace_back();
   batch.channel = std::make_unique<rpc::Channel>(world_, setting_.servers[server], channel_options_of(setting_.library), nullptr);
   rpc::CallOptions options;
+  options.is_packed = setting_.speaks_gzip;
   options.deadline = world_.clock.now() + setting_.request_timeout;
   for (std::uint32_t i = 0; i < line.requests; ++i) {
     Request request = oracle_.send(setting_.client, line.number * kTogetherRequestsMax + i, reading(line, i));

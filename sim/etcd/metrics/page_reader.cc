@@ -2,45 +2,18 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
-#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "sim/etcd/line_words.h"
+#include "sim/etcd/http_answer.h"
 
 namespace sim::etcd {
 
 namespace {
 
 constexpr base::Duration kPagePatience = std::chrono::seconds(5);
-
-struct Page {
-  int status = 0;
-  std::string_view body;
-};
-
-// Nothing: a part of it is missing.
-std::optional<Page> page_in(std::string_view answer) {
-  constexpr std::string_view kBegin = "HTTP/1.1 ";
-  constexpr std::size_t kStatusDigits = 3;
-  constexpr std::string_view kLength = "\r\nContent-Length: ";
-  constexpr std::string_view kHeadEnd = "\r\n\r\n";
-  const std::size_t head_end = answer.find(kHeadEnd);
-  Page page;
-  if (!answer.starts_with(kBegin) || head_end == std::string_view::npos) return std::nullopt;
-  if (!parse_decimal(answer.substr(kBegin.size(), kStatusDigits), page.status)) return std::nullopt;
-  const std::string_view head = answer.substr(0, head_end + 2);
-  const std::size_t length_at = head.find(kLength);
-  if (length_at == std::string_view::npos) return std::nullopt;
-  const std::string_view length = head.substr(length_at + kLength.size());
-  std::size_t bytes = 0;
-  if (!parse_decimal(length.substr(0, length.find('\r')), bytes)) return std::nullopt;
-  page.body = answer.substr(head_end + kHeadEnd.size());
-  return page.body.size() == bytes ? std::optional(page) : std::nullopt;
-}
 
 }  // namespace
 
@@ -83,11 +56,13 @@ void PageReader::on_readable() {
   const io::ReadResult result = stream_->read(std::as_writable_bytes(std::span(buffer)));
   received_.append(buffer.data(), result.count);
   if (!result.finished) return;
-  const std::optional<Page> page = page_in(received_);
-  if (!page) return end(OperationEnd::refused, "no whole page");
+  HttpAnswer page;
+  page.take(received_);
+  if (!page.is_whole() || !received_.empty()) return end(OperationEnd::refused, "no whole page");
   const MetricsLine& line = lines_.front();
-  judge_.on_page({machine_, life_, line.path, page->status, page->body}, Subject{OperationName{setting_.client, line.number}, {}, {}, {}});
-  end(OperationEnd::answered, "status " + std::to_string(page->status) + ", " + std::to_string(page->body.size()) + " bytes");
+  judge_.on_page({machine_, life_, line.path, page.status(), page.body()},
+                 Subject{OperationName{setting_.client, line.number}, {}, {}, {}});
+  end(OperationEnd::answered, "status " + std::to_string(page.status()) + ", " + std::to_string(page.body().size()) + " bytes");
 }
 
 // The stream goes with a turn of its own: it may have called.

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "sim/etcd/auth/auth_plan.h"
 #include "sim/etcd/backup/backup_plan.h"
+#include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/extreme_sizes.h"
@@ -76,6 +77,7 @@ class ClusterScenario final : public GroupScenario {
     draw_versions(decisions, plan);
     draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kClusterCalmBefore}, plan);
     draw_json_clients(decisions, plan);
+    draw_gzip_clients(decisions, plan);
     draw_watchers(decisions, plan);
     draw_lessees(decisions, plan.faults_until + kClusterCalmBefore, plan);
     draw_unfinished(decisions, plan);
@@ -87,6 +89,7 @@ class ClusterScenario final : public GroupScenario {
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);
+    draw_misuse(decisions, plan);
     return plan;
   }
 };

@@ -14,6 +14,7 @@
 #include "sim/etcd/auth/auth_clients.h"
 #include "sim/etcd/backup/backup_clients.h"
 #include "sim/etcd/checks/check_clients.h"
+#include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/client_kind.h"
 #include "sim/etcd/kv/inspection.h"
@@ -154,6 +155,7 @@ class Group final : public Tenant, private CommittedListener {
     metrics_ = metrics.get();
     kinds_.push_back(std::move(metrics));
     kinds_.push_back(std::make_unique<RoundClients>(plan));
+    kinds_.push_back(std::make_unique<MisuseClients>(plan, findings));
     kinds_.push_back(std::make_unique<KvClients>(plan, options.clients_roam, running_, oracle_));
   }
 
@@ -236,6 +238,7 @@ class Group final : public Tenant, private CommittedListener {
       if (broken.ailment != Ailment::undialled) setting.broken.insert(broken.member);
     }
     setting.library = library_of(plan_, client);
+    setting.speaks_gzip = speaks_gzip(plan_, client);
     setting.listener = teller_.listener();
     const auto kind = std::find_if(kinds_.begin(), kinds_.end(), [&](const std::unique_ptr<ClientKind>& one) { return one->has(client); });
     // A client whose lines were all taken away asks for nothing.

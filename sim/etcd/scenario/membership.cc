@@ -4,6 +4,7 @@
 
 #include "sim/etcd/auth/auth_plan.h"
 #include "sim/etcd/backup/backup_plan.h"
+#include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/extreme_sizes.h"
 #include "sim/etcd/kv/together.h"
@@ -51,6 +52,7 @@ class MembershipScenario final : public Scenario {
     draw_change_rules(decisions, plan);
     draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kMembershipCalmBefore}, plan);
     draw_json_clients(decisions, plan);
+    draw_gzip_clients(decisions, plan);
     draw_changes(decisions, kMembershipFaultsUntil - kNoChangeBefore, plan);
     draw_faults(decisions, Budget::within, plan);
     draw_more_faults(decisions, plan);
@@ -65,6 +67,7 @@ class MembershipScenario final : public Scenario {
     draw_together(decisions, plan);
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
+    draw_misuse(decisions, plan);
     return plan;
   }
 

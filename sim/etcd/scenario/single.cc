@@ -1,6 +1,7 @@
 #include "sim/etcd/scenario/single.h"
 
 #include "sim/etcd/backup/backup_plan.h"
+#include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/extreme_sizes.h"
@@ -46,6 +47,7 @@ class SingleScenario final : public Scenario {
     draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kSingleCalmBefore}, plan);
     if (budget_ == Budget::beyond) return plan;
     draw_json_clients(decisions, plan);
+    draw_gzip_clients(decisions, plan);
     draw_watchers(decisions, plan);
     draw_lessees(decisions, plan.faults_until + kSingleCalmBefore, plan);
     draw_unfinished(decisions, plan);
@@ -56,6 +58,7 @@ class SingleScenario final : public Scenario {
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);
+    draw_misuse(decisions, plan);
     return plan;
   }
 

@@ -5,6 +5,7 @@
 #include "sim/etcd/auth/auth_oracle.h"
 #include "sim/etcd/backup/backup_oracle.h"
 #include "sim/etcd/checks/check_oracle.h"
+#include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/status_oracle.h"
 #include "sim/etcd/command_text.h"
 #include "sim/etcd/kv/store_oracle.h"
@@ -63,6 +64,8 @@ std::string_view EtcdTeller::promise(std::string_view oracle) const {
   if (oracle == TapedLife::kName) return "a member does what its world tells it, and nothing else has a say in that";
   if (oracle == MetricsOracle::kName)
     return "what a member counts and measures can be true: what only grows never goes back, and the log knows its figures";
+  if (oracle == MisuseClients::kName)
+    return "a request that breaks the rules of gRPC, HTTP or JSON gets the one answer that these rules give it";
   if (oracle == StatusOracle::kName) return "a member's status is what the log says of the entry that the member has applied last";
   if (oracle == StoredRows::kName) return "what a member leaves on its disk is what the log made, no more and no less";
   if (application_ != nullptr && oracle == application_->name) return application_->promise;

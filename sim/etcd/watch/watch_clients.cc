@@ -26,6 +26,10 @@ std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, Clien
   options.listener = setting.listener;
   options.faults_until = plan_.faults_until;
   options.window_bytes = watch_window_bytes(plan_);
+  options.speaks_gzip = setting.speaks_gzip;
+  options.speaks_json = speaks_json(plan_, setting.client);
+  options.does_group_change = plan_.spares > 0;
+  if (options.speaks_json) setting.library = Library::own;
   options.library = setting.library;
   options.broken = std::move(setting.broken);
   return std::make_unique<StockProgram<Watcher>>(node, setting.library, std::move(options), lines_.of(setting.client), answers_, oracle_);

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/etcd/parse.h"
+#include "sim/etcd/json_text.h"
 #include "sim/etcd/watch_text.h"
 
 namespace sim::etcd {
@@ -40,7 +41,7 @@ Watcher::~Watcher() { world_.clock.disarm(*this); }
 void Watcher::go_on() {
   const base::Instant now = world_.clock.now();
   oracle_.on_time(now.since_start());
-  if (is_calm() && !std::exchange(has_seen_calm_, true) && server_.is_broken()) go_elsewhere();
+  if (is_calm() && !std::exchange(has_seen_calm_, true) && (server_.is_broken() || gateway_ != nullptr)) go_elsewhere();
   while (!lines_.empty() && now >= base::Instant(lines_.front().at)) {
     const ScheduledWatchLine line = std::move(lines_.front());
     lines_.pop_front();
@@ -51,7 +52,7 @@ void Watcher::go_on() {
   if (!stream_ && !owns_.empty() && now >= open_again_at_) open();
   if (has_paused_ && is_reading()) {
     has_paused_ = false;
-    if (stream_) channel_->pause_receiving(*this, false);
+    if (stream_) pause_receiving(false);
     if (unanswered_since_) unanswered_since_ = now;  // the answer may lie there
   }
   if (stream_) {
@@ -84,7 +85,7 @@ void Watcher::do_line(const ScheduledWatchLine& scheduled) {
     case WatchLineKind::pause:
       reads_at_ = std::max(reads_at_, world_.clock.now() + line.lasting);
       has_paused_ = true;
-      if (stream_) channel_->pause_receiving(*this, true);
+      if (stream_) pause_receiving(true);
       return;
     // Stock clients open a new stream on the connection that they have.
     case WatchLineKind::move: return options_.library != Library::own && scheduled.number % 2 == 0 ? close() : go_elsewhere();
@@ -128,22 +129,41 @@ void Watcher::forget(std::uint32_t number, OperationEnd end, const std::string& 
 
 void Watcher::open() {
   ASSERT(!stream_);
-  rpc::ChannelOptions channel = channel_options_of(options_.library);
-  if (options_.window_bytes) channel.stream_window_bytes = static_cast<std::size_t>(*options_.window_bytes);
-  if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel, nullptr);
   stream_.emplace(oracle_, options_.client);
-  rpc::CallOptions call;
-  // Who is not told that there is no leader waits for one, perhaps on a member that nobody else sees.
-  const bool wants_leader = is_calm() || io::below(world_.random.draw("watcher-wants-leader", {streams_}), 2) == 0;
+  if (!open_gateway()) {
+    rpc::ChannelOptions channel = channel_options_of(options_.library);
+    if (options_.window_bytes) channel.stream_window_bytes = static_cast<std::size_t>(*options_.window_bytes);
+    if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel, nullptr);
+    rpc::CallOptions call;
+    call.is_packed = options_.speaks_gzip;
+    // Who is not told that there is no leader waits for one, perhaps on a member that nobody else sees.
+    const bool wants_leader = is_calm() || io::below(world_.random.draw("watcher-wants-leader", {streams_}), 2) == 0;
+    if (wants_leader) call.metadata.emplace_back("hasleader", "true");
+    channel_->open_stream(kWatchPath, call, *this);
+  }
   ++streams_;
-  if (wants_leader) call.metadata.emplace_back("hasleader", "true");
-  channel_->open_stream(kWatchPath, call, *this);
-  if (has_paused_) channel_->pause_receiving(*this, true);
+  if (has_paused_) pause_receiving(true);
   ask_again_at_ = world_.clock.now();
+}
+
+// In the calm every watcher has to be served. A POST cannot add one, and a WebSocket is not told that its member has left the group.
+bool Watcher::open_gateway() {
+  const std::uint64_t way = options_.speaks_json ? io::below(world_.random.draw("watcher-way", {streams_}), 3) : 0;
+  if (way == 0 || (is_calm() && options_.does_group_change)) return false;
+  const GatewayStream::Form form = way == 1 && !is_calm() ? GatewayStream::Form::post : GatewayStream::Form::web_socket;
+  const auto spelling = static_cast<unsigned>(io::below(world_.random.draw("json-spelling", {streams_}), kJsonSpellings));
+  GatewayStreamListener& listener = *this;
+  gateway_ = std::make_unique<GatewayStream>(world_, server_.address(), form, spelling, listener);
+  return true;
+}
+
+void Watcher::pause_receiving(bool is_paused) {
+  gateway_ != nullptr ? gateway_->pause_receiving(is_paused) : channel_->pause_receiving(*this, is_paused);
 }
 
 void Watcher::close() {
   if (channel_ != nullptr) channel_->cancel(*this);
+  gateway_.reset();
   stream_.reset();
   asked_.clear();
   numbers_.clear();
@@ -165,7 +185,9 @@ void Watcher::go_elsewhere() {
   server_.go_elsewhere();
 }
 
-void Watcher::send(const etcdserverpb::WatchRequest& request) { channel_->send(*this, request.SerializeAsString()); }
+void Watcher::send(const etcdserverpb::WatchRequest& request) {
+  gateway_ != nullptr ? gateway_->send(request.SerializeAsString()) : channel_->send(*this, request.SerializeAsString());
+}
 
 void Watcher::send_create(const etcdserverpb::WatchCreateRequest& create, std::optional<std::uint32_t> number) {
   etcdserverpb::WatchRequest request;
@@ -198,6 +220,8 @@ void Watcher::on_status(const rpc::Status&) {
   go_elsewhere();
   go_on_soon();
 }
+
+void Watcher::on_gateway_fault(const std::string& what) { oracle_.accuse(options_.client, std::nullopt, {}, {WatchGuarantee::written, what}); }
 
 // --- what it is told --------------------------------------------------------------------------------
 

@@ -21,6 +21,7 @@
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/server_choice.h"
 #include "sim/etcd/stock_library.h"
+#include "sim/etcd/watch/gateway_stream.h"
 #include "sim/etcd/watch/side_read.h"
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watch_plan.h"
@@ -42,9 +43,12 @@ struct WatcherOptions {
   std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
   Library library = Library::own;
+  bool speaks_gzip = false;
+  bool speaks_json = false;  // two streams of three go through the gateway. Requires: the library is `own`
+  bool does_group_change = false;
 };
 
-class Watcher final : private io::Timer, private rpc::ClientCall {
+class Watcher final : private io::Timer, private rpc::ClientCall, private GatewayStreamListener {
  public:
   // Which revisions are old or to come is what anybody was told, as `answers` knows. All references outlive it.
   Watcher(const io::World& world, WatcherOptions options, const std::vector<ScheduledWatchLine>& lines, KvOracle& answers,
@@ -63,6 +67,9 @@ class Watcher final : private io::Timer, private rpc::ClientCall {
   void on_timer() override { go_on(); }
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
+  void on_gateway_message(std::string_view message) override { on_message(message); }
+  void on_gateway_end() override { on_status({}); }
+  void on_gateway_fault(const std::string& what) override;
 
   void go_on();
   void go_on_soon() { world_.clock.arm(*this, world_.clock.now()); }
@@ -70,6 +77,8 @@ class Watcher final : private io::Timer, private rpc::ClientCall {
   void create(std::uint32_t number, const WatchLine& line);
   void cancel(std::uint32_t number);
   void open();
+  bool open_gateway();  // false: this stream is one of gRPC
+  void pause_receiving(bool is_paused);
   void close();  // the stream; the connection stays
   void go_elsewhere();
   void send(const etcdserverpb::WatchRequest& request);
@@ -94,6 +103,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall {
   std::uint64_t streams_ = 0;  // opened
   SideRead side_read_;
   std::unique_ptr<rpc::Channel> channel_;
+  std::unique_ptr<GatewayStream> gateway_;           // carries the stream in place of the channel
   std::optional<WatchStream> stream_;                // while there is one
   std::deque<std::optional<std::uint32_t>> asked_;   // creations on the stream that are not answered; none: nobody watches
   std::map<std::int64_t, std::uint32_t> numbers_;    // of owns_, by id on the stream

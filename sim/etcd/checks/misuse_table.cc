@@ -1,0 +1,152 @@
+#include "sim/etcd/checks/misuse_table.h"
+
+#include "core/api/cluster.pb.h"
+#include "core/api/kv.pb.h"
+#include "core/api/maintenance.pb.h"
+#include "sim/etcd/message_bytes.h"
+
+namespace sim::etcd {
+
+namespace {
+
+using Code = rpc::StatusCode;
+
+constexpr std::string_view kRangePath = "/etcdserverpb.KV/Range";
+constexpr std::string_view kHealthCheck = "/grpc.health.v1.Health/Check";
+constexpr std::string_view kHealthWatch = "/grpc.health.v1.Health/Watch";
+// Answers of that service. A member that stops does not serve.
+constexpr std::string_view kServing = "\x08\x01";
+constexpr std::string_view kNotServing = "\x08\x02";
+constexpr std::string_view kServiceUnknown = "\x08\x03";
+
+GrpcMisuse unreadable(std::string_view path) {
+  return {path, "\x0a\x05xy", {Code::internal, "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"}};
+}
+
+GrpcMisuse with_metadata(std::string name, std::string value, rpc::Status status) {
+  return {kRangePath, {}, std::move(status), {}, {{std::move(name), std::move(value)}}};
+}
+
+GrpcMisuse downgrade(int action, const std::string& version, rpc::Status status) {
+  const auto fill = [&](etcdserverpb::DowngradeRequest& request) {
+    request.set_action(static_cast<etcdserverpb::DowngradeRequest::DowngradeAction>(action));
+    request.set_version(version);
+  };
+  return {"/etcdserverpb.Maintenance/Downgrade", bytes_of<etcdserverpb::DowngradeRequest>(fill), std::move(status)};
+}
+
+GrpcMisuse member_at(const std::string& url) {
+  return {"/etcdserverpb.Cluster/MemberAdd",
+          bytes_of<etcdserverpb::MemberAddRequest>([&url](auto& request) { request.add_peerurls(url); }),
+          {Code::invalid_argument, "etcdserver: given member URLs are invalid"}};
+}
+
+std::vector<Misuse> by_grpc() {
+  const rpc::Status no_key{Code::invalid_argument, "etcdserver: key is not provided"};
+  const rpc::Status no_leader_key{Code::unknown, R"("leader" field must be provided)"};
+  const rpc::Status no_version{Code::invalid_argument, "etcdserver: wrong downgrade target version format"};
+  return {
+      {"unknown-service", GrpcMisuse{"/etcdserverpb.Kv/Range", {}, {Code::unimplemented, "unknown service etcdserverpb.Kv"}}},
+      {"unknown-method", GrpcMisuse{"/etcdserverpb.KV/Get%", {}, {Code::unimplemented, "unknown method Get% for service etcdserverpb.KV"}}},
+      {"no-method", GrpcMisuse{"/Range", {}, {Code::unimplemented, R"(malformed method name: "/Range")"}}},
+      {"unreadable-range", unreadable(kRangePath)},
+      {"unreadable-txn", unreadable("/etcdserverpb.KV/Txn")},
+      {"unreadable-stream", unreadable("/etcdserverpb.KV/RangeStream")},
+      {"unreadable-watch", unreadable("/etcdserverpb.Watch/Watch")},
+      {"unreadable-renewal", unreadable("/etcdserverpb.Lease/LeaseKeepAlive")},
+      {"too-large",
+       GrpcMisuse{
+           kRangePath, "x", {Code::resource_exhausted, "grpc: received message larger than max (2097153 vs. 2097152)"}, {}, {}, 2U << 20U}},
+      {"unknown-encoding", with_metadata("grpc-encoding", "snappy",
+                                         {Code::unimplemented, R"(grpc: Decompressor is not installed for grpc-encoding "snappy")"})},
+      {"api-version", with_metadata("client-api-version", "3.\xff", {Code::invalid_argument, "etcdserver: invalid client api version"})},
+      {"binary-metadata", with_metadata("anything-bin", "\x01\xff", no_key)},
+      {"health", GrpcMisuse{kHealthCheck, {}, {}, {kServing, kNotServing}}},
+      {"health-of-nobody", GrpcMisuse{kHealthCheck, "\x0a\x01x", {Code::not_found, "unknown service"}}},
+      {"health-watched", GrpcMisuse{kHealthWatch, {}, {}, {kServing, kNotServing}}},
+      {"health-of-nobody-watched", GrpcMisuse{kHealthWatch, "\x0a\x01x", {}, {kServiceUnknown}}},
+      {"proclaim-as-nobody", GrpcMisuse{"/v3electionpb.Election/Proclaim", {}, no_leader_key}},
+      {"resign-as-nobody", GrpcMisuse{"/v3electionpb.Election/Resign", {}, no_leader_key}},
+      {"member-without-scheme", member_at("m9:2380")},
+      {"member-without-port", member_at("http://m9")},
+      {"member-with-path", member_at("http://m9:2380/raft")},
+      {"downgrade-of-no-kind", downgrade(3, "3.6", {Code::unknown, "etcdserver: unknown method"})},
+      {"downgrade-to-a-word", downgrade(0, "older", no_version)},
+      {"downgrade-to-a-bad-build", downgrade(0, "3.6.0-a!", no_version)},
+      {"hash-of-the-store", GrpcMisuse{"/etcdserverpb.Maintenance/Hash", {}, {}}},
+  };
+}
+
+// With a body that is as long as it says.
+std::string http_post(std::string_view path, std::string_view body, std::string_view headers = {}) {
+  return "POST " + std::string(path) + " HTTP/1.1\r\nHost: m\r\n" + std::string(headers) +
+         "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + std::string(body);
+}
+std::string http_head(std::string_view line, std::string_view headers = {}) {
+  return std::string(line) + " HTTP/1.1\r\nHost: m\r\n" + std::string(headers) + "\r\n";
+}
+std::string in_chunks(std::string_view chunks) {
+  return http_head("POST /v3/kv/range", "Transfer-Encoding: chunked\r\n") + std::string(chunks);
+}
+
+// Each has a key, so a member that read it would answer 200.
+HttpMisuse bad_json(std::string_view rest) {
+  return {http_post("/v3/kv/range", R"({"key":"YQ==",)" + std::string(rest)), 400, R"("code":3)"};
+}
+
+std::vector<Misuse> by_http() {
+  constexpr std::string_view kNoKey = R"({"code":3,"message":"etcdserver: key is not provided"})";
+  constexpr std::string_view kVersion = R"("etcdserver":"3.)";
+  return {
+      {"no-page", HttpMisuse{http_head("GET /v2/keys"), 404, "404 page not found"}},
+      {"page-posted", HttpMisuse{http_post("/version", ""), 405, "Method Not Allowed"}},
+      {"options", HttpMisuse{http_head("OPTIONS /v3/kv/put", "Origin: http://elsewhere\r\n"), 200}},
+      {"escaped-path", HttpMisuse{http_head("GET /%76ersio%6E?a=%6a"), 200, kVersion}},
+      {"bad-escape", HttpMisuse{http_head("GET /%7version"), 400}},
+      {"whole-url", HttpMisuse{http_head("GET http://m:2379/version"), 200, kVersion}},
+      {"old-http", HttpMisuse{"GET /version HTTP/1.0\r\n\r\n", 200, kVersion}},
+      {"later-http", HttpMisuse{"GET /version HTTP/1.2\r\nHost: m\r\n\r\n", 505}},
+      {"no-host", HttpMisuse{"GET /version HTTP/1.1\r\n\r\n", 400, "Host"}},
+      {"two-hosts", HttpMisuse{http_head("GET /version", "Host: n\r\n"), 400, "Host"}},
+      {"folded-header", HttpMisuse{http_head("GET /version", "A: b\r\n c\r\n"), 400}},
+      {"bare-line-feed", HttpMisuse{http_head("GET /version", "A: b\nC: d\r\n"), 400}},
+      {"bare-return", HttpMisuse{http_head("GET /version", "A: b\rC: d\r\n"), 400}},
+      {"expects-a-miracle", HttpMisuse{http_post("/v3/kv/range", "{}", "Expect: miracle\r\n"), 417}},
+      {"two-lengths", HttpMisuse{http_post("/v3/kv/range", "{}", "Content-Length: 2\r\n"), 400, "Content-Length"}},
+      {"length-and-chunks", HttpMisuse{http_post("/v3/kv/range", "{}", "Transfer-Encoding: chunked\r\n"), 400, "Transfer-Encoding"}},
+      {"unknown-coding", HttpMisuse{http_head("POST /v3/kv/range", "Transfer-Encoding: gzip\r\n"), 501}},
+      {"body-too-large", HttpMisuse{http_head("POST /v3/kv/put", "Content-Length: 1000000000\r\n"), 413}},
+      {"chunk-without-size", HttpMisuse{in_chunks("{}\r\n0\r\n\r\n"), 400, "chunk"}},
+      {"chunk-too-long", HttpMisuse{in_chunks("1\r\n{}\r\n0\r\n\r\n"), 400, "chunk"}},
+      {"chunks-with-trailer", HttpMisuse{in_chunks("1;a=b\r\n{\r\n1\r\n}\r\n0\r\nA: b\r\n\r\n"), 400, kNoKey}},
+      {"gateway-got", HttpMisuse{http_head("GET /v3/kv/range"), 501, R"({"code":12,"message":"Method Not Allowed"})"}},
+      {"no-call", HttpMisuse{http_post("/v3/kv/get", "{}"), 404, R"({"code":5,"message":"Not Found"})"}},
+      {"beta-path", HttpMisuse{http_post("/v3beta/kv/range", ""), 400, kNoKey}},
+      {"null-key", HttpMisuse{http_post("/v3/kv/range", R"({"key":null} and more)"), 400, kNoKey}},
+      {"bad-timeout", HttpMisuse{http_post("/v3/kv/range", R"({"key":"YQ=="})", "Grpc-Timeout: soon\r\n"), 400, R"("code":3)"}},
+      {"socket-without-key", HttpMisuse{http_head("GET /v3/watch", "Upgrade: websocket\r\nConnection: Upgrade\r\n"), 400}},
+      {"json-cut-short", bad_json(R"("limit":1)")},
+      {"json-comma", bad_json("}")},
+      {"json-twice", bad_json(R"("key":"Yg=="})")},
+      {"json-fraction", bad_json(R"("limit":1.5})")},
+      {"json-overflow", bad_json(R"("limit":"9223372036854775808"})")},
+      {"json-leading-zero", bad_json(R"("limit":01})")},
+      {"json-no-base64", bad_json(R"("range_end":"!"})")},
+      {"json-no-bool", bad_json(R"("keys_only":1})")},
+      {"json-bad-escape", bad_json(R"("stray":"\x"})")},
+      {"json-no-word", bad_json(R"("stray":nul})")},
+  };
+}
+
+}  // namespace
+
+const std::vector<Misuse>& misuses() {
+  static const std::vector<Misuse> all = [] {
+    std::vector<Misuse> both = by_grpc();
+    for (Misuse& one : by_http()) both.push_back(std::move(one));
+    return both;
+  }();
+  return all;
+}
+
+}  // namespace sim::etcd
