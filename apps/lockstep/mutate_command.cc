@@ -226,8 +226,9 @@ class Laboratory {
 
   std::string test(const std::string& program, const fs::path& directory) const {
     const fs::path output = directory / "output";
+    const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
     const std::string command = "cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) + " && " +
-                                shell_word((copy_.build() / program).string()) + " >" + shell_word(output.string()) + " 2>&1";
+                                shell_word((copy_.build() / program).string()) + flags + " >" + shell_word(output.string()) + " 2>&1";
     if (std::system(command.c_str()) == 0) return {};
     const std::string failed = failed_test(read_file(output));
     return failed.empty() ? fs::path(program).filename().string() : failed;
