@@ -97,13 +97,17 @@ bool Ledger::is_intact(std::string_view name, const Write& write) const {
 void Ledger::on_start(std::string_view name) {
   if (!is_kept_) return;
   Member& one = member(name);
-  one.is_reading = true;
   look_for_cuts(name, one);
+  one.is_reading = true;
   judge();
 }
 
+// A start writes its last file again as one batch, and tells of that only when it has opened its store too. Until then any spoilt byte of
+// that file may cut all of it.
 void Ledger::look_for_cuts(std::string_view name, Member& one) const {
-  const auto is_cut = [&](Write& write) { return is_durable(name, write) && !is_intact(name, write); };
+  const auto is_cut = [&](Write& write) {
+    return is_durable(name, write) && !(one.is_reading ? truth_.is_intact(name, write.file, 0, UINT64_MAX) : is_intact(name, write));
+  };
   for (auto copy = one.copies.rbegin(); copy != one.copies.rend(); ++copy) {
     if (!is_durable(name, *copy->second.write)) continue;  // never promised
     if (!is_cut(*copy->second.write)) break;
@@ -226,12 +230,16 @@ void Ledger::judge() {
   if (is_beyond_ || group == nullptr) return;
   const base::LogIndex last = committed_.last_index();
   const base::EntryId newest = last == base::LogIndex() ? base::EntryId() : base::EntryId{committed_.term_at(last), last};
+  // These have lost their disks before they said who they are.
+  auto nameless_count = std::count_if(members_.begin(), members_.end(), [this](const auto& one) {
+    return one.second.is_gone && configurations_.id_of(one.first) == base::MemberId::none;
+  });
   std::set<base::MemberId> whole;
   std::set<base::MemberId> without;
   for (const raft::Member& one : group->configuration.members) {
     const auto named = configurations_.names().find(one.id);
     const std::string name = named != configurations_.names().end() ? named->second : std::string();  // it has not started yet
-    if (is_gone(name) || !is_whole(name)) continue;
+    if (is_gone(name) || !is_whole(name) || (name.empty() && nameless_count-- > 0)) continue;
     whole.insert(one.id);
     // Whoever has the newest one has all in front of it.
     if (newest != base::EntryId() && !holds(name, newest)) without.insert(one.id);

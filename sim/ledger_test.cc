@@ -38,8 +38,11 @@ class FakeDisks final : public Truth {
 
 // Every batch is four bytes in `wal/1`, one behind the other, and holds one entry of term 1.
 struct SpoiltGroup {
-  explicit SpoiltGroup(std::string_view members) : group(raft::encode(group_of(members))), configurations(logs, founders_of(members), findings) {
-    for (const std::string& name : founders_of(members).voters) recover(name, {}, 0);
+  explicit SpoiltGroup(std::string_view members, std::string_view never_started = {})
+      : group(raft::encode(group_of(members))), configurations(logs, founders_of(members), findings) {
+    for (const std::string& name : founders_of(members).voters) {
+      if (name != never_started) recover(name, {}, 0);
+    }
   }
   void say(std::string_view member, const io::Event& event) {
     const io::Event told = told_by(member, event, group);
@@ -133,6 +136,26 @@ TEST_CASE("ledger: within as long as those with whole disks are a quorum") {
     for (const std::string& member : c.gone) group.ledger.on_gone(member);
     CHECK_EQ(group.ledger.is_beyond(), c.is_beyond);
     CHECK(group.findings.is_clean());
+  }
+}
+
+TEST_CASE("ledger: a member counts as lost also if it has never said who it is") {
+  SpoiltGroup group("m1 m2 m3", "m1");
+  group.ledger.on_gone("m3");
+  CHECK_FALSE(group.ledger.is_beyond());
+  group.ledger.on_gone("m1");
+  CHECK(group.ledger.is_beyond());
+}
+
+TEST_CASE("ledger: behind a start that was cut short, rot anywhere in the last file may cut its entries") {
+  for (const bool was_cut_short : {false, true}) {
+    SpoiltGroup group("m1 m2 m3");
+    group.have("m1", 1);
+    if (was_cut_short) group.ledger.on_start("m1");
+    group.rot("m1", 2);  // behind its only batch
+    group.ledger.on_start("m1");
+    group.disks.spoilt.clear();  // that start has replaced the file
+    CHECK_EQ(group.ledger.is_whole("m1"), !was_cut_short);
   }
 }
 
