@@ -5,7 +5,6 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,14 +15,12 @@ namespace sim::etcd {
 const google::protobuf::MethodDescriptor& method_at(std::string_view path);
 
 // All spellings mean the same to a member. Each bit chooses one habit, and 0 is the library's own JSON.
-enum JsonHabit : std::uint8_t {
-  kProtoNames = 1,
-  kEnumsAsNumbers = 2,
-  kIndented = 4,
-  kBareNumbers = 8,  // also with a fraction of zero, and with an exponent
-  kUrlSafeBytes = 16,
-  kStrayFields = 32,  // unknown ones, and names with escapes
-};
+inline constexpr unsigned kProtoNames = 1;
+inline constexpr unsigned kEnumsAsNumbers = 2;
+inline constexpr unsigned kIndented = 4;
+inline constexpr unsigned kBareNumbers = 8;  // also with a fraction of zero, and with an exponent
+inline constexpr unsigned kUrlSafeBytes = 16;
+inline constexpr unsigned kStrayFields = 32;  // unknown ones, and names with escapes
 inline constexpr unsigned kJsonSpellings = 2 * kStrayFields;
 
 // Requires: `bytes` are a message of that type.
