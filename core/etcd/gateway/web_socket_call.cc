@@ -1,6 +1,6 @@
 #include "core/etcd/gateway/web_socket_call.h"
 
-#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
@@ -15,14 +15,19 @@ namespace {
 
 constexpr std::uint16_t kGoodbye = 1000;
 
+// ids.cc says why these functions, and not EVP.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 std::string accept_of(std::string_view key) {
   const std::string text = std::string(key) + std::string(rpc::kWebSocketGuid);
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  const int made = EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha1(), nullptr);
-  ASSERT(made == 1);
-  return rpc::base64_encode(std::string_view(reinterpret_cast<const char*>(digest.data()), size)) + "=";
+  SHA_CTX context;
+  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
+  ASSERT(SHA1_Init(&context) == 1);
+  ASSERT(SHA1_Update(&context, text.data(), text.size()) == 1);
+  ASSERT(SHA1_Final(digest.data(), &context) == 1);
+  return rpc::base64_encode(std::string_view(reinterpret_cast<const char*>(digest.data()), digest.size())) + "=";
 }
+#pragma GCC diagnostic pop
 
 std::string_view without_blanks(std::string_view text) {
   while (text.starts_with(' ')) text.remove_prefix(1);
