@@ -54,7 +54,7 @@ library_settings = {
   'include_directories': root_inc,
   'implicit_include_directories': false,
   'build_by_default': not is_subproject,
-  'override_options': library_options,
+  'override_options': library_options + ['unity_size=@0@'.format(get_option('server_unity_size'))],
 }
 judge_settings = library_settings + {'override_options': library_options + light_optimization}
 

@@ -33,7 +33,12 @@ class Workshop {
     fs::create_directories(traces_);
   }
 
-  bool set_up() { return copy_.refresh(); }
+  // Building takes longer than searching. Small unity files and gold make each patch four times as cheap, and the first build dearer.
+  bool set_up(std::size_t bugs) {
+    constexpr std::size_t kWorthSmallUnits = 20;
+    const bool has_gold = shell("ld.gold --version", copy_.log());
+    return copy_.refresh(std::string(bugs >= kWorthSmallUnits ? "-Dserver_unity_size=4" : "") + (has_gold ? " -Dcpp_link_args=-fuse-ld=gold" : ""));
+  }
 
   // Applies the patch and builds; empty, or what was in the way. Then clean_up(), whatever came of it.
   std::string plant(const Bug& bug) {
@@ -176,7 +181,7 @@ int run_bugs(const Arguments& given) {
     return 2;
   }
   Workshop workshop(arguments, fs::absolute(arguments.source), fs::absolute(arguments.work));
-  if (!workshop.set_up()) {
+  if (!workshop.set_up(bugs.size())) {
     std::fprintf(stderr, "lockstep: the tree cannot be copied or configured; %s/log says why\n", arguments.work.c_str());
     return 2;
   }

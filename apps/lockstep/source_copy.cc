@@ -20,14 +20,14 @@ SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesyste
 
 // Only what differs, and with the time of now. With its own time a file that an earlier call had changed, built and put back would look older
 // than the object that was built of it, and the change would stay in.
-bool SourceCopy::refresh() const {
+bool SourceCopy::refresh(const std::string& options) const {
   const std::string copy = "for f; do cmp -s \"$f\" \"$0/$f\" || cp --parents \"$f\" \"$0\" || exit 1; done";
   if (!shell("cd " + shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + shell_word(copy) + " " +
                  shell_word(tree_.string()),
              log_))
     return false;
   if (std::filesystem::exists(build_ / "build.ninja")) return true;
-  return shell("meson setup " + shell_word(build_.string()) + " " + shell_word(tree_.string()), log_);
+  return shell("meson setup " + options + " " + shell_word(build_.string()) + " " + shell_word(tree_.string()), log_);
 }
 
 }  // namespace lockstep

@@ -14,7 +14,8 @@ class SourceCopy {
   SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work);
 
   // Every file that git knows is as it is in the source tree, and the build is configured. False: the log says why not.
-  bool refresh() const;
+  // `options` are for `meson setup`, and count only when the build is new.
+  bool refresh(const std::string& options = {}) const;
 
   const std::filesystem::path& tree() const { return tree_; }
   const std::filesystem::path& build() const { return build_; }
