@@ -90,6 +90,11 @@ std::string further_fields_of(const Plan& plan, std::uint32_t machine) {
   return std::string(std::binary_search(plan.speaks_later.begin(), plan.speaks_later.end(), machine) ? kField : std::string_view());
 }
 
+static bool can_hit_leader(ActionKind kind) {
+  return kind == ActionKind::pause || kind == ActionKind::process_stop || kind == ActionKind::power_loss || kind == ActionKind::process_kill ||
+         kind == ActionKind::disk_hang;
+}
+
 std::string contradiction(const Plan& plan) {
   if (plan.members == 0 || plan.members > kMembersMax) return "`members` must be in [1, " + std::to_string(kMembersMax) + "]";
   if (plan.spares > kMembersMax - plan.members) return "`members` and `spares` must be " + std::to_string(kMembersMax) + " at most";
@@ -110,7 +115,7 @@ std::string contradiction(const Plan& plan) {
       return "action " + std::to_string(action.id) + " waits for what is no moment of a leader";
     }
     if (action.is_suspension && action.kind != ActionKind::pause) return "action " + std::to_string(action.id) + " is a suspension, and no pause";
-    if (action.hits_leader && action.kind != ActionKind::pause && action.kind != ActionKind::process_stop) {
+    if (action.hits_leader && !can_hit_leader(action.kind)) {
       return "action " + std::to_string(action.id) + " cannot be meant for the leader by `hits_leader`";
     }
     if (action.bytes_per_second > kBytesPerSecondMax) return "action " + std::to_string(action.id) + " has links that are too fast";

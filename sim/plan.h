@@ -89,7 +89,7 @@ struct Action {
   bool is_back = false;           // of wall_jump: the clock is behind then
   Part part = Part::store_wal;    // of what spoils a disk
   bool is_suspension = false;     // of a pause: the whole machine is suspended, and its clocks stand still
-  bool hits_leader = false;       // of pause and process_stop: whoever leads then and `member` have exchanged their places
+  bool hits_leader = false;       // of a crash, pause, process_stop and disk_hang: whoever leads then and `member` have exchanged their places
 };
 // Behind the member's back: what it has promised may be gone.
 constexpr bool spoils_a_disk(ActionKind kind) {

@@ -1,6 +1,7 @@
 #include "sim/run.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -194,7 +195,7 @@ class Engine final : private Truth, private Machines {
   void begin_on_member(const Action& action) {
     const auto leader = action.hits_leader ? newest_leader() : members_.end();
     if (leader == members_.end()) return members_[action.member]->begin(action);
-    Action aimed = moved_to((*leader)->number(), action);
+    Action& aimed = aimed_.emplace_back(moved_to((*leader)->number(), action));
     aimed.hits_leader = false;
     members_[aimed.member]->begin(aimed);
   }
@@ -568,6 +569,7 @@ class Engine final : private Truth, private Machines {
   bool has_undialled_ = false;            // for good, a member that has to be well
   std::vector<MarkSighting> sightings_;
   std::vector<WaitingCut> waiting_cuts_;  // for a leader, or for its moment
+  std::deque<Action> aimed_;              // at the leader; a member refers to a crash until its moment
 };
 
 }  // namespace

@@ -24,6 +24,7 @@ std::string list_of(const std::vector<std::uint32_t>& members) {
 std::string each_of(const std::vector<std::uint32_t>& members) { return (members.size() == 1 ? "" : "each of ") + list_of(members); }
 
 std::string everybody_in(const Action& action) {
+  if (action.hits_leader) return action.others.empty() ? "whoever leads" : "whoever leads, and " + std::to_string(action.others.size()) + " more";
   std::vector<std::uint32_t> all = {action.member};
   all.insert(all.end(), action.others.begin(), action.others.end());
   return list_of(all);
@@ -31,7 +32,7 @@ std::string everybody_in(const Action& action) {
 
 std::string moment_words(const Action& action) {
   const bool is_alone = action.others.empty();
-  const std::string whose = is_alone ? "its" : member_name(action.member) + "'s";
+  const std::string whose = is_alone ? "its" : action.hits_leader ? "the leader's" : member_name(action.member) + "'s";
   const std::string at = is_alone ? "" : " at one instant,";
   switch (action.moment) {
     case Moment::any: return is_alone ? "" : " at one instant";

@@ -120,6 +120,8 @@ constexpr std::uint64_t kFewKeptEntriesMin = 30;
 constexpr std::string_view kCatchUpEntries = "catch_up_entries";
 
 constexpr std::string_view kTokenTtl = "token_ttl_ns";
+constexpr std::string_view kSignedTokens = "signed_tokens";
+constexpr std::uint64_t kSignings = 2;
 
 constexpr std::string_view kStrict = "strict_reconfig_check";
 constexpr std::uint32_t kStrictPerMillion = 700'000;
@@ -128,6 +130,11 @@ constexpr std::uint64_t kLearnersMax = 3;
 constexpr std::string_view kVotersMin = "voters_min";
 
 base::Duration duration_of(std::uint64_t nanoseconds) { return base::Duration(static_cast<std::int64_t>(nanoseconds)); }
+
+std::uint64_t size_or(const Plan& plan, std::string_view name, std::uint64_t missing) {
+  const auto found = plan.sizes.find(std::string(name));
+  return found == plan.sizes.end() ? missing : found->second;
+}
 
 bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
   if (name == kCompactionLimit) {
@@ -181,6 +188,7 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
   if (name == kClientTimeout || name == kVotersMin || name == kWatchWindow) return true;  // the clients' and operators' own
   if (name == kFirstJsonClient || name == kFirstLibrary) return true;                      // likewise
   if (name == kFirstGzipClient) return true;                                               // likewise
+  if (name == kSignedTokens) return true;                                                  // a key is no size
   if (name == kMembersSpeakTls) return true;                                               // of the network between them
   for (const SizeRange& size : kSizes) {
     if (size.name != name) continue;
@@ -260,6 +268,30 @@ void draw_group_sizes(Decisions& decisions, Plan& plan) {
   catch_up = std::min(catch_up, kept / 2);
 }
 
+void draw_quick_elections(Decisions& decisions, Plan& plan) {
+  using std::chrono::milliseconds;
+  const base::Duration heartbeat = decisions.between("plan-quick-heartbeat", {}, milliseconds(40), milliseconds(100));
+  const base::Duration election = heartbeat * (5 + static_cast<int>(decisions.below("plan-quick-election", {}, 3)));
+  const base::Duration patience = decisions.between("plan-short-patience", {}, milliseconds(500), milliseconds(3000));
+  plan.sizes[std::string(kHeartbeat)] = static_cast<std::uint64_t>(heartbeat.count());
+  plan.sizes[std::string(kElection)] = static_cast<std::uint64_t>(election.count());
+  plan.sizes[std::string(kClientTimeout)] = static_cast<std::uint64_t>(patience.count());
+}
+
+void draw_short_log(Decisions& decisions, Plan& plan) {
+  const auto cap = [&](std::string_view name, std::uint64_t first, std::uint64_t last) {
+    std::uint64_t& size = plan.sizes.at(std::string(name));
+    size = std::min(size, first + decisions.below("plan-short-log", Identity{io::sim::key(name)}, last - first));
+    return size;
+  };
+  const std::uint64_t kept = cap(kKeptEntries, 10, 80);
+  cap(kCatchUpEntries, 0, kept / 2 + 1);
+  cap("truncate_step_entries", 1, 25);
+  cap("log_segment_bytes", 16 << 10, 64 << 10);
+}
+
+base::Duration election_timeout_of(const Plan& plan) { return duration_of(plan.sizes.at(std::string(kElection))); }
+
 void draw_change_rules(Decisions& decisions, Plan& plan) {
   plan.sizes[std::string(kStrict)] = decisions.happens("plan-strict", {}, kStrictPerMillion) ? 1 : 0;
   plan.sizes[std::string(kLearners)] = 1 + decisions.below("plan-max-learners", {}, kLearnersMax);
@@ -289,8 +321,14 @@ void draw_lease_sizes(Decisions& decisions, Plan& plan) {
 void draw_token_ttl(Decisions& decisions, Plan& plan) {
   const base::Duration ttl = decisions.between("plan-token-ttl", {}, std::chrono::milliseconds(500), std::chrono::seconds(20));
   plan.sizes[std::string(kTokenTtl)] = static_cast<std::uint64_t>(ttl.count());
+  if (decisions.below("plan-signed-tokens", {}, 3) == 0) {
+    plan.sizes[std::string(kSignedTokens)] = 1 + decisions.below("plan-signing", {}, kSignings);
+    plan.sizes[std::string(kTokenTtl)] += 1'000'000'000;  // its end is cut to whole seconds
+  }
   plan.sizes.erase(std::string(kFirstJsonClient));  // the gateway goes by no certificate, and that is what these clients have
 }
+
+std::uint64_t signing_of(const Plan& plan) { return size_or(plan, kSignedTokens, 0); }
 
 bool has_token_ttl(const Plan& plan) { return plan.sizes.contains(std::string(kTokenTtl)); }
 
@@ -315,20 +353,13 @@ void draw_json_clients(Decisions& decisions, Plan& plan) {
   plan.sizes[std::string(kFirstJsonClient)] = decisions.below("plan-first-json-client", {}, plan.clients);
 }
 
-bool speaks_json(const Plan& plan, std::uint32_t client) {
-  const auto found = plan.sizes.find(std::string(kFirstJsonClient));
-  return found != plan.sizes.end() && client >= found->second;
-}
-
 void draw_gzip_clients(Decisions& decisions, Plan& plan) {
   if (!decisions.happens("plan-gzip-clients", {}, kGzipClientsPerMillion)) return;
   plan.sizes[std::string(kFirstGzipClient)] = decisions.below("plan-first-gzip-client", {}, plan.clients);
 }
 
-bool speaks_gzip(const Plan& plan, std::uint32_t client) {
-  const auto found = plan.sizes.find(std::string(kFirstGzipClient));
-  return found != plan.sizes.end() && client >= found->second;
-}
+bool speaks_json(const Plan& plan, std::uint32_t client) { return client >= size_or(plan, kFirstJsonClient, UINT64_MAX); }
+bool speaks_gzip(const Plan& plan, std::uint32_t client) { return client >= size_or(plan, kFirstGzipClient, UINT64_MAX); }
 
 std::optional<base::Duration> client_timeout(const Plan& plan) {
   const auto found = plan.sizes.find(std::string(kClientTimeout));
@@ -345,6 +376,7 @@ base::Status use_sizes(const Plan& plan, ::etcd::ServerConfig& config) {
   if (watch_window_bytes(plan).value_or(1) == 0 || watch_window_bytes(plan).value_or(1) > kWatchWindowBytesMax) {
     return base::fail(base::Code::invalid, "`watch_window_bytes` must be in [1, " + std::to_string(kWatchWindowBytesMax) + "]");
   }
+  if (signing_of(plan) > kSignings) return base::fail(base::Code::invalid, "`signed_tokens` must be 0, 1 (HS256) or 2 (EdDSA)");
   if (const std::string wrong = contradiction_in(config); !wrong.empty()) return base::fail(base::Code::invalid, wrong);
   return {};
 }

@@ -17,6 +17,11 @@ void draw_sizes(io::sim::Decisions& decisions, Plan& plan);
 // Adds what matters to several members: how fast they notice that one is gone, how long clients have patience, and how much of the log is
 // kept for those who lag.
 void draw_group_sizes(io::sim::Decisions& decisions, Plan& plan);
+// Behind that, for a drill: elections take half a second, and clients go elsewhere within three.
+void draw_quick_elections(io::sim::Decisions& decisions, Plan& plan);
+// Likewise: the few writes of a drill fill segments, and leave a member behind that is away for a round or two.
+void draw_short_log(io::sim::Decisions& decisions, Plan& plan);
+base::Duration election_timeout_of(const Plan& plan);  // requires: draw_group_sizes()
 
 // And what matters to a group that changes: how the members are told to take changes, and what the operators leave.
 // Requires: members is set.
@@ -32,6 +37,7 @@ void draw_lease_sizes(io::sim::Decisions& decisions, Plan& plan);
 // And what matters to users: how soon their tokens run out.
 void draw_token_ttl(io::sim::Decisions& decisions, Plan& plan);
 bool has_token_ttl(const Plan& plan);  // so it has users
+std::uint64_t signing_of(const Plan& plan);  // a Signing of auth/signed_tokens.h
 
 // What may come on the stream of a client that watches and does not read, if the plan says so.
 std::optional<std::uint64_t> watch_window_bytes(const Plan& plan);

@@ -10,6 +10,7 @@
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/parse.h"
+#include "sim/etcd/auth/signed_tokens.h"
 #include "sim/etcd/line_words.h"
 #include "sim/etcd/message_bytes.h"
 #include "sim/etcd/outcome.h"
@@ -23,6 +24,7 @@ using ::etcd::CommandKind;
 constexpr base::Duration kAskAgainDelay = std::chrono::milliseconds(100);
 constexpr base::Duration kLookWhenDone = std::chrono::minutes(1);
 constexpr std::uint32_t kShowsFormer = 8;          // one line in so many
+constexpr std::uint32_t kForges = 13;              // of so many lines one shows a forgery of its signed token
 constexpr std::uint32_t kMovesBehindLogin = 2;     // one login in so many
 constexpr std::uint32_t kFirstOfAuth = 1'000'000;  // numbers that no line has
 
@@ -252,7 +254,12 @@ AuthQuestion AuthClient::question(const ScheduledAuthLine& scheduled, AuthReques
   if (scheduled.line.known_by == KnownBy::password && (is_late || token != tokens_.end())) {
     question.user = scheduled.line.user;
     question.token = token->second;
+    if (token->second.claims && scheduled.number % kForges == 0 && !must_be_decided(scheduled)) {
+      question.token->text = forged(token->second.text, scheduled.number / kForges);
+      question.token->is_forged = true;
+    }
   }
+  question.wall_time = world_.clock.wall_now();
   question.machine = caller_.server();
   return question;
 }
@@ -281,7 +288,8 @@ void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, C
     } else {
       judge({rpc::StatusCode::permission_denied, said.message}, {});
       const auto token = tokens_.find(scheduled.line.user);
-      const bool is_void = said.message == ::etcd::wire_error(::etcd::ErrorId::invalid_auth_token).text;
+      const bool is_old = asked.token && asked.token->claims && said.message == ::etcd::wire_error(::etcd::ErrorId::auth_old_revision).text;
+      const bool is_void = is_old || said.message == ::etcd::wire_error(::etcd::ErrorId::invalid_auth_token).text;
       if (is_void && asked.token && token != tokens_.end() && token->second.text == asked.token->text) drop_token(scheduled.line.user);
     }
     end(scheduled, said);
@@ -339,7 +347,7 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
   caller_.ask(asked.request.path, asked.request.bytes, [this, scheduled, asked](const rpc::Status& status, std::string_view answer) {
     tell_ended(scheduled, status);
     if (status.code == rpc::StatusCode::ok) {
-      if (std::optional<HeldToken> token = judges_.users.on_login(asked, answer)) {
+      if (std::optional<HeldToken> token = judges_.users.on_login(asked, answer, now())) {
         drop_token(scheduled.line.user);
         tokens_.insert_or_assign(scheduled.line.user, std::move(*token));
       }

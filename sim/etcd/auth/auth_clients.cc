@@ -1,16 +1,27 @@
 #include "sim/etcd/auth/auth_clients.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/etcd/kv/kv_clients.h"
 
 namespace sim::etcd {
 
+namespace {
+
+bool has_true_wall_clocks(const Plan& plan) {
+  return std::ranges::none_of(plan.actions, [](const Action& action) {
+    return action.kind == ActionKind::wall_jump || action.kind == ActionKind::clock_drift || action.is_suspension;
+  });
+}
+
+}  // namespace
+
 AuthClients::AuthClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, LeaseOracle& leases, Findings& findings)
     : plan_(plan),
       answers_(answers),
       leases_(leases),
-      oracle_(answers, {ClockErrors(plan), config.auth.token_ttl}, findings),
+      oracle_(answers, {ClockErrors(plan), config.auth.token_ttl, config.auth.tokens != nullptr, has_true_wall_clocks(plan)}, findings),
       lines_(plan.clients) {}
 
 base::Result<bool> AuthClients::take(const Operation& line) {

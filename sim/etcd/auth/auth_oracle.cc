@@ -12,6 +12,7 @@
 #include "core/etcd/auth/passwords.h"
 #include "core/etcd/parse.h"
 #include "core/replica/command.h"
+#include "sim/etcd/auth/signed_tokens.h"
 
 namespace sim::etcd {
 
@@ -109,6 +110,7 @@ AuthOracle::Moment AuthOracle::moment(const AuthQuestion& question, base::LogInd
   const UserModel& users = log_.users().at(index);
   Author who;
   if (users.is_enabled() && !question.user.empty()) who.credential = {question.user, users.revision()};
+  if (users.is_enabled() && question.token && question.token->claims) who.credential = question.token->claims->credential;
   const KeysOfLease keys = [this, index](std::int64_t lease) {
     KeySet out;
     const auto take = [&](const ModelKeyValue& kv) {
@@ -122,7 +124,8 @@ AuthOracle::Moment AuthOracle::moment(const AuthQuestion& question, base::LogInd
 
 ModelNo AuthOracle::rule(const AuthQuestion& question, base::LogIndex index) {
   const Moment at = moment(question, index);
-  if (at.users.is_enabled() && question.token) {
+  if (at.users.is_enabled() && is_surely_void(question)) return ErrorId::invalid_auth_token;
+  if (at.users.is_enabled() && question.token && !question.token->claims) {
     if (index < question.token->login) return ErrorId::stopped;
     if (!log_.users().is_good(question.token->user, question.token->login, index)) return ErrorId::invalid_auth_token;
   }
@@ -241,6 +244,7 @@ bool AuthOracle::was_known(const AuthQuestion& question, const Author& author) c
   if (author.credential.auth_revision == 0) return true;  // authentication was off where he asked, or he is nobody
   if (author.credential.user != question.user) return false;
   if (!question.token) return true;
+  if (question.token->claims) return author.credential == question.token->claims->credential && !is_surely_void(question);
   const auto& states = log_.users().states();
   const auto since =
       std::find_if(states.begin(), states.end(), [&](const auto& one) { return one.second.revision() == author.credential.auth_revision; });
@@ -295,8 +299,17 @@ void AuthOracle::on_answer(const AuthQuestion& question, std::string_view answer
          "it was answered" + (revision ? " at revision " + std::to_string(*revision) : std::string()) + ", but he may not do that");
 }
 
-// A token that a member does not know, though nothing has ended it.
+bool AuthOracle::is_surely_void(const AuthQuestion& question) const {
+  if (!question.token || !question.token->claims) return false;
+  return question.token->is_forged || (rules_.has_true_wall_clocks && question.wall_time >= question.token->claims->expires);
+}
+
+// A token that a member does not know, though nothing in the log has ended it.
 bool AuthOracle::may_be_unknown(const AuthQuestion& question, base::Duration now) const {
+  if (const auto& claims = question.token->claims) {
+    const bool is_over = question.wall_time.nanoseconds + (now - question.at).count() >= claims->expires.nanoseconds;
+    return is_over || question.token->is_forged || !rules_.has_true_wall_clocks;
+  }
   const base::Duration login = times_[question.token->login.value() - 1];
   if (!members_.remembers(question.machine, question.token->login)) return true;
   const auto used = used_.find({question.machine, question.token->text});
@@ -305,6 +318,7 @@ bool AuthOracle::may_be_unknown(const AuthQuestion& question, base::Duration now
 
 // A member looks at tokens by what it has applied, however far the others are: they may have switched authentication off meanwhile.
 bool AuthOracle::was_void_there(const AuthQuestion& question) const {
+  if (question.token->claims) return false;
   const base::LogIndex login = question.token->login;
   const base::LogIndex end = std::min(members_.furthest(question.machine), last());
   // Who comes while authentication is off there does not wait for the login that his token names, and may be looked at again when it is on.
@@ -332,7 +346,9 @@ bool AuthOracle::on_error(const AuthQuestion& question, const rpc::Status& statu
   if (question.request.command && is_in_log(question, no)) return true;
   if (*no == ErrorId::auth_old_revision && !question.request.command) {
     const bool has_changed = log_.users().states().upper_bound(first_of(question)) != log_.users().states().upper_bound(last_of(question));
-    if (!has_changed) accuse(question, refused + ", but nothing had changed meanwhile");
+    const bool claims_another = question.token && question.token->claims &&
+                                question.token->claims->credential.auth_revision != log_.users().at(first_of(question)).revision();
+    if (!has_changed && !claims_another) accuse(question, refused + ", but nothing had changed meanwhile");
     return true;
   }
   if (!was_so(question, no, std::nullopt) && !may_refuse_for_leader(question, no))
@@ -340,12 +356,35 @@ bool AuthOracle::on_error(const AuthQuestion& question, const rpc::Status& statu
   return true;
 }
 
-std::optional<HeldToken> AuthOracle::on_login(const AuthQuestion& question, std::string_view answer) {
+// Nothing of it is in the log.
+std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuestion& question, HeldToken token, base::Duration now) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  token.claims = claims_in(token.text);
+  if (!token.claims || token.claims->credential.user != token.user) {
+    accuse(question, "it was given no signed token of that user");
+    return std::nullopt;
+  }
+  const auto& states = log_.users().states();
+  const auto fits = [&](const auto& state) {
+    return state.second.revision() == token.claims->credential.auth_revision && !rule_of_login(question, moment(question, state.first));
+  };
+  if (std::none_of(std::prev(states.upper_bound(question.committed)), states.end(), fits)) {
+    accuse(question, "its token claims a revision of users at which he could not log in, or that was over when he asked");
+  }
+  const std::int64_t signed_at = token.claims->expires.nanoseconds - rules_.token_ttl.count() - question.wall_time.nanoseconds;
+  if (rules_.has_true_wall_clocks && (signed_at <= -kSecond || signed_at > (now - question.at).count())) {
+    accuse(question, "its token lasts for another time than the members were told");
+  }
+  return token;
+}
+
+std::optional<HeldToken> AuthOracle::on_login(const AuthQuestion& question, std::string_view answer, base::Duration now) {
   ++counts_.logins;
   etcdserverpb::AuthenticateResponse response;
   etcdserverpb::AuthenticateRequest request;
   ASSERT(parse(request, question.request.bytes));
   const bool is_read = parse(response, answer);
+  if (rules_.signs_tokens) return on_signed_login(question, {response.token(), request.name(), {}}, now);
   const std::size_t dot = response.token().find('.');
   if (!is_read || dot == std::string::npos) {
     accuse(question, "it was given no token");

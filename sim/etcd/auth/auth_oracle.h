@@ -4,7 +4,8 @@
 //     client is told what became of it, with the reason;
 //   - all else is answered, or refused for that reason, as the rules say of some moment between question and answer at which the member that was asked
 //     stood; unless it may say what it has, of none before the question;
-//   - a token is good as long as nothing in the log ends it, and is refused only then, when nobody used it for its time, or by a member that has
+//   - a signed token claims the user and the revision of its login, and is good until its time ends; a forged one never is;
+//   - a simple token is good as long as nothing in the log ends it, and is refused only then, when nobody used it for its time, or by a member that has
 //     forgotten it (member_states.h).
 #pragma once
 
@@ -30,7 +31,9 @@ namespace sim::etcd {
 struct HeldToken {
   std::string text;
   std::string user;
-  base::LogIndex login;
+  base::LogIndex login;                            // of a simple one
+  std::optional<::etcd::TokenClaims> claims = {};  // of a signed one
+  bool is_forged = false;
 };
 
 struct AuthRequest {
@@ -50,6 +53,7 @@ struct AuthQuestion {
   std::optional<HeldToken> token;
   std::uint32_t machine = 0;  // that is asked
   base::Duration at{};
+  base::WallTime wall_time;  // then, by a true clock
   base::LogIndex committed;
   MemberStates::Since member;  // that is asked
 };
@@ -65,6 +69,8 @@ struct AuthCounts {
 struct AuthRules {
   ClockErrors clocks = {};
   base::Duration token_ttl{};
+  bool signs_tokens = false;
+  bool has_true_wall_clocks = false;  // of all members
 };
 
 class AuthOracle {
@@ -82,7 +88,7 @@ class AuthOracle {
   // False: that is no matter of users and roles.
   bool on_error(const AuthQuestion& question, const rpc::Status& status, base::Duration now);
   // Of a question for a token. Nothing: it was wrong.
-  std::optional<HeldToken> on_login(const AuthQuestion& question, std::string_view answer);
+  std::optional<HeldToken> on_login(const AuthQuestion& question, std::string_view answer, base::Duration now);
 
   // Which of these is the password that the user has; empty: none of them.
   std::string password_of(const std::string& user, const std::vector<std::string>& candidates);
@@ -121,6 +127,8 @@ class AuthOracle {
   ModelNo rule_of_login(const AuthQuestion& question, const Moment& at);
   bool was_so(const AuthQuestion& question, ModelNo no, std::optional<std::int64_t> revision);
   bool may_refuse_for_leader(const AuthQuestion& question, ModelNo no) const;
+  std::optional<HeldToken> on_signed_login(const AuthQuestion& question, HeldToken token, base::Duration now);
+  bool is_surely_void(const AuthQuestion& question) const;  // its signed token
   bool may_be_unknown(const AuthQuestion& question, base::Duration now) const;
   bool was_void_there(const AuthQuestion& question) const;
   bool is_in_log(const AuthQuestion& question, ModelNo no) const;

@@ -10,6 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/text.h"
+#include "core/etcd/errors.h"
 #include "core/rpc/client.h"
 #include "sim/etcd/http_answer.h"
 #include "sim/etcd/line_words.h"
@@ -26,12 +27,16 @@ constexpr base::Duration kMisusePatience = std::chrono::seconds(2);
 constexpr base::Duration kMisuseAgainAfter = std::chrono::milliseconds(100);
 
 // The member has not looked at the request, or will not serve it now.
-bool is_put_off(const rpc::Status& status) { return is_no_answer(status) || meaning_of(status) == ErrorMeaning::refused; }
+bool is_put_off(const rpc::Status& status) {
+  const auto is = [&status](::etcd::ErrorId id) { return status.message == ::etcd::wire_error(id).text; };
+  return is_no_answer(status) || meaning_of(status) == ErrorMeaning::refused || is(::etcd::ErrorId::unhealthy) ||
+         is(::etcd::ErrorId::member_not_enough_started);
+}
 
 bool is_put_off(HttpAnswer& answer) {
   const bool is_busy = answer.status() == 408 || answer.status() == 429 || answer.status() == 503;
   return is_busy || answer.body().find("not supported for learner") != std::string::npos ||
-         answer.body().find("not capable") != std::string::npos;
+         answer.body().find("not capable") != std::string::npos || answer.body().find("a profile is being taken") != std::string::npos;
 }
 
 }  // namespace
@@ -105,7 +110,8 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     if (answer_.is_malformed()) return judge(false, "what is no HTTP");
     if (!answer_.is_whole()) return read.finished ? end(Stage::unanswered, "the member has closed the connection") : void();
     const auto& what = std::get<HttpMisuse>(misuse().what);
-    const bool is_right = answer_.status() == what.status && answer_.body().find(what.in_body) != std::string::npos;
+    const bool has_header = what.header.first.empty() || answer_.header(what.header.first) == what.header.second;
+    const bool is_right = answer_.status() == what.status && answer_.body().find(what.in_body) != std::string::npos && has_header;
     const std::string told = "HTTP " + std::to_string(answer_.status()) + " " + base::escaped(answer_.body().substr(0, 200));
     !is_right&& is_put_off(answer_) ? end(Stage::unanswered, told) : judge(is_right, told);
   }
@@ -198,6 +204,7 @@ void draw_misuse(io::sim::Decisions& decisions, Plan& plan) {
   for (std::uint32_t number = 0; number < kAmidFaults + kInCalm; ++number) {
     const base::Duration at = number < kAmidFaults ? plan.faults_until * number / kAmidFaults : plan.faults_until + kIntoCalm;
     const Misuse& misuse = misuses()[decisions.below("plan-misuse-which", {number}, misuses().size())];
+    if (misuse.needs_fixed_group && (plan.spares > 0 || number >= kAmidFaults)) continue;
     plan.operations.push_back({plan.clients, number, at, std::string(kMisuseWord) + " " + std::string(misuse.name)});
   }
   ++plan.clients;

@@ -41,6 +41,22 @@ GrpcMisuse member_at(const std::string& url) {
           {Code::invalid_argument, "etcdserver: given member URLs are invalid"}};
 }
 
+template <typename Request>
+GrpcMisuse about_nobody(std::string_view path) {
+  return {path, bytes_of<Request>([](auto& request) { request.set_id(1); }), {Code::not_found, "etcdserver: member not found"}};
+}
+
+GrpcMisuse learner_at_taken_url() {
+  const auto fill = [](etcdserverpb::MemberAddRequest& request) {
+    request.add_peerurls("http://m9:2380");
+    request.add_peerurls("http://m1:2380");
+    request.set_islearner(true);
+  };
+  return {"/etcdserverpb.Cluster/MemberAdd",
+          bytes_of<etcdserverpb::MemberAddRequest>(fill),
+          {Code::failed_precondition, "etcdserver: Peer URLs already exists"}};
+}
+
 std::vector<Misuse> by_grpc() {
   const rpc::Status no_key{Code::invalid_argument, "etcdserver: key is not provided"};
   const rpc::Status no_leader_key{Code::unknown, R"("leader" field must be provided)"};
@@ -70,6 +86,9 @@ std::vector<Misuse> by_grpc() {
       {"member-without-scheme", member_at("m9:2380")},
       {"member-without-port", member_at("http://m9")},
       {"member-with-path", member_at("http://m9:2380/raft")},
+      {"member-at-taken-url", learner_at_taken_url(), true},
+      {"nobody-removed", about_nobody<etcdserverpb::MemberRemoveRequest>("/etcdserverpb.Cluster/MemberRemove"), true},
+      {"nobody-promoted", about_nobody<etcdserverpb::MemberPromoteRequest>("/etcdserverpb.Cluster/MemberPromote"), true},
       {"downgrade-of-no-kind", downgrade(3, "3.6", {Code::unknown, "etcdserver: unknown method"})},
       {"downgrade-to-a-word", downgrade(0, "older", no_version)},
       {"downgrade-to-a-bad-build", downgrade(0, "3.6.0-a!", no_version)},
@@ -99,7 +118,19 @@ std::vector<Misuse> by_http() {
   constexpr std::string_view kVersion = R"("etcdserver":"3.)";
   return {
       {"no-page", HttpMisuse{http_head("GET /v2/keys"), 404, "404 page not found"}},
-      {"page-posted", HttpMisuse{http_post("/version", ""), 405, "Method Not Allowed"}},
+      {"page-posted", HttpMisuse{http_post("/version", ""), 405, "Method Not Allowed", {"Allow", "GET"}}},
+      {"log-level-of-nobody", HttpMisuse{http_head("GET /debug/log-level"), 403, "only root"}},
+      {"log-level-put", HttpMisuse{http_head("PUT /debug/log-level", "Content-Length: 0\r\n"), 403, "only root"}},
+      {"log-level-posted", HttpMisuse{http_post("/debug/log-level", ""), 405, {}, {"Allow", "GET, PUT"}}},
+      {"profiles", HttpMisuse{http_head("GET /debug/pprof/"), 200, "cmdline", {"Content-Type", "text/html; charset=utf-8"}}},
+      {"command-line", HttpMisuse{http_head("GET /debug/pprof/cmdline"), 200, {"lockstepd\0--", 12}}},
+      {"profile", HttpMisuse{http_head("GET /debug/pprof/profile?seconds=1"), 200, "pprof", {"Content-Type", "application/octet-stream"}}},
+      {"profile-as-text", HttpMisuse{http_head("GET /debug/pprof/profile?debug=1&seconds=1"), 200, "folded"}},
+      {"profile-posted", HttpMisuse{http_post("/debug/pprof/profile", ""), 405}},
+      {"profile-of-no-time", HttpMisuse{http_head("GET /debug/pprof/profile?seconds=0"), 400, "seconds", {"X-Go-Pprof", "1"}}},
+      {"profile-too-long", HttpMisuse{http_head("GET /debug/pprof/profile?seconds=301"), 400, "seconds"}},
+      {"profile-of-a-word", HttpMisuse{http_head("GET /debug/pprof/profile?seconds=1s"), 400, "seconds"}},
+      {"profile-of-the-heap", HttpMisuse{http_head("GET /debug/pprof/heap"), 404, "Unknown profile"}},
       {"options", HttpMisuse{http_head("OPTIONS /v3/kv/put", "Origin: http://elsewhere\r\n"), 200}},
       {"escaped-path", HttpMisuse{http_head("GET /%76ersio%6E?a=%6a"), 200, kVersion}},
       {"bad-escape", HttpMisuse{http_head("GET /%7version"), 400}},

@@ -27,11 +27,14 @@ struct HttpMisuse {
   std::string request;  // all its bytes
   int status = 0;
   std::string_view in_body = {};
+  std::pair<std::string_view, std::string_view> header = {};  // that the answer has, with its value
 };
 
 struct Misuse {
   std::string_view name;  // one word
   std::variant<GrpcMisuse, HttpMisuse> what;
+  // It asks for a change of the group that has to be refused while the group stays as it is. A group in poor health may put that off for ever.
+  bool needs_fixed_group = false;
 };
 
 const std::vector<Misuse>& misuses();

@@ -22,7 +22,7 @@ Plan small(Plan plan) {
   plan.speaks_later.clear();
   plan.faults_until = 2s;
   plan.duration = 20s;
-  Broken down;
+  sim::Broken down;
   down.member = 1;
   down.ailment = Ailment::down;
   plan.broken = {down};

@@ -17,6 +17,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
       : world_(world),
         habits_(habits),
         version_(kApiVersions[io::below(world.random.draw("client-api-version", {}), std::size(kApiVersions))]),
+        is_later_(io::below(world.random.draw("client-is-later", {}), 4) == 0),
         channel_(world, address, channel_options_of(habits.library), &listener) {}
   ~GrpcLine() override { world_.clock.disarm(*this); }
 
@@ -30,9 +31,10 @@ class GrpcLine final : public RequestLine, private io::Timer {
     else world_.clock.arm(*this, deadline);
     if (habits_.library == Library::go) cancel_by_chance();
     if (!version_.empty()) options.metadata.emplace_back("client-api-version", version_);
-    if (!request.is_stream) return channel_.unary(request.path, request.bytes, options, call);
+    const std::string bytes = request.bytes + std::string(is_later_ ? kFieldOfLaterClients : "");
+    if (!request.is_stream) return channel_.unary(request.path, bytes, options, call);
     channel_.open_stream(request.path, options, call);
-    channel_.send(call, request.bytes);
+    channel_.send(call, bytes);
     channel_.half_close(call);
   }
 
@@ -61,6 +63,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
   const CallHabits habits_;
   rpc::ClientCall* call_ = nullptr;  // the newest
   const std::string_view version_;
+  const bool is_later_;  // than the members
   rpc::Channel channel_;
 };
 

@@ -71,6 +71,9 @@ void KvOracle::on_command(const base::Entry& entry) {
   if (!record) return findings_.safety(kName, "a committed entry is no command record: " + record.error().detail);
   const std::optional<::etcd::CommandView> command = ::etcd::decode_command(record->bytes);
   if (!command) return findings_.safety(kName, "a committed command is of no known kind");
+  if (!is_foreign() && command->message.ends_with(kFieldOfLaterClients)) {
+    return findings_.safety(kName, "a committed command has a field that no member knows");
+  }
   bool is_read = true;
   const ModelNo alarmed = alarms_.replay(*command, entry.id.index, is_read);
   newest_refusal_ = users_.replay({command->kind, command->message, ::etcd::author_of(record->requester)}, entry.id.index, model_, is_read);

@@ -305,11 +305,22 @@ class Drawer {
 // Who looks after the store does so by a clock of his own, in the silence between bursts too.
 bool is_upkeep(OperationKind kind) { return kind == OperationKind::compact || kind == OperationKind::hash || kind == OperationKind::move; }
 
-base::Duration draw_time(Decisions& decisions, const Habits& habits, OperationKind kind, const Identity& who, base::Duration end) {
+base::Duration draw_time(Decisions& decisions, const Habits& habits, OperationKind kind, const Identity& who, const WorkloadTimes& times) {
+  if (!times.spans.empty() && kind != OperationKind::move) {
+    const Span& span = times.spans[decisions.below("plan-span", who, times.spans.size())];
+    return decisions.between("plan-start", who, span.from, span.to);
+  }
+  const base::Duration end = times.until;
   if (habits.bursts == 0 || is_upkeep(kind)) return decisions.between("plan-start", who, std::chrono::milliseconds(1), end);
   const std::uint64_t burst = decisions.below("plan-burst", who, habits.bursts);
   const base::Duration begins = decisions.between("plan-burst-start", {burst}, std::chrono::milliseconds(1), end - habits.burst);
   return begins + decisions.between("plan-start", who, base::Duration::zero(), habits.burst);
+}
+
+// Requests race only when they are under way together, and most take a millisecond.
+base::Duration in_volley(Decisions& decisions, const Identity& who, const WorkloadTimes& times, base::Duration at) {
+  if (times.volleys_every == base::Duration::zero()) return at;
+  return at - at % times.volleys_every + decisions.between("plan-volley", who, std::chrono::microseconds(1), std::chrono::milliseconds(2));
 }
 
 // Everybody writes and reads once more. In some seeds the first client also compacts at what it has just deleted, and
@@ -333,7 +344,7 @@ std::uint32_t draw_client_count(Decisions& decisions, std::uint32_t few_max) {
   return 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, few_max));
 }
 
-void draw_workload(Decisions& decisions, std::uint32_t operations, WorkloadTimes times, Plan& plan) {
+void draw_workload(Decisions& decisions, std::uint32_t operations, const WorkloadTimes& times, Plan& plan) {
   ASSERT(plan.clients > 0 && times.until >= plan.faults_until);
   const Habits habits = draw_habits(decisions, plan);
   Oddities oddities(decisions, habits.keys);
@@ -344,7 +355,8 @@ void draw_workload(Decisions& decisions, std::uint32_t operations, WorkloadTimes
     for (std::uint32_t number = 0; number < each; ++number) {
       KvOperation operation = drawer.draw(client, number);
       oddities.vary(client, number, operation);
-      const base::Duration at = draw_time(decisions, habits, operation.kind, Identity{client, number}, times.until);
+      const Identity who{client, number};
+      const base::Duration at = in_volley(decisions, who, times, draw_time(decisions, habits, operation.kind, who, times));
       if (operation.kind == OperationKind::move && at >= plan.faults_until) continue;
       own.push_back({client, number, at, to_text(operation)});
     }

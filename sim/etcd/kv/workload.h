@@ -7,7 +7,10 @@
 // in a transaction: taking one out leaves the others as they are.
 #pragma once
 
+#include <vector>
+
 #include "io/sim/decisions.h"
+#include "sim/drill.h"
 #include "sim/plan.h"
 
 namespace sim::etcd {
@@ -24,10 +27,12 @@ inline constexpr std::uint32_t kOperationsPerSlowRun = 600;
 struct WorkloadTimes {
   base::Duration until{};  // of what is drawn: when the faults end, or later; but then leadership is not moved, perhaps to a member that is broken for good
   base::Duration last{};   // of the last operations, which are the same in all runs but for a compaction in some of the seeds that compact at all
+  std::vector<Span> spans = {};  // in which clients ask; none: they follow their habits
+  base::Duration volleys_every{};  // all clients ask within two milliseconds, this often; zero: at any time
 };
 
 // Fills plan.operations, each client's in the order of their times, with about `operations` until `times.until`.
 // Requires: clients and faults_until are set.
-void draw_workload(io::sim::Decisions& decisions, std::uint32_t operations, WorkloadTimes times, Plan& plan);
+void draw_workload(io::sim::Decisions& decisions, std::uint32_t operations, const WorkloadTimes& times, Plan& plan);
 
 }  // namespace sim::etcd

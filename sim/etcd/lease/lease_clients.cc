@@ -1,5 +1,6 @@
 #include "sim/etcd/lease/lease_clients.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/etcd/kv/kv_clients.h"
@@ -10,24 +11,32 @@ namespace sim::etcd {
 
 namespace {
 
-constexpr std::uint64_t kLeasesAtMost = 150;
+// That stand at one time. Other kinds of clients are granted a few, too.
+std::uint64_t leases_at_most(const Plan& plan) {
+  constexpr std::uint64_t kOfOthers = 30;
+  const auto grants = [](const Operation& line) { return line.what.starts_with("lease grant") || line.what.starts_with("lease lock"); };
+  return kOfOthers + static_cast<std::uint64_t>(std::ranges::count_if(plan.operations, grants));
+}
 
 // By how much a new leader puts off the last of all leases, where few may end in a second. In a daemon that is nothing.
-base::Duration spread_of(const ::etcd::Bounds& bounds) { return std::chrono::seconds(kLeasesAtMost / bounds.lease_expiries_per_second); }
+base::Duration spread_of(const ::etcd::Bounds& bounds, std::uint64_t leases) {
+  return std::chrono::seconds(leases / bounds.lease_expiries_per_second);
+}
 
 // Likewise, how late the last one ends when all end at once, and a member finds and revokes few at a time.
-base::Duration pace_of(const ::etcd::Bounds& bounds) {
-  return std::chrono::milliseconds(500 * (kLeasesAtMost / bounds.lease_revokes_per_scan)) + spread_of(bounds);
+base::Duration pace_of(const ::etcd::Bounds& bounds, std::uint64_t leases) {
+  return std::chrono::milliseconds(500 * (leases / bounds.lease_revokes_per_scan)) + spread_of(bounds, leases);
 }
 
 // Whoever has to start again does so soon, and whoever leads then gives every lease its time again.
 LeaseRules lease_rules(const Plan& plan, const ::etcd::ServerConfig& config) {
+  const std::uint64_t leases = leases_at_most(plan);
   return {ClockErrors(plan),
           config.election_timeout,
           config.lease_ttl_min(),
           plan.faults_until + kReadyWithin,
-          config.request_timeout() + pace_of(config.tuning.bounds),
-          spread_of(config.tuning.bounds)};
+          config.request_timeout() + pace_of(config.tuning.bounds, leases),
+          spread_of(config.tuning.bounds, leases)};
 }
 
 }  // namespace

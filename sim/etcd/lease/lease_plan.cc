@@ -162,7 +162,7 @@ class LesseeDrawer {
     for (std::uint64_t number = 0; number < count; ++number) draw_lease(number);
     for (const Action& action : plan_.actions) {
       if (action.kind == ActionKind::disk_hang) end_while_hanging(action);
-      const bool leads_on = action.kind == ActionKind::cut_leader || (action.is_suspension && action.hits_leader);
+      const bool leads_on = action.kind == ActionKind::cut_leader || (action.kind == ActionKind::pause && action.hits_leader);
       if (leads_on && lessee_ == 0) grant_to_cut_leader(action);
       if (action.kind == ActionKind::cut_leader && config_.lease_checkpoint) renew_last_before_cut(action);
       if (action.is_suspension && action.hits_leader) lose_lock_to_others(action);
@@ -267,6 +267,7 @@ class LesseeDrawer {
     keep.every = std::chrono::milliseconds(50);
     add(at, keep);
     add(between("plan-lease-while-hanging", {action.id}, action.at, action.at + action.lasting / 2), LeaseLineKind::revoke, keep.lease);
+    stop_renewing(action.at + action.lasting, keep.lease);
   }
 
   // A leader that is cut off, or suspended, leads for a while beside the next one, and does not know. So something ends at that one, and everybody asks after it.
@@ -333,6 +334,12 @@ class LesseeDrawer {
     const base::Duration to = std::min(lease.trouble + config_.election_timeout * 3, plan_.faults_until);
     for (base::Duration at = from; at < to; at += config_.election_timeout / 4) add(at, LeaseLineKind::revoke, lease.name);
     for (base::Duration at = from; at < to; at += std::chrono::milliseconds(100)) add(at, LeaseLineKind::look, lease.name);
+    stop_renewing(to, lease.name);
+  }
+
+  // A lease that has outlived its trouble would else be renewed twenty times a second until the run ends.
+  void stop_renewing(base::Duration over, const OperationName& lease) {
+    add(std::min(over + kAroundTrouble, plan_.faults_until), LeaseLineKind::drop, lease);
   }
 
   // Some of what others were granted.

@@ -72,6 +72,7 @@ TEST_CASE("most seeds have clients that use leases, behind all others, in all wa
       for (const Operation& operation : plan.operations) {
         // These come behind everybody.
         if (operation.what.starts_with("unfinished ") || operation.what.starts_with("as ") || operation.what.starts_with("misuse ")) continue;
+        if (operation.what.starts_with("collect ") || operation.what.starts_with("traced ")) continue;
         if (operation.what.starts_with("save ") || operation.what.starts_with("room ") || operation.what.starts_with("put q")) continue;
         if (operation.what.starts_with("metrics ") || operation.what.starts_with("page ") || operation.what.starts_with("together ") || operation.what.starts_with("version ") || operation.what == "round") continue;
         const base::Result<std::optional<LeaseLine>> line = parse_lease_line(operation.what);

@@ -1,5 +1,7 @@
 #include "sim/etcd/metrics/metrics_clients.h"
 
+#include "sim/etcd/metrics/etcd_families.h"
+
 namespace sim::etcd {
 
 base::Result<bool> MetricsClients::take(const Operation& line) {
@@ -19,7 +21,11 @@ std::unique_ptr<io::sim::Program> MetricsClients::start(io::sim::Node& node, Cli
 void MetricsClients::on_page(const PageAnswer& answer, const Subject& subject) {
   constexpr int kOk = 200;
   if (answer.path == kMetricsPath) {
-    if (answer.status == kOk) oracle_.on_page(answer.machine, answer.life, answer.body, subject);
+    if (answer.status != kOk) return;
+    oracle_.on_page(answer.machine, answer.life, answer.body, subject);
+    if (const std::string_view missing = missing_family(answer.body); !missing.empty()) {
+      findings_.safety(MetricsOracle::kName, "the metrics of " + member_name(answer.machine) + " lack " + std::string(missing), subject);
+    }
   } else if (answer.life == life(answer.machine)) {  // else another member may run there now
     others_.on_page(answer, subject);
   }

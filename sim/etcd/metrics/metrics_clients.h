@@ -14,7 +14,7 @@ class MetricsClients final : public ClientKind, private PageJudge {
  public:
   // All references outlive it.
   MetricsClients(const Plan& plan, const KvOracle& log, const Roster& roster, Findings& findings)
-      : oracle_(log, findings), others_(log, roster, findings), lines_(plan.clients) {}
+      : findings_(findings), oracle_(log, findings), others_(log, roster, findings), lines_(plan.clients) {}
 
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
@@ -32,6 +32,7 @@ class MetricsClients final : public ClientKind, private PageJudge {
   std::uint64_t life(std::uint32_t machine) const override { return oracle_.life(machine); }
   void on_page(const PageAnswer& answer, const Subject& subject) override;
 
+  Findings& findings_;
   MetricsOracle oracle_;
   PageOracle others_;
   ClientLines<MetricsLine> lines_;

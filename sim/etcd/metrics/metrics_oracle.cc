@@ -86,21 +86,46 @@ MetricsOracle::Page MetricsOracle::parse(std::string_view text) {
 // In the order in which they stand: from the smallest bound to the infinite one, then the sum and the count.
 std::string MetricsOracle::fault_in_buckets(std::string_view text) {
   std::string_view series;
+  std::string_view due;  // how the next name has to end
   double below = 0;
   while (!text.empty()) {
     const std::string_view line = take_line(text);
     if (line.starts_with('#')) continue;
-    const std::size_t bound = line.find("le=\"");
+    const std::size_t bound = std::min(line.find("{le=\""), line.find(",le=\""));
+    const std::string_view name = line.substr(0, line.find_first_of("{ "));
+    const bool is_in_order = due.empty() || name.ends_with(due);
+    if (!is_in_order) return "a histogram lacks its " + std::string(due) + " before " + std::string(line);
+    due = due == "_sum" ? "_count" : "";
+    if (bound != std::string_view::npos) due = line.find("+Inf", bound) != std::string_view::npos ? "_sum" : "_bucket";
     const std::optional<double> value = figure_in(line.substr(line.rfind(' ') + 1));
     if (bound != std::string_view::npos) {
       if (line.substr(0, bound) != series) below = 0;
       series = line.substr(0, bound);
       if (value < below) return "a bucket has less than those below it: " + std::string(line);
       below = *value;
-    } else if (!series.empty() && line.substr(0, line.find_first_of("{ ")).ends_with("_count")) {
+    } else if (!series.empty() && name.ends_with("_count")) {
       if (value != below) return "a count is not that of the last bucket: " + std::string(line);
       series = {};
     }
+  }
+  return {};
+}
+
+std::string MetricsOracle::fault_in_parts(const Page& page) {
+  // Of each pair the first is a part of the second.
+  constexpr std::pair<std::string_view, std::string_view> kParts[] = {
+      {"etcd_server_is_leader", "etcd_server_has_leader"},
+      {"etcd_server_has_leader", "etcd_server_leader_changes_seen_total"},
+      {"etcd_debugging_mvcc_slow_watcher_total", "etcd_debugging_mvcc_watcher_total"},
+      {"etcd_mvcc_db_total_size_in_use_in_bytes", "etcd_mvcc_db_total_size_in_bytes"},
+      {"etcd_debugging_mvcc_compact_revision", "etcd_debugging_mvcc_current_revision"},
+      {"etcd_disk_wal_fsync_duration_seconds_count", "etcd_disk_wal_write_duration_seconds_count"},
+  };
+  for (const auto& [part, whole] : kParts) {
+    const auto one = page.all.find(part);
+    const auto other = page.all.find(whole);
+    if (one == page.all.end() || other == page.all.end()) continue;
+    if (one->second > other->second) return std::string(part) + " is more than " + std::string(whole);
   }
   return {};
 }
@@ -136,6 +161,11 @@ std::string MetricsOracle::fault_in_log(const Page& page) const {
     return "the revision is " + std::to_string(revision) + ", and the log has made " + std::to_string(made->revision) + " at entry " +
            std::to_string(applied);
   }
+  std::int64_t keys = 0;
+  log_.model().for_each(std::string_view("\0", 1), std::string_view("\0", 1), made->revision, [&keys](const ModelKeyValue&) { ++keys; });
+  if (page.all.contains("etcd_debugging_mvcc_keys_total") && value("etcd_debugging_mvcc_keys_total") < keys) {
+    return "it has fewer than the " + std::to_string(keys) + " keys that the log has made at entry " + std::to_string(applied);
+  }
   const std::int64_t compacted = value("etcd_debugging_mvcc_compact_revision");
   if (compacted == std::max<std::int64_t>(made->compacted, 0)) return {};
   return "the last compaction is " + std::to_string(compacted) + ", and the log has made " + std::to_string(made->compacted) +
@@ -148,6 +178,7 @@ void MetricsOracle::on_page(std::uint32_t machine, std::uint64_t life, std::stri
   std::string fault = std::move(parsed.fault);
   if (fault.empty()) fault = fault_in_buckets(page);
   if (fault.empty()) fault = fault_in_log(parsed);
+  if (fault.empty()) fault = fault_in_parts(parsed);
   // A page that was on its way when the process ended says nothing of the next one.
   const bool is_of_this_life = life == this->life(machine);
   if (fault.empty() && is_of_this_life) fault = fault_in_growth(machine, parsed);

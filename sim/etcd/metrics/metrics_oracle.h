@@ -3,7 +3,8 @@
 //   - a page has the form that Prometheus reads, and buckets of a histogram hold those below them;
 //   - what only grows never goes back, and never vanishes, in the life of one process;
 //   - nothing is applied that is not committed, and nothing is committed that the log does not have by then;
-//   - the revisions are those that the log had made at the applied entry.
+//   - no part is more than its whole;
+//   - the revisions are those that the log had made at the applied entry, and none of its keys is missing.
 #pragma once
 
 #include <cstdint>
@@ -47,6 +48,7 @@ class MetricsOracle {
 
   static Page parse(std::string_view text);
   static std::string fault_in_buckets(std::string_view text);
+  static std::string fault_in_parts(const Page& page);
   std::string fault_in_growth(std::uint32_t machine, const Page& page) const;
   std::string fault_in_log(const Page& page) const;
 

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/base/log_entry.h"
+#include "sim/etcd/metrics/etcd_families.h"
 
 namespace sim::etcd {
 
@@ -60,6 +61,12 @@ TEST_CASE("revisions are those of the log at the applied entry") {
   CHECK_NE(judge.say(page_of("0", "1", "1", "2")).find("the revision is 2, and the log has made 1 at entry 1"), std::string::npos);
 }
 
+TEST_CASE("a family of etcd's that a page lacks is named") {
+  CHECK_EQ(missing_family(""), "etcd_debugging_auth_revision");
+  CHECK_EQ(missing_family("# TYPE etcd_debugging_auth_revision_2 gauge\n"), "etcd_debugging_auth_revision");
+  CHECK_NE(missing_family("# TYPE etcd_debugging_auth_revision gauge\n"), "etcd_debugging_auth_revision");
+}
+
 TEST_CASE("pages that cannot be true are found") {
   struct Case {
     std::string_view name;
@@ -76,6 +83,12 @@ TEST_CASE("pages that cannot be true are found") {
       {"a counter vanishes", good, with("etcd_mvcc_put_total 5\n", ""), "etcd_mvcc_put_total has vanished"},
       {"buckets do not add up", good, with("+Inf\"} 3", "+Inf\"} 1"), "less than those below it"},
       {"a count is another one", good, with("_count 3", "_count 4"), "not that of the last bucket"},
+      {"a histogram has no sum", good, with("a_seconds_sum 9.5\n", ""), "lacks its _sum"},
+      {"a histogram has no last bucket", good, with("a_seconds_bucket{le=\"+Inf\"} 3\n", ""), "lacks its _bucket"},
+      {"a leader knows of none", good,
+       good +
+           "# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 0\n# TYPE etcd_server_is_leader gauge\netcd_server_is_leader 1\n",
+       "etcd_server_is_leader is more than"},
       {"a family comes twice", good, good + std::string(kTimes), "comes twice"},
       {"a line is no sample", good, good + "b 1\n", "no sample"},
       {"a label ends in its midst", good, good + "# TYPE b gauge\nb{v=\"3\"7\"} 1\n", "labels of a sample cannot be read"},

@@ -26,7 +26,7 @@ constexpr std::array<std::pair<std::string_view, RoomVerb>, 5> kRoomVerbs = {{
 }};
 
 constexpr std::uint32_t kCompactsPerMillion = 150'000;
-constexpr std::uint32_t kQuotaPerMillion = 150'000;
+constexpr std::uint32_t kQuotaPerMillion = 250'000;
 constexpr std::uint64_t kFilledKeys = 4;
 constexpr std::uint64_t kFilledBytesMin = 4'000;
 constexpr std::uint64_t kFilledBytesMax = 20'000;

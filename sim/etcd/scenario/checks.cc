@@ -6,6 +6,7 @@
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/scenario/group.h"
+#include "sim/etcd/scenario/pace.h"
 #include "sim/etcd/sizes.h"
 #include "sim/swarm.h"
 
@@ -14,7 +15,7 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kChecksFaultsUntil = std::chrono::seconds(45);
-constexpr base::Duration kChecksDuration = std::chrono::seconds(95);
+constexpr base::Duration kChecksCalm = std::chrono::seconds(50);
 constexpr base::Duration kChecksCalmBefore = std::chrono::seconds(10);
 constexpr std::uint32_t kRotPerMillion = 333'333;
 
@@ -45,20 +46,23 @@ class ChecksScenario final : public Scenario {
     plan.scenario = name();
     plan.seed = seed;
     plan.members = decisions.happens("plan-has-five", {}, 300'000) ? 5 : 3;
-    plan.faults_until = kChecksFaultsUntil;
-    plan.duration = kChecksDuration;
+    const Pace pace(decisions);
+    pace.set_times(kChecksFaultsUntil, kChecksCalm, plan);
     plan.clients = draw_client_count(decisions, 6);
     draw_sizes(decisions, plan);
     draw_group_sizes(decisions, plan);
     draw_check_sizes(decisions, plan);
     if (decisions.happens("plan-has-rot", {}, kRotPerMillion)) {
       draw_rot_in_stores(decisions, plan);
+    } else if (pace.is_drill()) {
+      pace.draw_drill(plan);
+      draw_versions(decisions, plan);
     } else {
       draw_faults(decisions, Budget::within, plan);
       draw_more_faults(decisions, plan);
       draw_versions(decisions, plan);
     }
-    draw_workload(decisions, kOperationsPerSlowRun, {plan.faults_until, plan.faults_until + kChecksCalmBefore}, plan);
+    pace.draw_workload(kOperationsPerSlowRun, plan.faults_until + kChecksCalmBefore, plan);
     draw_version_client(decisions, plan);
     return plan;
   }

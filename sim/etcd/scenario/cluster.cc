@@ -19,7 +19,9 @@
 #include "sim/etcd/metrics/metrics_plan.h"
 #include "sim/etcd/room/room_plan.h"
 #include "sim/etcd/scenario/group.h"
+#include "sim/etcd/scenario/pace.h"
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/stock_library.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/swarm.h"
@@ -29,7 +31,7 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kClusterFaultsUntil = std::chrono::seconds(50);
-constexpr base::Duration kClusterDuration = std::chrono::seconds(100);
+constexpr base::Duration kClusterCalm = std::chrono::seconds(50);
 // The last requests of each client are sent this long after the faults have ended, and must be answered. A client that has to find a
 // member of the core first waits for each of the others as long as it has patience.
 constexpr base::Duration kClusterCalmBefore = std::chrono::seconds(10);
@@ -39,12 +41,11 @@ constexpr base::Duration kSteadyAsksUntil = std::chrono::seconds(90);
 constexpr base::Duration kSteadyLast = std::chrono::seconds(91);
 constexpr base::Duration kSteadyDuration = std::chrono::seconds(120);
 
-// How many clients and how large things are, and what goes wrong within the budget. Requires: members, learners and times are set.
+// How many clients there are, and how large things are.
 void draw_usual(io::sim::Decisions& decisions, Plan& plan) {
   plan.clients = draw_client_count(decisions, 8);
   draw_sizes(decisions, plan);
   draw_group_sizes(decisions, plan);
-  draw_faults(decisions, Budget::within, plan);
 }
 
 // Of members that stay the same.
@@ -64,18 +65,24 @@ class ClusterScenario final : public GroupScenario {
     plan.scenario = name();
     plan.seed = seed;
     plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
+    const Pace pace(decisions);
+    if (pace.is_drill() && plan.members > 5) plan.members = 3;  // more cost more, and elect no differently
     // Two voters of three members, or three of five: a learner that counted would decide.
     if (plan.members > 2 && decisions.happens("plan-has-learners", {}, 250'000)) {
       plan.learners = 1 + static_cast<std::uint32_t>(decisions.below("plan-learners", {}, std::min<std::uint32_t>(plan.members - 2, 2)));
     }
-    plan.faults_until = kClusterFaultsUntil;
-    plan.duration = kClusterDuration;
+    pace.set_times(kClusterFaultsUntil, kClusterCalm, plan);
     draw_usual(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
-    draw_damage(decisions, plan);
-    draw_more_faults(decisions, plan);
+    if (pace.is_drill()) {
+      pace.draw_drill(plan);
+    } else {
+      draw_faults(decisions, Budget::within, plan);
+      draw_damage(decisions, plan);
+      draw_more_faults(decisions, plan);
+    }
     draw_versions(decisions, plan);
-    draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kClusterCalmBefore}, plan);
+    pace.draw_workload(operations, plan.faults_until + kClusterCalmBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
     draw_watchers(decisions, plan);
@@ -90,6 +97,7 @@ class ClusterScenario final : public GroupScenario {
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);
     draw_misuse(decisions, plan);
+    draw_spans(decisions, plan);
     return plan;
   }
 };
@@ -110,6 +118,7 @@ class SteadyScenario final : public GroupScenario {
     plan.faults_until = kSteadyUntil;
     plan.duration = kSteadyDuration;
     draw_usual(decisions, plan);
+    draw_faults(decisions, Budget::within, plan);
     draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)), {kSteadyAsksUntil, kSteadyLast}, plan);
     hasten_compactions(plan);
     add_first_in_calm(plan);

@@ -113,6 +113,20 @@ TEST_CASE("a leader and all who take over from it are asked to end, one right af
   CHECK_EQ(outcome.crashes.total, 0);
 }
 
+TEST_CASE("a crash that is meant for the leader strikes it, whichever member the plan names") {
+  for (std::uint32_t member = 0; member < 2; ++member) {
+    Plan plan = short_plan(3);
+    plan.actions = {action_of(ActionKind::power_loss, member, {}, std::chrono::seconds(4), std::chrono::seconds(1))};
+    plan.actions[0].moment = Moment::syncing;
+    plan.actions[0].hits_leader = true;
+    const Outcome outcome = run_cluster(plan);
+    CHECK_MESSAGE(outcome.verdict.kind == VerdictKind::pass, outcome.verdict.message);
+    CHECK_EQ(outcome.crashes.total, 1);
+    plan.actions[0].member = member + 1;
+    CHECK(run_cluster(plan).digest == outcome.digest);
+  }
+}
+
 TEST_CASE("a group bears it that its leader is suspended, cannot be dialled, or gets no file descriptor") {
   for (const ActionKind kind : {ActionKind::pause, ActionKind::one_way_dial, ActionKind::no_descriptors}) {
     CAPTURE(to_text(kind));

@@ -12,6 +12,7 @@
 #include "sim/etcd/addresses.h"
 #include "sim/etcd/application/application_run.h"
 #include "sim/etcd/auth/auth_clients.h"
+#include "sim/etcd/auth/signed_tokens.h"
 #include "sim/etcd/backup/backup_clients.h"
 #include "sim/etcd/checks/check_clients.h"
 #include "sim/etcd/checks/misuse.h"
@@ -31,10 +32,12 @@
 #include "sim/etcd/scenario/known_clients.h"
 #include "sim/etcd/scenario/member_world.h"
 #include "sim/etcd/scenario/running_servers.h"
+#include "sim/etcd/scenario/simulated_tools.h"
 #include "sim/etcd/scenario/taped_life.h"
 #include "sim/etcd/scenario/teller.h"
 #include "sim/etcd/scenario/upgrades.h"
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/watch/watch_clients.h"
 
 namespace sim::etcd {
@@ -156,6 +159,9 @@ class Group final : public Tenant, private CommittedListener {
     kinds_.push_back(std::move(metrics));
     kinds_.push_back(std::make_unique<RoundClients>(plan));
     kinds_.push_back(std::make_unique<MisuseClients>(plan, findings));
+    auto spans = std::make_unique<SpanClients>(plan, oracle_, findings);
+    spans_ = spans.get();
+    kinds_.push_back(std::move(spans));
     kinds_.push_back(std::make_unique<KvClients>(plan, options.clients_roam, running_, oracle_));
   }
 
@@ -189,6 +195,9 @@ class Group final : public Tenant, private CommittedListener {
     config.tuning.peer.further_fields = further_fields_of(plan_, member);
     config.understood_level = upgrades_.start(member);
     config.listen_client = {client_address(member)};
+    config.tracing = spans_->tracing_of(member);
+    config.tools = std::make_shared<SimulatedTools>();
+    config.has_profiles = true;
     if (users_->has_any()) {
       config.auth.bcrypt_cost = 4;  // the least
       config.auth.has_users_of_certificates = true;
@@ -324,6 +333,7 @@ class Group final : public Tenant, private CommittedListener {
   AuthClients* users_ = nullptr;                 // one of them
   CheckClients* checks_ = nullptr;               // another
   MetricsClients* metrics_ = nullptr;            // likewise
+  SpanClients* spans_ = nullptr;                 // likewise
   const io::sim::Node* node_ = nullptr;          // any of the run; null: none has started
   std::unique_ptr<ApplicationRun> application_;  // null: the clients are those of the workload
 };
@@ -340,6 +350,7 @@ base::Result<std::unique_ptr<Tenant>> make_group(const Plan& plan, const GroupOp
     config.initial_cluster.push_back({member_name(member), {peer_url(member)}, member >= voters_of(plan)});
   }
   if (base::Status known = use_sizes(plan, config); !known) return base::fail(known.error());
+  config.auth.tokens = make_signer(static_cast<Signing>(signing_of(plan)), config.auth.token_ttl);
   auto group = std::make_unique<Group>(plan, options, std::move(config), findings);
   std::unique_ptr<ApplicationRun> application;
   if (options.application != nullptr) application = std::make_unique<ApplicationRun>(plan, *options.application, group->oracle(), findings);

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint32_t kExchangedPerMillion = 10'000;
 
 io::Address secured(io::Address address) {
-  if (address.port != kClientPort) address.security = io::Security::members;
+  if (address.port != kClientPort && address.port != kCollectorPort) address.security = io::Security::members;
   return address;
 }
 

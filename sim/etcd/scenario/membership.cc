@@ -15,7 +15,9 @@
 #include "sim/etcd/metrics/metrics_plan.h"
 #include "sim/etcd/room/room_plan.h"
 #include "sim/etcd/scenario/group.h"
+#include "sim/etcd/scenario/pace.h"
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/stock_library.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/swarm.h"
@@ -26,7 +28,7 @@ namespace {
 
 constexpr base::Duration kMembershipFaultsUntil = std::chrono::seconds(50);
 // Who joins in the calm may have to wait for each of those that stay broken.
-constexpr base::Duration kMembershipDuration = std::chrono::seconds(130);
+constexpr base::Duration kMembershipCalm = std::chrono::seconds(80);
 constexpr base::Duration kMembershipCalmBefore = std::chrono::seconds(10);
 constexpr std::uint32_t kFoundersMax = 5;
 constexpr std::uint32_t kSparesMax = 4;
@@ -44,18 +46,21 @@ class MembershipScenario final : public Scenario {
     const std::uint32_t spares_max = std::min(kSparesMax, kMembersMax - plan.members);
     plan.spares = 1 + static_cast<std::uint32_t>(decisions.below("plan-spares", {}, spares_max));
     plan.clients = draw_client_count(decisions, 6);
-    plan.faults_until = kMembershipFaultsUntil;
-    plan.duration = kMembershipDuration;
+    const Pace pace(decisions);
+    pace.set_times(kMembershipFaultsUntil, kMembershipCalm, plan, kNoChangeBefore);
     draw_sizes(decisions, plan);
     draw_group_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
     draw_change_rules(decisions, plan);
-    draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kMembershipCalmBefore}, plan);
+    if (pace.is_drill()) pace.draw_drill(plan);
+    pace.draw_workload(operations, plan.faults_until + kMembershipCalmBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
-    draw_changes(decisions, kMembershipFaultsUntil - kNoChangeBefore, plan);
-    draw_faults(decisions, Budget::within, plan);
-    draw_more_faults(decisions, plan);
+    draw_changes(decisions, plan.faults_until - kNoChangeBefore, plan);
+    if (!pace.is_drill()) {
+      draw_faults(decisions, Budget::within, plan);
+      draw_more_faults(decisions, plan);
+    }
     draw_versions(decisions, plan);
     draw_watchers(decisions, plan);
     draw_lessees(decisions, plan.faults_until + kMembershipCalmBefore, plan);
@@ -68,6 +73,7 @@ class MembershipScenario final : public Scenario {
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_misuse(decisions, plan);
+    draw_spans(decisions, plan);
     return plan;
   }
 

@@ -12,7 +12,9 @@
 #include "sim/etcd/metrics/metrics_plan.h"
 #include "sim/etcd/room/room_plan.h"
 #include "sim/etcd/scenario/group.h"
+#include "sim/etcd/scenario/pace.h"
 #include "sim/etcd/sizes.h"
+#include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/stock_library.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/swarm.h"
@@ -22,9 +24,19 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kSingleFaultsUntil = std::chrono::seconds(50);
-constexpr base::Duration kSingleDuration = std::chrono::seconds(85);
+constexpr base::Duration kSingleCalm = std::chrono::seconds(35);
 // The last requests of each client are sent this long after the faults have ended, and must be answered.
 constexpr base::Duration kSingleCalmBefore = std::chrono::seconds(10);
+
+Plan with_rot(io::sim::Decisions& decisions, Plan plan) {
+  plan.faults_until = kSingleFaultsUntil;
+  plan.duration = kSingleFaultsUntil + kSingleCalm;
+  draw_sizes(decisions, plan);
+  const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
+  draw_faults(decisions, Budget::beyond, plan);
+  draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kSingleCalmBefore}, plan);
+  return plan;
+}
 
 class SingleScenario final : public Scenario {
  public:
@@ -37,15 +49,19 @@ class SingleScenario final : public Scenario {
     plan.scenario = name_;
     plan.seed = seed;
     plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
-    plan.faults_until = kSingleFaultsUntil;
-    plan.duration = kSingleDuration;
+    if (budget_ == Budget::beyond) return with_rot(decisions, plan);
+    const Pace pace(decisions);
+    pace.set_times(kSingleFaultsUntil, kSingleCalm, plan);
     draw_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
-    draw_faults(decisions, budget_, plan);
-    if (budget_ == Budget::within) draw_damage(decisions, plan);
-    if (budget_ == Budget::within) draw_more_faults(decisions, plan);
-    draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kSingleCalmBefore}, plan);
-    if (budget_ == Budget::beyond) return plan;
+    if (pace.is_drill()) {
+      pace.draw_drill(plan);
+    } else {
+      draw_faults(decisions, budget_, plan);
+      draw_damage(decisions, plan);
+      draw_more_faults(decisions, plan);
+    }
+    pace.draw_workload(operations, plan.faults_until + kSingleCalmBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
     draw_watchers(decisions, plan);
@@ -59,6 +75,7 @@ class SingleScenario final : public Scenario {
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);
     draw_misuse(decisions, plan);
+    draw_spans(decisions, plan);
     return plan;
   }
 

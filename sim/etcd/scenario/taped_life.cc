@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/etcd/server/server.h"
+#include "sim/etcd/scenario/simulated_tools.h"
 #include "sim/plan.h"
 
 namespace sim::etcd {
@@ -48,7 +49,9 @@ TapedLife::TapedLife(const io::World& outer, std::uint32_t machine, ::etcd::Serv
 
 TapedLife::~TapedLife() {
   if (tape_.is_given_up()) return;  // as a daemon does when it cannot blank a request
-  const Again again(tape_, config_);
+  ::etcd::ServerConfig config = config_;
+  config.tools = std::make_shared<SimulatedTools>();  // as they were when the life began
+  const Again again(tape_, config);
   const io::tape::Playback& playback = again.playback();
   ++counts_.lives;
   counts_.inputs += playback.input_count();

@@ -72,7 +72,7 @@ TEST_CASE("most seeds have clients that watch, behind all others, in all ways an
         REQUIRE(line);
         if (!line->has_value()) {
           const auto is_of = [&](std::string_view word) { return operation.what.starts_with(word); };
-          const bool is_behind = is_of("lease ") || is_of("unfinished ") || is_of("as ") || is_of("save ") || is_of("room ") || is_of("put q") || is_of("metrics ") || is_of("page ") || is_of("together ") || is_of("version ") || is_of("round") || is_of("misuse ");
+          const bool is_behind = is_of("lease ") || is_of("unfinished ") || is_of("as ") || is_of("save ") || is_of("room ") || is_of("put q") || is_of("metrics ") || is_of("page ") || is_of("together ") || is_of("version ") || is_of("round") || is_of("misuse ") || is_of("collect ") || is_of("traced ");
           REQUIRE_MESSAGE((is_behind || !has_watcher), "clients that watch come last, but for those that use leases, for users, and for who saves backups, makes room or reads metrics");
           continue;
         }
