@@ -13,14 +13,21 @@
 namespace etcd {
 
 namespace {
-constexpr base::Duration kLookInterval = std::chrono::milliseconds(50);  // for a leader
+constexpr base::Duration kLookForLeaderEvery = std::chrono::milliseconds(50);
+
+// A change that another leader has made may end this reason. The others are about health, and a group without a quorum has to say them too.
+bool is_about_the_group(ErrorId why) {
+  return why == ErrorId::member_not_found || why == ErrorId::member_exist || why == ErrorId::peer_url_exist ||
+         why == ErrorId::member_not_learner || why == ErrorId::too_many_learners;
 }
+}  // namespace
 
 void MemberOperation::start(rpc::UnaryCall& call, MemberChange what, AskedBy asked_by) {
   ASSERT(call_ == nullptr);
   call_ = &call;
   change = std::move(what);
   asked_by_ = asked_by;
+  is_current_ = false;
   if (const std::optional<ErrorId> refused = validate(change)) return fail(to_status(*refused));
   call.on_cancel(*this);
   context_.timeouts.begin(*this);
@@ -42,12 +49,12 @@ void MemberOperation::look_for_leader() {
   const auto found = peers.find(leader);
   if (found == peers.end()) return look_again();
   // This member's own limit comes first, and has the better words.
-  question_.ask(kPeerChangeMemberPath, seal(encode_change(change), kPeerChangeMemberPath), found->second, expires_at + kLookInterval);
+  question_.ask(kPeerChangeMemberPath, seal(encode_change(change), kPeerChangeMemberPath), found->second, expires_at + kLookForLeaderEvery);
 }
 
 void MemberOperation::look_again() {
   is_looking_ = true;
-  world_.clock.arm(*this, world_.clock.now() + kLookInterval);
+  world_.clock.arm(*this, world_.clock.now() + kLookForLeaderEvery);
 }
 
 void MemberOperation::on_timer() {
@@ -71,12 +78,20 @@ void MemberOperation::on_changed() {
 }
 
 void MemberOperation::on_change_refused(ErrorId why) {
+  if (is_about_the_group(why) && !is_current_) return context_.replica.read_index(*this);
   if (change.kind == ChangeKind::promote && why != ErrorId::not_leader) {
     context_.world.observer.measures().add(io::Tallied::refused_promotions, {wire_error(why).text});
   }
   if (why == ErrorId::not_leader && asked_by_ == AskedBy::client) return look_again();
   fail(to_status(why));
 }
+
+void MemberOperation::on_readable() {
+  is_current_ = true;
+  look_for_leader();
+}
+
+void MemberOperation::on_refused(const base::Error& /*error*/) { context_.is_stopped ? fail(to_status(ErrorId::stopped)) : look_again(); }
 
 void MemberOperation::on_leader_answer(const rpc::Status& status, std::string answer) {
   etcdserverpb::MemberAddResponse response;
@@ -120,6 +135,7 @@ void MemberOperation::fail(const rpc::Status& status) { finish().fail(status); }
 
 rpc::UnaryCall& MemberOperation::finish() {
   MembershipWait::unlink();
+  replica::ReadWait::unlink();
   Expiring::unlink();
   question_.stop();
   world_.clock.disarm(*this);

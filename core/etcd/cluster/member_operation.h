@@ -3,6 +3,7 @@
 //   idle -> looking (for a leader) -> deciding (it is this member) -> idle
 //                 \-> passed on (it is another one) -> idle, or looking again if it did not lead after all
 //
+// A leader may have been deposed without knowing. Before it refuses a change for what the group is, it makes sure that it leads, and decides again.
 // A request whose fate is unknown is never passed on a second time.
 #pragma once
 
@@ -13,6 +14,7 @@
 #include "core/etcd/forwarding/leader_question.h"
 #include "core/etcd/pool.h"
 #include "core/etcd/request/service_context.h"
+#include "core/replica/reads.h"
 
 namespace etcd {
 
@@ -29,6 +31,7 @@ struct ClusterContext {
 
 class MemberOperation final : private MembershipWait,
                               private LeaderQuestionListener,
+                              private replica::ReadWait,
                               private Expiring,
                               private rpc::CallCancelled,
                               private io::Timer {
@@ -45,6 +48,8 @@ class MemberOperation final : private MembershipWait,
   void on_change_refused(ErrorId why) override;
   void on_leader_answer(const rpc::Status& status, std::string answer) override;
   void on_leader_not_reached() override;
+  void on_readable() override;
+  void on_refused(const base::Error& error) override;
   void on_expired() override;
   void on_cancelled() override;
   void on_timer() override;
@@ -62,6 +67,7 @@ class MemberOperation final : private MembershipWait,
   LeaderQuestion question_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   AskedBy asked_by_ = AskedBy::client;
+  bool is_current_ = false;  // this member has applied all that was committed when the request came
   bool is_looking_ = false;  // between two looks for a leader: nobody has been asked, or who was does not lead
 };
 

@@ -246,6 +246,17 @@ TEST_CASE("a learner that was cut off while it was removed finds out") {
   CHECK_EQ(cluster[1].failure->detail, kRemoved);
 }
 
+TEST_CASE("a leader that is cut off does not say who is no member: the next one may have added him") {
+  Changing cluster(3);
+  cluster.begin();
+  const std::size_t old = cluster.leader();
+  CHECK_EQ(cluster.promote(old, 1).status.message, "etcdserver: member not found");
+  cluster.sim.partition({{&cluster[old].node, &cluster.client}, {&cluster[(old + 1) % 3].node, &cluster[(old + 2) % 3].node}});
+  const rpc::Status told = cluster.promote(old, 1).status;
+  CHECK_MESSAGE(told.code != rpc::StatusCode::not_found, told.message);
+  CHECK(told.code != rpc::StatusCode::ok);
+}
+
 TEST_CASE("a member that lost its disk is removed and comes again as another") {
   Changing cluster(3);
   cluster.begin();
