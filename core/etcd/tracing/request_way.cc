@@ -21,11 +21,11 @@ std::vector<Waypoint> way_of(const rpc::EndedCall& call, const replica::Timeline
       const std::optional<base::Instant> when = log.when(what, base::LogIndex(steps.entry));
       if (when) way.push_back({name, std::clamp(*when, call.began, call.ended)});
     }
-    std::stable_sort(way.begin(), way.end(), [](const Waypoint& left, const Waypoint& right) { return left.at < right.at; });
     way.push_back({"applied", steps.applied});
   }
   if (steps.agreed != base::Instant()) way.push_back({"agreed", steps.agreed});
   if (steps.read_began != base::Instant()) way.push_back({"reading", steps.read_began});
+  std::stable_sort(way.begin(), way.end(), [](const Waypoint& left, const Waypoint& right) { return left.at < right.at; });
   way.push_back({"answered", call.ended});
   return way;
 }

@@ -3,7 +3,8 @@
 //   a write      appended, write begun, synced, committed, applied, answered
 //   a read       agreed, reading, answered
 //
-// Others may commit an entry before this member has it on its disk, so that the order is that of the times.
+// Others may commit an entry before this member has it on its disk, and a write whose caller is not known here yet is `agreed` first.
+// So the order is that of the times.
 #pragma once
 
 #include <string>

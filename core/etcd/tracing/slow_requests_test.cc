@@ -8,6 +8,7 @@
 
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/tracing/request_watch.h"
+#include "core/etcd/tracing/request_way.h"
 
 namespace etcd {
 
@@ -72,6 +73,21 @@ TEST_CASE("a slow read says how many keys it found") {
   if (!apply.empty())
     CHECK(has_all(
         apply, {"prefix=read-only range  request=key:\"a\" range_end:\"z\" response=range_response_count:2 size:", "agreed ", "reading "}));
+}
+
+TEST_CASE("a write that waited for the others before it was proposed has its steps in that order") {
+  struct Nobody final : rpc::CallContext {
+    std::optional<std::string_view> metadata(std::string_view /*name*/) const override { return std::nullopt; }
+    std::optional<base::Instant> deadline() const override { return std::nullopt; }
+    std::string peer_text() const override { return {}; }
+    std::string_view verified_identity() const override { return {}; }
+  };
+  const auto at = [](int milliseconds) { return base::Instant(std::chrono::milliseconds(milliseconds)); };
+  const Nobody nobody{};
+  const rpc::Status status;
+  const rpc::CallSteps steps{7, at(5), at(2), {}, 0};
+  const rpc::EndedCall call{nobody, "/etcdserverpb.KV/Put", 0, at(1), at(9), {}, 0, {}, 0, status, steps};
+  CHECK_EQ(way_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
 }
 
 TEST_CASE("nothing is said of requests that are quick enough") {
