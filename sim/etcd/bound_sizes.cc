@@ -41,7 +41,7 @@ constexpr std::array kBounds = {
     BoundRange{"large_answer_part_bytes", 1, 128, &Bounds::large_answer_part_bytes},
     BoundRange{"tokens_per_scan", 1, 4, &Bounds::tokens_per_scan},
     BoundRange{"readers_per_turn", 1, 4, &Bounds::readers_per_turn},
-    BoundRange{"cut_entries_max", 1, 40, &Bounds::cut_entries_max},
+    BoundRange{"cut_entries_max", 5, 40, &Bounds::cut_entries_max},  // a tick; with fewer a member needs a minute to open its gate
     BoundRange{"freed_changes", 1, 20, &Bounds::freed_changes},
     BoundRange{"recent_rows", 1, 8, &Bounds::recent_rows},
     BoundRange{"held_call_bytes", 1, 64, &Bounds::held_call_bytes},

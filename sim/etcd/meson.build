@@ -1,7 +1,7 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
 sim_etcd_deps = [sim_dep, etcd_dep, io_tape_dep, blanking_dep]
 sim_etcd_sources = files(
-  'answer_text.cc', 'bound_sizes.cc', 'check_sizes.cc', 'clock_errors.cc', 'command_text.cc', 'extreme_sizes.cc', 'http_answer.cc', 'json_text.cc', 'outcome.cc', 'request_text.cc', 'server_choice.cc', 'room_sizes.cc', 'sizes.cc', 'watch_text.cc',
+  'answer_text.cc', 'bound_sizes.cc', 'check_sizes.cc', 'clock_errors.cc', 'command_text.cc', 'extreme_sizes.cc', 'http_answer.cc', 'json_text.cc', 'member_world.cc', 'outcome.cc', 'request_text.cc', 'server_choice.cc', 'room_sizes.cc', 'sizes.cc', 'watch_text.cc',
   'stock_frames.cc', 'stock_library.cc', 'stock_network.cc', 'wire_field.cc',
   'model/alarm_log.cc', 'model/difference.cc', 'model/hash_model.cc', 'model/lease_log.cc', 'model/model.cc', 'model/txn_model.cc', 'model/user_log.cc',
   'model/user_model.cc', 'model/user_records.cc', 'model/validation_model.cc', 'model/watch_log.cc',
@@ -22,7 +22,7 @@ sim_etcd_sources = files(
   'history/history.cc', 'history/history_facts.cc', 'history/history_generator.cc', 'history/history_load.cc', 'history/history_replay.cc',
   'history/history_text.cc', 'history/history_words.cc', 'history/json_line.cc', 'history/serializability.cc', 'history/value_index.cc',
   'application/application_run.cc', 'application/kv.cc', 'discovery/newcomers.cc',
-  'scenario/application_scenario.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/group.cc', 'scenario/known_clients.cc', 'scenario/member_world.cc', 'scenario/membership.cc', 'scenario/pace.cc', 'scenario/single.cc',
+  'scenario/application_scenario.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/group.cc', 'scenario/known_clients.cc', 'scenario/membership.cc', 'scenario/pace.cc', 'scenario/single.cc',
   'scenario/running_servers.cc', 'scenario/taped_life.cc', 'scenario/teller.cc', 'scenario/upgrades.cc',
 )
 sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: judge_settings, dependencies: sim_etcd_deps)

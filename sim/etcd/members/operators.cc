@@ -3,9 +3,33 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/etcd/member_world.h"
 #include "sim/etcd/sizes.h"
 
 namespace sim::etcd {
+
+namespace {
+
+class OperatorProgram final : public io::sim::Program {
+ public:
+  template <typename... Args>
+  OperatorProgram(io::sim::Node& node, std::uint32_t client, bool speaks_tls, Args&&... args)
+      : world_(node.world(), "c" + std::to_string(client), kMembersMax + 1 + client, speaks_tls),
+        operator_(world_.world(), std::forward<Args>(args)...) {
+    operator_.start();
+  }
+
+ private:
+  MemberWorld world_;
+  Operator operator_;
+};
+
+}  // namespace
+
+void Operators::on_committed(const base::Entry& entry, base::Duration /*now*/) {
+  oracle_.on_committed(entry);
+  roster_.on_committed(entry.id.term);
+}
 
 base::Result<bool> Operators::take(const Operation& line) {
   const std::optional<GroupChange> change = parse_change(line.what);
@@ -24,8 +48,8 @@ std::unique_ptr<io::sim::Program> Operators::start(io::sim::Node& node, ClientSe
   options.begins_until = std::max(plan_.faults_until - kNoChangeBefore, base::Duration::zero());
   options.broken = std::move(setting.broken);
   const std::uint32_t client = setting.client;
-  return std::make_unique<ClientProgram<Operator>>(node, std::move(options), lines_.of(client), roster_, oracle_, counts_,
-                                                   lines_.is_finished(client));
+  return std::make_unique<OperatorProgram>(node, client, members_speak_tls(plan_), std::move(options), lines_.of(client), roster_, oracle_,
+                                           counts_, lines_.is_finished(client));
 }
 
 std::optional<Tenant::Waiting> Operators::unchanged() const {

@@ -72,10 +72,13 @@ void Roster::note(std::uint32_t number, const etcdserverpb::Member* listed, cons
   Machine& machine = machines_[number];
   const bool is_certain = kind == ListKind::linearizable;
   if (listed == nullptr) {
-    if (is_certain && machine.member != base::MemberId::none) machine.is_gone = true;
+    // It may have joined by a change that is not committed yet. Only a later leader can have lost that.
+    const bool may_still_come = machine.joined_in != base::Term() && base::Term(list.header().raft_term()) <= machine.joined_in;
+    if (is_certain && machine.member != base::MemberId::none && !may_still_come) machine.is_gone = true;
     return;
   }
   const base::MemberId member(listed->id());
+  if (is_certain) machine.joined_in = {};
   // Whoever removes a member has listed it before, so this is the one that was started there. If it was given up meanwhile, and has ended, it
   // had not joined.
   if (machine.awaits_id && !is_idle(number)) {
@@ -159,6 +162,7 @@ void Roster::on_identified(std::uint32_t number, base::MemberId member) {
     machine.is_gone = false;
     machine.known_at = ++moment_;
   }
+  if (machine.awaits_id) machine.joined_in = term_;
   machine.awaits_id = false;
   machine.is_identified = true;
 }

@@ -63,6 +63,9 @@ class Roster {
   // Where its member answers: first where it was listed last. As flags have it that say where a member begins, see group_to_join().
   const std::vector<std::uint32_t>& places(std::uint32_t machine) const { return machines_[machine].places; }
 
+  // An entry of this term is committed.
+  void on_committed(base::Term term) { term_ = term; }
+
   // What the machine's process tells: it begins, it is this member, it serves.
   void on_begun(std::uint32_t machine) { machines_[machine].is_starting = false; }
   void on_identified(std::uint32_t machine, base::MemberId member);
@@ -86,6 +89,7 @@ class Roster {
     std::optional<std::vector<::etcd::InitialMember>> group;
     bool is_starting = false;    // it will, and has not yet
     bool is_identified = false;  // by itself
+    base::Term joined_in;        // when it did that. Zero once a linearizable list has named it
     bool has_served = false;
     bool is_gone = false;
     std::vector<std::uint32_t> places = {0};
@@ -102,6 +106,7 @@ class Roster {
   Machines* owner_ = nullptr;
   bool has_left_place_ = false;  // somebody no longer answers where it did
   std::uint64_t moment_ = 0;  // operators' clocks differ
+  base::Term term_;
   std::uint64_t starts_ = 0;
   std::uint64_t moves_ = 0;
 };

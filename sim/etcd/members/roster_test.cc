@@ -90,6 +90,19 @@ TEST_CASE("another member on a machine begins anew, but not for a list of an ear
   CHECK(f.roster.is_started_for(1, base::MemberId(4)));
 }
 
+TEST_CASE("who has joined unlisted is given up only by the list of a later leader") {
+  RosterFixture f;
+  f.roster.on_committed(base::Term(4));
+  etcdserverpb::MemberListResponse list = list_of({{1, 0}, {2, 1}});
+  f.roster.start_unlisted(2, list);
+  f.roster.on_identified(2, base::MemberId(3));
+  for (const std::uint64_t term : {4U, 5U}) {
+    list.mutable_header()->set_raft_term(term);
+    f.roster.note(list, ListKind::linearizable, f.roster.moment());
+    CHECK_EQ(f.roster.is_given_up(2), term == 5);
+  }
+}
+
 TEST_CASE("who was removed before it served is given up, and who served finds out by itself") {
   RosterFixture f;
   f.note({{1, 0}, {2, 1}, {3, 2}});

@@ -23,6 +23,7 @@
 #include "sim/etcd/kv/together.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/lease/lease_clients.h"
+#include "sim/etcd/member_world.h"
 #include "sim/etcd/members/operators.h"
 #include "sim/etcd/members/roster.h"
 #include "sim/etcd/metrics/metrics_clients.h"
@@ -30,7 +31,6 @@
 #include "sim/etcd/room/room_operators.h"
 #include "sim/etcd/room_sizes.h"
 #include "sim/etcd/scenario/known_clients.h"
-#include "sim/etcd/scenario/member_world.h"
 #include "sim/etcd/scenario/running_servers.h"
 #include "sim/etcd/scenario/simulated_tools.h"
 #include "sim/etcd/scenario/taped_life.h"
@@ -61,7 +61,7 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
         users_(users),
         host_(host),
         known_clients_(users != nullptr ? std::make_unique<KnownClients>(world_, machine, *users) : nullptr),
-        member_world_(known_world(), machine, speaks_tls),
+        member_world_(known_world(), member_name(machine), machine + 1, speaks_tls),
         tape_(taping ? std::make_unique<TapedLife>(member_world_.world(), machine, config, taping->findings, taping->counts) : nullptr),
         server_(tape_ != nullptr ? tape_->world() : member_world_.world(), config, *this) {
     roster_.on_begun(machine_);

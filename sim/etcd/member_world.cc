@@ -1,4 +1,4 @@
-#include "sim/etcd/scenario/member_world.h"
+#include "sim/etcd/member_world.h"
 
 #include <memory>
 #include <utility>
@@ -20,10 +20,10 @@ io::Address secured(io::Address address) {
 
 }  // namespace
 
-MemberWorld::MemberWorld(const io::World& outer, std::uint32_t machine, bool speaks_tls)
+MemberWorld::MemberWorld(const io::World& outer, const std::string& host, std::uint32_t serial, bool speaks_tls)
     : outer_(outer), secure_(outer_), ports_(secure_), world_(speaks_tls ? io::with_network(outer_, ports_) : outer_) {
   if (!speaks_tls) return;
-  io::sim::ModelCertificate own{{"member", {member_name(machine)}, {}, std::to_string(machine + 1)}, "the group's"};
+  io::sim::ModelCertificate own{{"member", {host}, {}, std::to_string(serial)}, "the group's"};
   secure_.secure_members(
       std::make_shared<io::sim::ModelTrust>(outer_, std::move(own), io::Admission{{"member"}, {}}, kExchangedPerMillion));
 }

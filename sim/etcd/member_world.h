@@ -1,7 +1,8 @@
-// sim/etcd/scenario/member_world.h: a machine's world as its member has it: in runs that say so members speak TLS with each other.
+// sim/etcd/member_world.h: a machine's world as its member has it: in runs that say so members speak TLS with each other.
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "io/tls/secure_network.h"
 #include "io/world.h"
@@ -10,8 +11,8 @@ namespace sim::etcd {
 
 class MemberWorld {
  public:
-  // `outer` outlives it.
-  MemberWorld(const io::World& outer, std::uint32_t machine, bool speaks_tls);
+  // `outer` outlives it. `host` and `serial` stand in its certificate. Operators have one too, to ask at peer ports.
+  MemberWorld(const io::World& outer, const std::string& host, std::uint32_t serial, bool speaks_tls);
   MemberWorld(const MemberWorld&) = delete;
   MemberWorld& operator=(const MemberWorld&) = delete;
 
