@@ -286,6 +286,7 @@ void draw_short_log(Decisions& decisions, Plan& plan) {
   };
   const std::uint64_t kept = cap(kKeptEntries, 10, 80);
   cap(kCatchUpEntries, 0, kept / 2 + 1);
+  plan.sizes[std::string(kKeptEntries)] = std::max<std::uint64_t>(kept, 16);  // with fewer the gate may shut in a group at rest
   cap("truncate_step_entries", 1, 25);
   cap("log_segment_bytes", 16 << 10, 64 << 10);
 }
