@@ -6,7 +6,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "sim/rates.h"
 #include "sim/swarm.h"
@@ -48,7 +47,6 @@ class DrillDrawer {
     for (std::uint64_t i = 0; i < blows.size(); ++i) blows[i] = all[decisions_.below("drill-kind", {i}, all.size())];
     const bool has_stragglers = is_group() && below("drill-stragglers", 2) == 0;
     const bool strikes_twice = below("drill-twice", 3) == 0;
-    plan_.actions.clear();
     for (base::Duration at = 3 * election_ + milliseconds(500); at + 2 * election_ < plan_.faults_until;) {
       if (has_stragglers && at >= straggles_until_) add_straggler(at - election_);
       base::Duration over = add(blows[below("drill-blow", blows.size())], at);
@@ -59,7 +57,7 @@ class DrillDrawer {
       at = over + between("drill-rest", election_ / 2, 3 * election_);
     }
     std::erase_if(plan_.actions, [this](const Action& action) { return action.at >= plan_.faults_until; });
-    std::ranges::sort(plan_.actions, {}, [](const Action& action) { return std::pair(action.at, action.id); });
+    sort_by_time(plan_.actions);
   }
 
  private:
@@ -74,7 +72,6 @@ class DrillDrawer {
   void draw_rates() {
     constexpr std::uint64_t kLeastOfManner = 500'000;
     const std::uint64_t one_in = is_group() ? 8 : 4;
-    plan_.rates.clear();
     for (const RateLimit& limit : rate_limits()) {
       const io::sim::Identity who{io::sim::key(limit.name)};
       const bool is_manner = limit.per_million_max >= kLeastOfManner && limit.name != "disk.cold";
@@ -95,14 +92,6 @@ class DrillDrawer {
     action.lasting = lasting;
     action.member = static_cast<std::uint32_t>(below("drill-member", machines_of(plan_)));
     return action;
-  }
-
-  std::vector<std::uint32_t> all_but(std::uint32_t member) const {
-    std::vector<std::uint32_t> others;
-    for (std::uint32_t other = 0; other < machines_of(plan_); ++other) {
-      if (other != member) others.push_back(other);
-    }
-    return others;
   }
 
   // When it has healed.
@@ -132,7 +121,7 @@ class DrillDrawer {
   base::Duration add_cut(Shape shape, base::Duration at, base::Duration lasting) {
     Action action = begin(ActionKind::cut_leader, at, lasting);
     action.shape = shape;
-    if (shape != Shape::halves) action.others = all_but(action.member);
+    if (shape != Shape::halves) action.others = all_others(plan_, action.member);
     if (shape == Shape::outgoing) action.delay = between("drill-hears-late", election_ / 3, election_);
     if (plan_.spares > 0 && below("drill-while-changing", 3) == 0) action.moment = Moment::changing;
     return keep(action);
@@ -150,7 +139,7 @@ class DrillDrawer {
     Action action = begin(below("drill-killed", 3) == 0 ? ActionKind::process_kill : ActionKind::power_loss, at, lasting);
     action.moment = kMoments[below("drill-moment", kMoments.size())];
     const std::uint64_t whom = below("drill-whom", 4);
-    if (whom == 0) action.others = all_but(action.member);
+    if (whom == 0) action.others = all_others(plan_, action.member);
     action.hits_leader = is_group() && whom != 1;
     // Nobody waits for one who is alone, or for all.
     if (!is_group() || whom == 0) action.lasting = between("drill-down", milliseconds(1), election_);
@@ -190,24 +179,25 @@ class DrillDrawer {
 bool is_drill(io::sim::Decisions& decisions) { return decisions.below("plan-drill", {}, 3) != 0; }
 
 void draw_drill(io::sim::Decisions& decisions, base::Duration election_timeout, Plan& plan) {
-  draw_faults(decisions, Budget::within, plan);  // for the cost of a turn, and who stays broken
+  draw_turn_cost(decisions, plan);
+  if (machines_of(plan) > 1) draw_broken(decisions, plan);
   DrillDrawer(decisions, election_timeout, plan).draw();
   // A leader that hangs keeps its place by heartbeats. The other ailments cost it the lead at once.
   if (!plan.broken.empty() && decisions.below("drill-hangs-for-good", {}, 2) == 0) plan.broken.front().ailment = Ailment::hanging;
 }
 
-std::vector<Span> critical_spans(const Plan& plan, base::Duration election_timeout) {
-  std::vector<Span> spans;
+std::vector<Period> critical_periods(const Plan& plan, base::Duration election_timeout) {
+  std::vector<Period> periods;
   const auto add = [&](base::Duration from, base::Duration to) {
-    const Span span{std::max<base::Duration>(from, milliseconds(1)), std::min(to, plan.faults_until)};
-    if (span.from < span.to) spans.push_back(span);
+    const Period period{std::max<base::Duration>(from, milliseconds(1)), std::min(to, plan.faults_until)};
+    if (period.from < period.to) periods.push_back(period);
   };
   for (const Action& action : plan.actions) {
     const base::Duration strikes = action.at + action.delay;
     add(strikes - milliseconds(60), strikes + milliseconds(40));
     add(strikes + std::min(election_timeout, action.lasting), strikes + action.lasting + election_timeout / 2);
   }
-  return spans;
+  return periods;
 }
 
 }  // namespace sim

@@ -19,16 +19,16 @@ inline constexpr base::Duration kDrillFor = std::chrono::seconds(25);
 bool is_drill(io::sim::Decisions& decisions);
 
 // Takes the place of draw_faults(), draw_more_faults() and draw_damage(). No disk is spoilt. A round lasts a few `election_timeout`s, also
-// for a single member. Requires: members, clients and faults_until are set.
+// for a single member. Requires: members, clients and faults_until are set, and the plan has no faults yet.
 void draw_drill(io::sim::Decisions& decisions, base::Duration election_timeout, Plan& plan);
 
-struct Span {
+struct Period {
   base::Duration from{};
   base::Duration to{};
 };
 
 // When a request meets a fault of the plan: right before it strikes, and from the earliest election until it has healed.
 // None is empty, and none ends behind faults_until.
-std::vector<Span> critical_spans(const Plan& plan, base::Duration election_timeout);
+std::vector<Period> critical_periods(const Plan& plan, base::Duration election_timeout);
 
 }  // namespace sim

@@ -56,18 +56,18 @@ TEST_CASE("most faults of a group's drills are meant for the leader") {
   CHECK_GT(3 * aimed, 2 * all);
 }
 
-TEST_CASE("critical spans lie around the strike and behind the election, and within the time of faults") {
+TEST_CASE("critical periods lie around the strike and behind the election, and within the time of faults") {
   using std::chrono::milliseconds;
   Plan plan;
   plan.faults_until = milliseconds(6000);
   plan.actions = {{.at = milliseconds(1000), .lasting = milliseconds(1500)}, {.at = milliseconds(5900), .lasting = milliseconds(1000)}};
-  const std::vector<Span> spans = critical_spans(plan, kDrillElection);
-  REQUIRE_EQ(spans.size(), 3);  // the second fault has its election in the calm
-  CHECK_LT(spans[0].from, milliseconds(1000));
-  CHECK_GT(spans[0].to, milliseconds(1000));
-  CHECK_EQ(spans[1].from, milliseconds(1400));
-  CHECK_GT(spans[1].to, milliseconds(2500));
-  CHECK_LE(spans[2].to, plan.faults_until);
+  const std::vector<Period> periods = critical_periods(plan, kDrillElection);
+  REQUIRE_EQ(periods.size(), 3);  // the second fault has its election in the calm
+  CHECK_LT(periods[0].from, milliseconds(1000));
+  CHECK_GT(periods[0].to, milliseconds(1000));
+  CHECK_EQ(periods[1].from, milliseconds(1400));
+  CHECK_GT(periods[1].to, milliseconds(2500));
+  CHECK_LE(periods[2].to, plan.faults_until);
 }
 
 }  // namespace sim

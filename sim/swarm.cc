@@ -70,14 +70,6 @@ std::vector<std::uint32_t> draw_others(Decisions& decisions, const Plan& plan, c
   return {place < action.member ? place : place + 1};
 }
 
-std::vector<std::uint32_t> all_others(const Plan& plan, std::uint32_t member) {
-  std::vector<std::uint32_t> others;
-  for (std::uint32_t other = 0; other < machines_of(plan); ++other) {
-    if (other != member) others.push_back(other);
-  }
-  return others;
-}
-
 // What only a group has: whose action it is, who else is in it, and how.
 void draw_in_group(Decisions& decisions, const Plan& plan, Action& action) {
   action.member = static_cast<std::uint32_t>(decisions.below("plan-member", {action.id}, machines_of(plan)));
@@ -149,7 +141,29 @@ void draw_early_crash(Decisions& decisions, Plan& plan) {
   plan.actions.push_back(action);
 }
 
-// Who stays broken when the faults end: often nobody, often all whom a quorum can do without.
+// How often a kind of action happens in a run that has it.
+std::uint64_t count_max(ActionKind kind, std::uint32_t members) {
+  if (kind == ActionKind::bit_rot) return 40;
+  const bool is_crash = kind == ActionKind::power_loss || kind == ActionKind::process_kill;
+  if (members == 1) return is_crash ? 6 : 4;
+  if (kind == ActionKind::partition) return 8;
+  return is_crash ? 4 + members : 3 + members;
+}
+
+}  // namespace
+
+std::vector<std::uint32_t> all_others(const Plan& plan, std::uint32_t member) {
+  std::vector<std::uint32_t> others;
+  for (std::uint32_t other = 0; other < machines_of(plan); ++other) {
+    if (other != member) others.push_back(other);
+  }
+  return others;
+}
+
+void sort_by_time(std::vector<Action>& actions) {
+  std::sort(actions.begin(), actions.end(), [](const Action& a, const Action& b) { return a.at != b.at ? a.at < b.at : a.id < b.id; });
+}
+
 void draw_broken(Decisions& decisions, Plan& plan) {
   const std::uint32_t all = plan.spares > 0 ? machines_of(plan) : voters_of(plan);
   const std::uint32_t dispensable = all - quorum_of(all);
@@ -168,27 +182,16 @@ void draw_broken(Decisions& decisions, Plan& plan) {
   }
 }
 
-// How often a kind of action happens in a run that has it.
-std::uint64_t count_max(ActionKind kind, std::uint32_t members) {
-  if (kind == ActionKind::bit_rot) return 40;
-  const bool is_crash = kind == ActionKind::power_loss || kind == ActionKind::process_kill;
-  if (members == 1) return is_crash ? 6 : 4;
-  if (kind == ActionKind::partition) return 8;
-  return is_crash ? 4 + members : 3 + members;
-}
-
-void sort_by_time(std::vector<Action>& actions) {
-  std::sort(actions.begin(), actions.end(), [](const Action& a, const Action& b) { return a.at != b.at ? a.at < b.at : a.id < b.id; });
-}
-
-}  // namespace
-
-void draw_faults(Decisions& decisions, Budget budget, Plan& plan) {
+void draw_turn_cost(Decisions& decisions, Plan& plan) {
   // Work that is cut into turns meets other work between them only as far as turns take time.
   constexpr std::array<base::Duration, 4> kTurnCostMax = {std::chrono::microseconds(1), std::chrono::microseconds(20),
                                                           std::chrono::microseconds(80), std::chrono::microseconds(300)};
   const base::Duration cost_max = kTurnCostMax[decisions.below("plan-turn-cost-class", {}, kTurnCostMax.size())];
   plan.turn_cost = decisions.between("plan-turn-cost", {}, std::chrono::microseconds(1), cost_max);
+}
+
+void draw_faults(Decisions& decisions, Budget budget, Plan& plan) {
+  draw_turn_cost(decisions, plan);
   for (const RateLimit& limit : rate_limits()) {
     const Identity who{io::sim::key(limit.name)};
     if (machines_of(plan) == 1 && limit.name.substr(0, 5) == "peer.") continue;

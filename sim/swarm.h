@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "io/sim/decisions.h"
 #include "sim/plan.h"
@@ -31,5 +32,12 @@ void draw_versions(io::sim::Decisions& decisions, Plan& plan);
 // of no more than that (which a group of one or two has not). Adds to plan.actions, and changes nothing that is there. What a run
 // may demand follows from what it comes to (Ledger), not from this.
 void draw_damage(io::sim::Decisions& decisions, Plan& plan);
+
+// Parts of draw_faults(), which drills (drill.h) have too.
+void draw_turn_cost(io::sim::Decisions& decisions, Plan& plan);
+// Who stays broken when the faults end: often nobody, often all whom a quorum can do without. Requires: a group.
+void draw_broken(io::sim::Decisions& decisions, Plan& plan);
+std::vector<std::uint32_t> all_others(const Plan& plan, std::uint32_t member);
+void sort_by_time(std::vector<Action>& actions);
 
 }  // namespace sim

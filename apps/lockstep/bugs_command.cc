@@ -33,7 +33,7 @@ class Workshop {
     fs::create_directories(traces_);
   }
 
-  // Building takes longer than searching. Small unity files and gold make each patch four times as cheap, and the first build dearer.
+  // Building takes longer than searching. Small unity files and gold make each patch cheaper, and the first build dearer.
   bool set_up(std::size_t bugs) {
     constexpr std::size_t kWorthSmallUnits = 20;
     const bool has_gold = shell("ld.gold --version", copy_.log());

@@ -284,9 +284,9 @@ void draw_short_log(Decisions& decisions, Plan& plan) {
     size = std::min(size, first + decisions.below("plan-short-log", Identity{io::sim::key(name)}, last - first));
     return size;
   };
-  const std::uint64_t kept = cap(kKeptEntries, 10, 80);
+  // Half of the log is free for new entries. With less room the leases that run out together would shut the gate of a group at rest.
+  const std::uint64_t kept = cap(kKeptEntries, 20, 80);
   cap(kCatchUpEntries, 0, kept / 2 + 1);
-  plan.sizes[std::string(kKeptEntries)] = std::max<std::uint64_t>(kept, 16);  // with fewer the gate may shut in a group at rest
   cap("truncate_step_entries", 1, 25);
   cap("log_segment_bytes", 16 << 10, 64 << 10);
 }

@@ -15,21 +15,6 @@ constexpr std::size_t kTokenBytesMax = 16U << 10U;  // with all metadata a reque
 constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kSecondsMax = INT64_MAX / kSecond;
 
-// With the alphabet for URLs, and never padded (RFC 7515 §2).
-std::string url_base64(std::string_view bytes) {
-  std::string text = rpc::base64_encode(bytes);
-  std::replace(text.begin(), text.end(), '+', '-');
-  std::replace(text.begin(), text.end(), '/', '_');
-  return text;
-}
-std::optional<std::string> from_url_base64(std::string_view url_text) {
-  if (url_text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
-  std::string text(url_text);
-  std::replace(text.begin(), text.end(), '-', '+');
-  std::replace(text.begin(), text.end(), '_', '/');
-  return rpc::base64_decode(text);
-}
-
 // Discarded: it is none.
 nlohmann::json object_of(std::string_view part) {
   const std::optional<std::string> text = from_url_base64(part);
@@ -116,6 +101,21 @@ class JwtProvider final : public TokenProvider {
 };
 
 }  // namespace
+
+std::string url_base64(std::string_view bytes) {
+  std::string text = rpc::base64_encode(bytes);
+  std::replace(text.begin(), text.end(), '+', '-');
+  std::replace(text.begin(), text.end(), '/', '_');
+  return text;
+}
+
+std::optional<std::string> from_url_base64(std::string_view url_text) {
+  if (url_text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
+  std::string text(url_text);
+  std::replace(text.begin(), text.end(), '-', '+');
+  std::replace(text.begin(), text.end(), '_', '/');
+  return rpc::base64_decode(text);
+}
 
 base::Result<std::shared_ptr<const TokenProvider>> make_jwt_provider(const JwtOptions& options) {
   const JwtMethod* const method = find_jwt_method(options.method);

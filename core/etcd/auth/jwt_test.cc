@@ -7,7 +7,6 @@
 
 #include "core/etcd/auth/jwt_samples.h"
 #include "core/etcd/auth/no_tokens.h"
-#include "core/rpc/base64.h"
 
 namespace etcd {
 namespace {
@@ -25,18 +24,12 @@ std::shared_ptr<const TokenProvider> provider_of(std::string_view method, std::s
 
 base::WallTime later(base::WallTime time, base::Duration by) { return {time.nanoseconds + by.count()}; }
 
-std::string jwt_part(std::string_view text) {
-  std::string part = rpc::base64_encode(text);
-  for (char& c : part) c = c == '+' ? '-' : c == '/' ? '_' : c;
-  return part;
-}
-
 // With the signature that its text needs.
 std::string signed_token(std::string_view header, std::string_view claims) {
   const JwtMethod& method = *find_jwt_method("HS256");
   const auto keys = read_jwt_keys(method, {"secret", std::string(samples::kSecret)}, {});
-  const std::string text = jwt_part(header) + "." + jwt_part(claims);
-  return text + "." + jwt_part(*jwt_signature(method, *keys->key, text));
+  const std::string text = url_base64(header) + "." + url_base64(claims);
+  return text + "." + url_base64(*jwt_signature(method, *keys->key, text));
 }
 
 constexpr std::string_view kHeader = R"({"alg":"HS256","typ":"JWT"})";
@@ -103,11 +96,11 @@ TEST_CASE("the method is the member's to say, whatever the token says") {
   REQUIRE(verifying.has_value());
   CHECK_FALSE((*verifying)->read(forged, kYear2027).has_value());
   const auto hmac = provider_of("HS256", samples::kSecret);
-  const std::string claims = jwt_part(R"({"username":"root","revision":3})");
+  const std::string claims = url_base64(R"({"username":"root","revision":3})");
   for (const std::string header :
        {R"({"alg":"none"})", R"({"alg":"None","typ":"JWT"})", R"({"alg":""})", R"({"alg":null})", R"({"alg":["HS256"]})", "{}"}) {
     CAPTURE(header);
-    CHECK_FALSE(hmac->read(jwt_part(header) + "." + claims + ".", kYear2027).has_value());
+    CHECK_FALSE(hmac->read(url_base64(header) + "." + claims + ".", kYear2027).has_value());
     CHECK_FALSE(hmac->read(signed_token(header, R"({"username":"root","revision":3})"), kYear2027).has_value());
   }
 }
@@ -170,8 +163,8 @@ TEST_CASE("what is no token is none, however large or deep") {
                              std::string(good.size(), '\0'),
                              std::string(1U << 20U, 'A'),
                              std::string(1U << 20U, '.'),
-                             jwt_part(deep) + ".e30.AAAA",
-                             jwt_part(R"({"alg":"HS256","x":)" + deep) + ".e30.AAAA",
+                             url_base64(deep) + ".e30.AAAA",
+                             url_base64(R"({"alg":"HS256","x":)" + deep) + ".e30.AAAA",
                              signed_token(kHeader, deep),
                              signed_token(kHeader, R"({"username":"a","revision":7,"x":")" + std::string(20'000, 'x') + "\"}")};
   for (const std::string& token : bad) {

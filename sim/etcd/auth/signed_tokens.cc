@@ -41,19 +41,9 @@ bool load_openssl() {
   return true;
 }
 
-std::string token_part(std::string_view bytes) {
-  std::string text = rpc::base64_encode(bytes);
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text;
-}
-
 nlohmann::json claims_part(std::string_view token) {
   const std::size_t begin = token.find('.') + 1;
-  std::string text(token.substr(begin, token.rfind('.') - begin));
-  std::ranges::replace(text, '-', '+');
-  std::ranges::replace(text, '_', '/');
-  return nlohmann::json::parse(rpc::base64_decode(text).value_or(""), nullptr, false);
+  return nlohmann::json::parse(::etcd::from_url_base64(token.substr(begin, token.rfind('.') - begin)).value_or(""), nullptr, false);
 }
 
 }  // namespace
@@ -81,8 +71,8 @@ std::string forged(std::string_view token, std::uint64_t which) {
   nlohmann::json claims = claims_part(token);
   claims["exp"] = claims["exp"].get<std::int64_t>() + 1000;
   switch (which % 5) {
-    case 0: return head + "." + token_part(claims.dump()) + signature;
-    case 1: return token_part(R"({"alg":"none"})") + signed_part.substr(head.size()) + ".";
+    case 0: return head + "." + ::etcd::url_base64(claims.dump()) + signature;
+    case 1: return ::etcd::url_base64(R"({"alg":"none"})") + signed_part.substr(head.size()) + ".";
     case 2: return signed_part + ".";
     case 3: return signed_part + signature.substr(0, 21);  // its first 15 bytes
     default: return signed_part + (signature[1] == 'A' ? ".B" : ".A") + signature.substr(2);

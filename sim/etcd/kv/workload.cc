@@ -306,9 +306,9 @@ class Drawer {
 bool is_upkeep(OperationKind kind) { return kind == OperationKind::compact || kind == OperationKind::hash || kind == OperationKind::move; }
 
 base::Duration draw_time(Decisions& decisions, const Habits& habits, OperationKind kind, const Identity& who, const WorkloadTimes& times) {
-  if (!times.spans.empty() && kind != OperationKind::move) {
-    const Span& span = times.spans[decisions.below("plan-span", who, times.spans.size())];
-    return decisions.between("plan-start", who, span.from, span.to);
+  if (!times.periods.empty() && kind != OperationKind::move) {
+    const Period& period = times.periods[decisions.below("plan-span", who, times.periods.size())];
+    return decisions.between("plan-start", who, period.from, period.to);
   }
   const base::Duration end = times.until;
   if (habits.bursts == 0 || is_upkeep(kind)) return decisions.between("plan-start", who, std::chrono::milliseconds(1), end);

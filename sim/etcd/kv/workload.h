@@ -27,7 +27,7 @@ inline constexpr std::uint32_t kOperationsPerSlowRun = 600;
 struct WorkloadTimes {
   base::Duration until{};  // of what is drawn: when the faults end, or later; but then leadership is not moved, perhaps to a member that is broken for good
   base::Duration last{};   // of the last operations, which are the same in all runs but for a compaction in some of the seeds that compact at all
-  std::vector<Span> spans = {};  // in which clients ask; none: they follow their habits
+  std::vector<Period> periods = {};  // in which clients ask; none: they follow their habits
   base::Duration volleys_every{};  // all clients ask within two milliseconds, this often; zero: at any time
 };
 

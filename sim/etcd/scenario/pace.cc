@@ -37,7 +37,7 @@ void Pace::draw_drill(Plan& plan) const {
 
 void Pace::draw_workload(std::uint32_t operations, base::Duration last, Plan& plan) const {
   WorkloadTimes times{plan.faults_until, last};
-  if (is_drill_ && decisions_.below("plan-aims-at-faults", {}, 4) != 0) times.spans = critical_spans(plan, round_unit_of(plan));
+  if (is_drill_ && decisions_.below("plan-aims-at-faults", {}, 4) != 0) times.periods = critical_periods(plan, round_unit_of(plan));
   if (is_drill_ && decisions_.below("plan-volleys", {}, 2) == 0) times.volleys_every = std::chrono::milliseconds(100);
   etcd::draw_workload(decisions_, is_drill_ ? std::min(operations, kOperationsPerDrill) : operations, times, plan);
 }

@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 namespace {
 
-using lockstep::records::Span;
+using TracedSpan = lockstep::records::Span;
 
 // Of the traces that clients name: these bytes, and then the number of the call in four.
 constexpr std::string_view kOwnTrace = "\x01\x23\x45\x67\x89\xab\xcd\xef\xfe\xdc\xba\x98";
@@ -40,39 +40,39 @@ std::string attribute_of(const Owner& owner, std::string_view key) {
   return found == owner.attributes().end() ? std::string() : found->value().string_value();
 }
 
-std::string span_status(const Span& server) { return attribute_of(server, "rpc.response.status_code"); }
-bool went_well(const Span& server) { return span_status(server) == rpc::to_text(rpc::StatusCode::ok); }
+std::string span_status(const TracedSpan& server) { return attribute_of(server, "rpc.response.status_code"); }
+bool went_well(const TracedSpan& server) { return span_status(server) == rpc::to_text(rpc::StatusCode::ok); }
 
 bool is_id(std::string_view id, std::size_t bytes) { return id.size() == bytes && id.find_first_not_of('\0') != std::string_view::npos; }
 
-std::string fault_in_server(const Span& span) {
+std::string fault_in_server(const TracedSpan& span) {
   using rpc::StatusCode;
   constexpr std::array kOfServer = {StatusCode::unknown,  StatusCode::deadline_exceeded, StatusCode::unimplemented,
                                     StatusCode::internal, StatusCode::unavailable,       StatusCode::data_loss};
-  if (span.kind() != Span::KIND_SERVER) return "it is of no server, and follows none";
+  if (span.kind() != TracedSpan::KIND_SERVER) return "it is of no server, and follows none";
   if (!is_id(span.trace_id(), 16) || !is_id(span.span_id(), 8)) return "it lacks an id";
   if (span.start_time_unix_nano() == 0 || span.start_time_unix_nano() > span.end_time_unix_nano()) return "it ends before it begins";
   if (attribute_of(span, "rpc.method") != span.name() || attribute_of(span, "rpc.system.name") != "grpc") return "it is of another method";
   const std::string status = span_status(span);
   const bool is_error = std::ranges::any_of(kOfServer, [&status](StatusCode code) { return rpc::to_text(code) == status; });
-  if (status.empty() || is_error != (span.status().code() == Span::Status::CODE_ERROR)) return "its status does not fit `" + status + "`";
+  if (status.empty() || is_error != (span.status().code() == TracedSpan::Status::CODE_ERROR)) return "its status does not fit `" + status + "`";
   return {};
 }
 
-std::string fault_in_operation(const Span& server, const Span* span) {
+std::string fault_in_operation(const TracedSpan& server, const TracedSpan* span) {
   const auto* const kind = std::ranges::find(kTracedOperations, server.name(), &TracedOperation::method);
   if (kind == kTracedOperations.end()) return span == nullptr ? std::string() : "it has an operation " + span->name();
   if (span == nullptr || span->name() != kind->name) return "it has no operation " + std::string(kind->name);
   const bool is_within = span->trace_id() == server.trace_id() && span->parent_span_id() == server.span_id();
   if (!is_within || !is_id(span->span_id(), 8) || span->span_id() == server.span_id()) return "its operation is not within it";
   std::uint64_t before = std::max(server.start_time_unix_nano(), span->start_time_unix_nano());
-  for (const Span::Event& step : span->events()) {
+  for (const TracedSpan::Event& step : span->events()) {
     if (step.time_unix_nano() < before) return "its step `" + step.name() + "` comes too early";
     before = step.time_unix_nano();
   }
   if (before != span->end_time_unix_nano() || before > server.end_time_unix_nano()) return "its steps do not end with it";
   const auto has = [span](std::string_view name) {
-    return std::ranges::any_of(span->events(), [name](const Span::Event& step) { return step.name() == name; });
+    return std::ranges::any_of(span->events(), [name](const TracedSpan::Event& step) { return step.name() == name; });
   };
   if (!has("answered")) return "it was never answered";
   if (went_well(server) && kind->is_write && !has("applied")) return "it was done, and never applied";
