@@ -20,8 +20,8 @@ class AuthRows {
   base::Status add_role(std::string_view name, std::string_view value);
   base::Status add_user(std::string_view name, std::string_view value);
 
-  // There is nothing to write.
-  bool is_empty() const { return !is_enabled_ && roles_.empty() && users_.empty(); }
+  // There is nothing to write. The revision outlives the last user: if it began anew, his signed tokens would be good for a namesake.
+  bool is_empty() const { return !is_enabled_ && revision_ == 1 && roles_.empty() && users_.empty(); }
   std::size_t user_count() const { return users_.size(); }
   base::Status write(RowTaker& taker) const;
 

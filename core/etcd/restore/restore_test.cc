@@ -219,6 +219,17 @@ TEST_SUITE("restore") {
           "etcdserver: permission denied");
   }
 
+  TEST_CASE("the revision of users stays when all users and roles were deleted") {
+    TestServer server;
+    TestBackup backup;
+    backup.put("a", "1");
+    backup.file["auth"]["authRevision"] = testing::big_endian(3);
+    restore_and_start(server, backup.file.bytes());
+    const auto status = server.call<etcdserverpb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest());
+    REQUIRE_MESSAGE(status.ok(), status.status.message);
+    CHECK(status.body.authrevision() == 3);
+  }
+
   TEST_CASE("alarms stay until somebody ends them") {
     TestServer server;
     TestBackup backup;
