@@ -41,12 +41,13 @@ extern const ExpectedDifference kUpdatePromotes;
 extern const ExpectedDifference kBothMajorities;
 extern const ExpectedDifference kListWithoutQuorum;
 extern const ExpectedDifference kRefusedWithoutQuorum;
+extern const ExpectedDifference kDropsChange;
 inline constexpr const ExpectedDifference* kExpectedDifferences[] = {
     &kRangeStream, &kRangeStreamSort, &kRangeStreamFilters, &kUnknownSortOption, &kClientApiVersion,
     &kLeaseBeforeKey, &kPutsBeforeRanges, &kKeepsWhatIsDeleted,
     &kHashRevision,  &kHashAtCompacted, &kHashOfNothing, &kHashOfThen, &kStreamByTarget,
     &kUnreachableUrl, &kConnectedToAll, &kEndsItself, &kPromoteAsksAgain, &kLearnerCode,
-    &kTimeOverCode, &kUpdatePromotes, &kBothMajorities, &kListWithoutQuorum, &kRefusedWithoutQuorum};
+    &kTimeOverCode, &kUpdatePromotes, &kBothMajorities, &kListWithoutQuorum, &kRefusedWithoutQuorum, &kDropsChange};
 
 // May a put of it want to keep what an open-ended delete of it has taken away? Every etcd ends itself over that, so
 // only one shape is such (shapes.cc).

@@ -33,6 +33,9 @@ const ExpectedDifference kUpdatePromotes = {"MemberUpdate of a learner", "makes 
 const ExpectedDifference kBothMajorities = {
     "a change that leaves no quorum, not strict", "etcd makes it and stands still; ours wants a majority of the new group too, and does not make it",
     Kind::member_remove};
+const ExpectedDifference kDropsChange = {
+    "a change right behind another", "etcd may drop it and never answer, if raft has not heard yet that the first is applied (etcd #14040)",
+    Kind::member_add};
 
 namespace {
 
@@ -45,6 +48,11 @@ bool says(const Answer& answer, std::string_view text) { return answer.status.me
 template <typename Texts>
 bool says_any(const Answer& answer, const Texts& texts) {
   return std::any_of(std::begin(texts), std::end(texts), [&](std::string_view text) { return says(answer, text); });
+}
+
+// The group has made the change, or has refused it for what it holds.
+bool is_decision(const Answer& answer) {
+  return answer.ok() || answer.status.code == rpc::StatusCode::failed_precondition || answer.status.code == rpc::StatusCode::not_found;
 }
 
 bool leads_nowhere(const std::string& url) {
@@ -98,7 +106,10 @@ const ExpectedDifference* expected(const GroupView& view, const Request& request
   if (is_promotion_of_nobody(view, request) && says(answers.theirs, kNoAnswer)) return says(answers.ours, kMemberNotFound) ? &kPromoteAsksAgain : nullptr;
   if (is_update_that_promotes(view, request, answers)) return &kUpdatePromotes;
   if (loses_quorum(view, request) && answers.theirs.ok() && says(answers.ours, kNoAnswer)) return &kBothMajorities;
-  if (view.has_quorum()) return nullptr;
+  if (view.has_quorum()) {
+    const bool is_dropped = request.kind != Kind::member_list && says(answers.theirs, kTimeOver) && is_decision(answers.ours);
+    return is_dropped ? &kDropsChange : nullptr;
+  }
   if (const auto* list = std::get_if<MemberListRequest>(&request.body)) {
     return list->linearizable() && says(answers.ours, kNoAnswer) && answers.theirs.ok() ? &kListWithoutQuorum : nullptr;
   }

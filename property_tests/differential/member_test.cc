@@ -82,6 +82,9 @@ TEST_CASE("a difference in answers about members is expected of its own pair alo
   CHECK_EQ(expects(three, removing(2), member_refusal(kNoAnswer), removed), &kBothMajorities);
   CHECK_EQ(expects(three, removing(3), member_refusal(kNoAnswer), removed), nullptr);  // it keeps its quorum
   CHECK_EQ(expects(alone, removing(4711), member_refusal(kMemberNotFound), member_refusal(kNoAnswer)), nullptr);
+  const Answer time_over = member_refusal(kTimeOver, rpc::StatusCode::deadline_exceeded);
+  CHECK_EQ(expects(three, removing(3), removed, time_over), &kDropsChange);
+  CHECK_EQ(expects(three, removing(3), time_over, removed), nullptr);  // ours may drop none
   three.running = {1};
   CHECK_EQ(expects(three, removing(4711), member_refusal(kMemberNotFound), member_refusal(kNoAnswer)), &kRefusedWithoutQuorum);
   CHECK(judge_members(three, removing(3), {member_refusal(kUnhealthy), member_refusal(kUnhealthy)}).verdict == Verdict::equal);
