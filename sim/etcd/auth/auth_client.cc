@@ -23,6 +23,8 @@ using ::etcd::CommandKind;
 
 constexpr base::Duration kAskAgainDelay = std::chrono::milliseconds(100);
 constexpr base::Duration kLookWhenDone = std::chrono::minutes(1);
+// Who cannot log in moves on with every line, and may wait at a dead machine each time. What is still overdue so far into the calm is dropped.
+constexpr base::Duration kDropsOverdueAfter = std::chrono::seconds(20);
 constexpr std::uint32_t kShowsFormer = 8;          // one line in so many
 constexpr std::uint32_t kForges = 13;              // of so many lines one shows a forgery of its signed token
 constexpr std::uint32_t kMovesBehindLogin = 2;     // one login in so many
@@ -229,6 +231,7 @@ void AuthClient::go_on_soon(base::Duration delay) {
 
 void AuthClient::do_line(const ScheduledAuthLine& scheduled) {
   const AuthLine& line = scheduled.line;
+  if (!must_be_decided(scheduled) && now() >= faults_until_ + kDropsOverdueAfter) return end(scheduled, {});
   if (line.verb == AuthVerb::login) return log_in(scheduled, line.words[0]);
   if (line.verb == AuthVerb::forget || line.verb == AuthVerb::move) {
     line.verb == AuthVerb::move ? caller_.go_elsewhere() : drop_token(line.user);
