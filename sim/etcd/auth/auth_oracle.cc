@@ -13,6 +13,7 @@
 #include "core/etcd/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/auth/signed_tokens.h"
+#include "sim/etcd/outcome.h"
 
 namespace sim::etcd {
 
@@ -51,6 +52,14 @@ ModelNo meaning_for_users(const rpc::Status& status) {
   const auto* const known =
       std::find_if(kOfUsers.begin(), kOfUsers.end(), [&](ErrorId id) { return ::etcd::wire_error(id).text == status.message; });
   return known == kOfUsers.end() ? ModelNo() : ModelNo(*known);
+}
+
+// The error is about the state of the member or the way to it, and any request may get it. The code UNKNOWN alone does not say so: etcd
+// gives it to every error for which it has no other.
+bool is_of_the_member(const rpc::Status& status) {
+  if (status.message == ::etcd::wire_error(ErrorId::corrupt).text) return true;
+  const ErrorMeaning meaning = meaning_of(status);
+  return meaning == ErrorMeaning::refused || (meaning == ErrorMeaning::unknown && status.code != rpc::StatusCode::unknown);
 }
 
 template <typename Message, typename Change>
@@ -333,7 +342,11 @@ bool AuthOracle::was_void_there(const AuthQuestion& question) const {
 
 bool AuthOracle::on_error(const AuthQuestion& question, const rpc::Status& status, base::Duration now) {
   const ModelNo no = meaning_for_users(status);
-  if (!no) return false;
+  if (!no) {
+    const bool is_of_auth = question.request.path.starts_with("/etcdserverpb.Auth/");
+    if (is_of_auth && !is_of_the_member(status)) accuse(question, "it was told what no rule of users gives: " + rpc::to_text(status));
+    return false;
+  }
   ++counts_.refused;
   const std::string refused = "it was refused: " + reason_text(no);
   if (*no == ErrorId::invalid_auth_token) {

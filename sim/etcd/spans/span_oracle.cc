@@ -55,7 +55,8 @@ std::string fault_in_server(const TracedSpan& span) {
   if (attribute_of(span, "rpc.method") != span.name() || attribute_of(span, "rpc.system.name") != "grpc") return "it is of another method";
   const std::string status = span_status(span);
   const bool is_error = std::ranges::any_of(kOfServer, [&status](StatusCode code) { return rpc::to_text(code) == status; });
-  if (status.empty() || is_error != (span.status().code() == TracedSpan::Status::CODE_ERROR)) return "its status does not fit `" + status + "`";
+  if (status.empty() || is_error != (span.status().code() == TracedSpan::Status::CODE_ERROR))
+    return "its status does not fit `" + status + "`";
   return {};
 }
 

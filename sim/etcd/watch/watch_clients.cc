@@ -32,6 +32,9 @@ std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, Clien
   if (options.speaks_json) setting.library = Library::own;
   options.library = setting.library;
   options.broken = std::move(setting.broken);
+  for (const Broken& broken : plan_.broken) {
+    if (broken.ailment == Ailment::cut_off) options.cut_off.insert(broken.member);
+  }
   return std::make_unique<StockProgram<Watcher>>(node, setting.library, std::move(options), lines_.of(setting.client), answers_, oracle_);
 }
 

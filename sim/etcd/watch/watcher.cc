@@ -41,7 +41,7 @@ Watcher::~Watcher() { world_.clock.disarm(*this); }
 void Watcher::go_on() {
   const base::Instant now = world_.clock.now();
   oracle_.on_time(now.since_start());
-  if (is_calm() && !std::exchange(has_seen_calm_, true) && (server_.is_broken() || gateway_ != nullptr)) go_elsewhere();
+  if (is_calm() && !std::exchange(has_seen_calm_, true) && (is_left_waiting() || gateway_ != nullptr)) go_elsewhere();
   while (!lines_.empty() && now >= base::Instant(lines_.front().at)) {
     const ScheduledWatchLine line = std::move(lines_.front());
     lines_.pop_front();
@@ -68,6 +68,11 @@ void Watcher::go_on() {
   if (has_paused_) next = std::min(next, reads_at_);
   if (!has_seen_calm_) next = std::min(next, base::Instant(options_.faults_until));
   world_.clock.arm(*this, next);
+}
+
+// A member that is cut off loses its leader, and then has to end the streams that want one. Nothing else sends their clients away.
+bool Watcher::is_left_waiting() const {
+  return server_.is_broken() && !(stream_ && wants_leader_ && options_.cut_off.contains(server_.number()));
 }
 
 void Watcher::do_line(const ScheduledWatchLine& scheduled) {
@@ -137,8 +142,8 @@ void Watcher::open() {
     rpc::CallOptions call;
     call.is_packed = options_.speaks_gzip;
     // Who is not told that there is no leader waits for one, perhaps on a member that nobody else sees.
-    const bool wants_leader = is_calm() || io::below(world_.random.draw("watcher-wants-leader", {streams_}), 2) == 0;
-    if (wants_leader) call.metadata.emplace_back("hasleader", "true");
+    wants_leader_ = is_calm() || io::below(world_.random.draw("watcher-wants-leader", {streams_}), 2) == 0;
+    if (wants_leader_) call.metadata.emplace_back("hasleader", "true");
     channel_->open_stream(kWatchPath, call, *this);
   }
   ++streams_;

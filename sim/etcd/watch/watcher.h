@@ -42,6 +42,7 @@ struct WatcherOptions {
   base::Duration faults_until{};
   std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
+  std::set<std::uint32_t> cut_off;  // those of them that clients still reach, and other members do not
   Library library = Library::own;
   bool speaks_gzip = false;
   bool speaks_json = false;  // two streams of three go through the gateway. Requires: the library is `own`
@@ -73,6 +74,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
 
   void go_on();
   void go_on_soon() { world_.clock.arm(*this, world_.clock.now()); }
+  bool is_left_waiting() const;  // by a member that stays broken
   void do_line(const ScheduledWatchLine& scheduled);
   void create(std::uint32_t number, const WatchLine& line);
   void cancel(std::uint32_t number);
@@ -111,6 +113,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   base::Instant ask_again_at_;                       // likewise
   base::Instant open_again_at_;
   base::Instant reads_at_;
+  bool wants_leader_ = false;  // the newest stream of gRPC
   bool has_paused_ = false;
   bool has_seen_calm_ = false;
 };
