@@ -99,6 +99,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-171438-twin-added-as-a-voter',
     'membership/seed-300529-operator-without-a-certificate',
     'membership/seed-400997-restore-forgets-the-revision-of-users',
+    'membership/seed-410825-old-list-always-answers-first',
     'membership/seed-180340-sole-voter-campaigns-at-once']
   test('replay ' + trace, lockstep_exe, suite: 'sim', args: ['replay', files('../../traces' / trace + '.trace.json')])
 endforeach

@@ -163,11 +163,13 @@ void Operator::ask_for_list() {
 }
 
 // A member serves no client before it has known a leader. Its peer port lists the group all the same: whoever was started with another list, and
-// is needed for a quorum, gets the right one.
+// is needed for a quorum, gets the right one. The first answer counts and may be old, so another machine is asked first each time.
 void Operator::ask_peers() {
   ++silent_lists_;
   std::vector<io::Address> addresses;
-  for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
+  const std::uint32_t first = options_.client + silent_lists_ / kStaleEvery;
+  for (std::uint32_t turn = 0; turn < roster_.machines(); ++turn) {
+    const std::uint32_t machine = (first + turn) % roster_.machines();
     for (const std::uint32_t place : roster_.places(machine)) {
       if (base::Result<io::Address> address = ::etcd::peer_address(peer_url(machine, place))) addresses.push_back(std::move(*address));
     }
