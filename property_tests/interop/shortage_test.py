@@ -109,10 +109,13 @@ class Descriptors(Case):
                 idle.pop().close()
             with Client(member.client_port) as late:
                 self.assertEqual(len(late.get(b'0')), 1)
-            begun = len(messages(member, 'new connections wait until others end'))
-            ended = len(messages(member, 'no connection waits to be accepted any more'))
-            self.assertEqual(begun, ended, ''.join(member.lines))
-            return begun
+            deadline = time.monotonic() + PATIENCE
+            while True:  # the late client may have its answer before the line is written and read
+                begun = len(messages(member, 'new connections wait until others end'))
+                if begun == len(messages(member, 'no connection waits to be accepted any more')):
+                    return begun
+                self.assertLess(time.monotonic(), deadline, ''.join(member.lines))
+                time.sleep(0.1)
 
     def test_idle_clients_under_a_soft_limit(self) -> None:
         self.assertEqual(self.write_past_idle_clients('-Sn'), 0)
