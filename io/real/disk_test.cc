@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <optional>
@@ -98,17 +99,27 @@ TEST_CASE("a page file tells of a read that waited for the device") {
     MESSAGE("left out: this file system keeps files in memory, or does not tell");
     return;
   }
-  // The question may have begun to bring the page.
-  REQUIRE_EQ(::posix_fadvise(same.get(), 0, 0, POSIX_FADV_DONTNEED), 0);
-  const base::Result<std::size_t> refused = (*file)->read_at_once(0, base::as_writable_bytes(read));
-  REQUIRE_FALSE(refused.has_value());
-  CHECK_EQ(refused.error().code, base::Code::unavailable);
-  CHECK_FALSE((*file)->has_waited());
-  REQUIRE_EQ(::posix_fadvise(same.get(), 0, 0, POSIX_FADV_DONTNEED), 0);
-  read.assign(page.size(), ' ');
-  REQUIRE_EQ((*file)->read(0, base::as_writable_bytes(read)), page.size());
-  CHECK_EQ(read, page);
-  CHECK((*file)->has_waited());
+  // A refused read begins to bring the page, and the kernel evicts none that is on its way. A quick device may also beat the call itself.
+  const auto happens_when_cold = [&](const auto& happens) {
+    constexpr int kTriesMax = 100;
+    for (int tries = 0; tries < kTriesMax; ++tries) {
+      REQUIRE_EQ(::pread(same.get(), read.data(), read.size(), 0), std::ssize(page));
+      REQUIRE_EQ(::posix_fadvise(same.get(), 0, 0, POSIX_FADV_DONTNEED), 0);
+      read.assign(page.size(), ' ');
+      if (happens()) return true;
+    }
+    return false;
+  };
+  CHECK(happens_when_cold([&] {
+    const base::Result<std::size_t> at_once = (*file)->read_at_once(0, base::as_writable_bytes(read));
+    CHECK_FALSE((*file)->has_waited());
+    return !at_once && at_once.error().code == base::Code::unavailable;
+  }));
+  CHECK(happens_when_cold([&] {
+    REQUIRE_EQ((*file)->read(0, base::as_writable_bytes(read)), page.size());
+    CHECK_EQ(read, page);
+    return (*file)->has_waited();
+  }));
   REQUIRE_EQ((*file)->read_at_once(0, base::as_writable_bytes(read)), page.size());
   REQUIRE_EQ((*file)->read(0, base::as_writable_bytes(read)), page.size());
   CHECK_FALSE((*file)->has_waited());
