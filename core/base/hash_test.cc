@@ -9,6 +9,14 @@ TEST_CASE("hashes are the published ones, on every machine") {
   CHECK_EQ(to_text(hash128("")), "99aa06d3014798d86001c324468d497f");
 }
 
+TEST_CASE("both halves of a digest change with what is folded into it") {
+  Digest one, other;
+  one.fold(std::uint64_t{1});
+  other.fold(std::uint64_t{2});
+  CHECK_NE(one.value().high, other.value().high);
+  CHECK_NE(one.value().low, other.value().low);
+}
+
 PROPERTY("a sum of hashes forgets order, and removal undoes addition") {
   property_tests::property("group", [](const std::string& a, const std::string& b, const std::string& c) {
     Hash128 one;

@@ -30,6 +30,12 @@ TEST_CASE("a request may wait five seconds and two election timeouts") {  // beh
   CHECK(good().request_timeout() == std::chrono::seconds(7));
 }
 
+TEST_CASE("an election timeout of five heartbeats is enough") {
+  ServerConfig config = good();
+  config.election_timeout = 5 * config.heartbeat_interval;
+  CHECK(validate(config).has_value());
+}
+
 TEST_CASE("contradictions are refused before anything is touched") {
   using std::chrono::milliseconds;
   struct Case { std::string_view name; void (*spoil)(ServerConfig&); std::string_view text; };

@@ -131,6 +131,14 @@ TEST_CASE("a configuration that is cut off the log is in force no more") {  // t
   CHECK(f.raft.configuration() == group({1, 2, 3}));
 }
 
+TEST_CASE("a snapshot takes the place of the configurations in the log, also of later ones") {
+  RaftFixture f(group({1, 2, 3}), {});
+  const auto changed = std::make_shared<const std::string>(encode(group({1, 2, 3}, {4})));
+  f.receive(2, Append{base::Term(1), {}, {entry(1, 1), entry(1, 2), {id(1, 3), base::EntryKind::configuration, changed}}, {}});
+  CHECK(f.receive(3, Snapshot{base::Term(2), id(2, 2), group({1, 2, 3}, {5})}).install.has_value());
+  CHECK(f.raft.configuration() == group({1, 2, 3}, {5}));
+}
+
 TEST_CASE("a group is replaced member by member, or all at once, and its log goes along") {
   TestGroup test(group({1, 2, 3}), {}, 1);
   test.start(member(4));

@@ -253,6 +253,21 @@ TEST_CASE("pings that come too often send their client away") {
   REQUIRE(cluster.until([&] { return cluster.server->connection_count() == 0; }));
 }
 
+TEST_CASE("a client may ping every ten seconds while it has a call open, and not without one") {
+  for (const bool has_call : {true, false}) {
+    CAPTURE(has_call);
+    Cluster cluster;
+    RawClient client(cluster);
+    client.hello();
+    if (has_call) client.request(1, request_headers("/test.Echo/Keep"), "x");
+    for (int i = 0; i < 4; ++i) {
+      client.send({kPing, 0, 0, "12345678"});
+      cluster.sim.run_for(10s);
+    }
+    CHECK_EQ(client.frames(kGoaway).empty(), has_call);
+  }
+}
+
 TEST_CASE("an idle client is pinged, and closed when it does not answer") {
   for (const bool answers : {true, false}) {
     CAPTURE(answers);

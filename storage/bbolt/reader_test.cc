@@ -169,6 +169,14 @@ TEST_SUITE("bbolt reader") {
     CHECK_NE(contents.error().detail.find("goes on behind the end of the file"), std::string::npos);
   }
 
+  TEST_CASE("a key that stands twice in a page is refused") {
+    std::string bytes = sample({}).bytes();
+    bytes.replace(bytes.find("key1002"), 7, "key1001");
+    const base::Result<Contents> contents = read_all(bytes);
+    REQUIRE_FALSE(contents.has_value());
+    CHECK_NE(contents.error().detail.find("has keys that are not in order"), std::string::npos);
+  }
+
   TEST_CASE("a page that two buckets share is found") {
     TestFile file(Shape{});
     file["one"]["a"] = "1";

@@ -125,6 +125,16 @@ TEST_CASE("a batch with any changed byte, of another segment or of another salt 
   CHECK_FALSE(find_batch(std::string(512, '\0'), 0, kSegment).has_value());
 }
 
+TEST_CASE("a batch that calls later ones durable is damaged") {
+  BatchView batch;
+  batch.place = kPlace;
+  CHECK(decode_records(batch).has_value());
+  batch.place.synced_before = BatchNumber(10);
+  const base::Result<Contents> contents = decode_records(batch);
+  REQUIRE_FALSE(contents.has_value());
+  CHECK_EQ(contents.error().code, base::Code::damaged);
+}
+
 TEST_CASE("records of a newer format are refused as such, nonsense as damage") {
   struct Case {
     std::string_view name;

@@ -97,8 +97,8 @@ TEST_CASE("the method is the member's to say, whatever the token says") {
   CHECK_FALSE((*verifying)->read(forged, kYear2027).has_value());
   const auto hmac = provider_of("HS256", samples::kSecret);
   const std::string claims = url_base64(R"({"username":"root","revision":3})");
-  for (const std::string header :
-       {R"({"alg":"none"})", R"({"alg":"None","typ":"JWT"})", R"({"alg":""})", R"({"alg":null})", R"({"alg":["HS256"]})", "{}"}) {
+  for (const std::string header : {R"({"alg":"none"})", R"({"alg":"None","typ":"JWT"})", R"({"alg":""})", R"({"alg":null})",
+                                   R"({"alg":["HS256"]})", "{}", "no JSON"}) {
     CAPTURE(header);
     CHECK_FALSE(hmac->read(url_base64(header) + "." + claims + ".", kYear2027).has_value());
     CHECK_FALSE(hmac->read(signed_token(header, R"({"username":"root","revision":3})"), kYear2027).has_value());

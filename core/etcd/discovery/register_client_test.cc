@@ -100,6 +100,15 @@ TEST_CASE("a register without a size, or with a bad one, ends the start") {
   }
 }
 
+TEST_CASE("a member that joins a cluster may not ask a register") {
+  Registry registry;
+  Newcomer joiner(registry.server.sim, "a", registry.config);
+  joiner.member.config.is_joining = true;
+  joiner.start();
+  REQUIRE(registry.server.sim.run_until([&] { return joiner.member.failure.has_value(); }, 30s));
+  CHECK(joiner.failure().starts_with("discovery URL should not be set when joining"));
+}
+
 TEST_CASE("a register that is not there yet, or dies meanwhile, is asked again") {
   Registry registry("2");
   registry.config.endpoints = {{"nobody", 2379}, {"m1", 2379}};

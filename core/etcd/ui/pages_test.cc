@@ -24,10 +24,10 @@ struct UiAnswer {
   nlohmann::json body;
 };
 
-UiAnswer ask_ui(TestServer& server, std::string_view path, std::string_view token = {}) {
+UiAnswer ask_ui(TestServer& server, std::string_view path, std::string_view token = {}, const std::string& method = "GET") {
   io::sim::testing::TestPeer peer;
   peer.stream = server.client.world().network.connect(server.config.listen_client[0], peer);
-  peer.send("GET " + std::string(path) + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n" +
+  peer.send(method + " " + std::string(path) + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n" +
             (token.empty() ? "" : "Authorization: " + std::string(token) + "\r\n") + "\r\n");
   REQUIRE(server.sim.run_until([&] { return peer.finished || peer.closed; }, 60s));
   const std::size_t body = peer.received.find("\r\n\r\n");
@@ -44,6 +44,13 @@ nlohmann::json group_of(const nlohmann::json& page, std::string_view name) {
 }
 
 }  // namespace
+
+TEST_CASE("the page can only be read") {
+  TestServer server;
+  server.start();
+  CHECK_EQ(ask_ui(server, "/ui").status, "200");
+  CHECK_EQ(ask_ui(server, "/ui", {}, "DELETE").status, "405");
+}
 
 TEST_CASE("the last hour is there, and no more") {
   TestServer server;
