@@ -125,6 +125,15 @@ TEST_SUITE("restore") {
     CHECK(server.put("a", "1").body.header().revision() == 10);
   }
 
+  TEST_CASE("the row that ends a bumped store deletes nobody's key of zeros") {
+    TestServer server;
+    TestBackup backup;
+    const std::string zeros(2, '\0');
+    backup.put(zeros, "1").put("a", "2");
+    restore_and_start(server, backup.file.bytes(), 100);
+    CHECK(server.get(zeros).body.kvs_size() == 1);
+  }
+
   TEST_CASE("an empty backup gives an empty member") {
     TestServer server;
     restore_and_start(server, TestBackup().file.bytes());
