@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/api/kv.pb.h"
+#include "core/base/utf8.h"
 #include "core/etcd/errors.h"
 
 namespace etcd {
@@ -14,7 +15,6 @@ std::optional<ErrorId> validate(const etcdserverpb::RangeRequest& request);
 std::optional<ErrorId> validate(const etcdserverpb::PutRequest& request);
 std::optional<ErrorId> validate(const etcdserverpb::DeleteRangeRequest& request);
 
-// Well-formed UTF-8: no overlong forms, no surrogates, nothing above U+10FFFF.
-bool is_utf8(std::string_view text);
+using base::is_utf8;
 
 }  // namespace etcd

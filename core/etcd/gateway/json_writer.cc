@@ -77,14 +77,6 @@ void append_value(std::string& out, const Message& message, const FieldDescripto
   ASSERT(false && "no message of etcd's has one");
 }
 
-// The bytes of the character at the beginning; 0: there is none.
-std::size_t character_size(std::string_view text) {
-  for (std::size_t size = 1; size <= 4 && size <= text.size(); ++size) {
-    if (is_utf8(text.substr(0, size))) return size;
-  }
-  return 0;
-}
-
 }  // namespace
 
 void append_json_text(std::string& out, std::string_view text) {
@@ -102,10 +94,10 @@ void append_json_text(std::string& out, std::string_view text) {
       out.append("\\u00").append({kDigits[byte >> 4U], kDigits[byte & 15U]});
     } else if (is_whole || byte < 0x80) {
       out.push_back(c);
-    } else if (size = character_size(text); size > 0) {
+    } else if (size = base::utf8_length(text); size > 0) {
       out.append(text.substr(0, size));
     } else {
-      out.append("\xEF\xBF\xBD");
+      out.append(base::kReplacementCharacter);
       size = 1;
     }
     text.remove_prefix(size);

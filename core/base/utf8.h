@@ -1,0 +1,20 @@
+// core/base/utf8.h: checks and repairs UTF-8. Overlong forms, surrogates and code points above U+10FFFF are invalid.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace base {
+
+inline constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";  // U+FFFD
+
+// The length in bytes of the first character of `text`, or 0 if `text` does not begin with a valid one.
+std::size_t utf8_length(std::string_view text);
+
+bool is_utf8(std::string_view text);
+
+// Replaces each invalid byte with U+FFFD, as Go's encoders do.
+std::string to_valid_utf8(std::string_view text);
+
+}  // namespace base
