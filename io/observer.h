@@ -152,13 +152,26 @@ struct SnapshotEnded {
   bool is_complete = false;  // the other side has it
 };
 
+// A follower forwards proposals to the leader, and never sends them twice.
+struct Forwarding {
+  enum class Step : std::uint8_t {
+    sent,      // to `peer`
+    received,  // from `peer`
+    broken,    // the connection to `peer` failed or overflowed, or `peer` left the cluster: what was sent may be lost
+  };
+  Step step = Step::sent;
+  base::MemberId peer;
+  std::string_view command;  // the first of the message, as the log would have it
+};
+
 // The member cannot go on; the process ends with this message.
 struct Stopped {
   std::string_view reason;
 };
 
 using Event = std::variant<Appended, WroteEntries, WroteVote, WroteStart, LogSynced, Committed, PartTaken, VoteGiven, Applied, StoreDurable,
-                           Recovered, LogTruncated, LogReplaced, Installed, AppendAnswered, SnapshotRefused, SnapshotBegun, SnapshotEnded, Stopped>;
+                           Recovered, LogTruncated, LogReplaced, Installed, AppendAnswered, SnapshotRefused, SnapshotBegun, SnapshotEnded, Stopped,
+                           Forwarding>;
 
 enum class Level : std::uint8_t { debug, info, warn, error, fatal };
 

@@ -17,7 +17,8 @@ Oracles::Oracles(const Truth& truth, Founders founders, base::Duration election_
       timer_(truth, configurations_, election_timeout, findings),
       votes_(truth, configurations_, findings),
       calm_(findings),
-      all_{&logs_, &configurations_, &ledger_, &committed_, &changes_, &durability_, &raft_, &state_, &timer_, &votes_, &calm_} {}
+      forwarding_(truth, findings),
+      all_{&logs_, &configurations_, &ledger_, &committed_, &changes_, &durability_, &raft_, &state_, &timer_, &votes_, &calm_, &forwarding_} {}
 
 void Oracles::on_start(std::string_view member) {
   for (Oracle* oracle : all_) oracle->on_start(member);

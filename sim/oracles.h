@@ -11,6 +11,7 @@
 #include "sim/configuration_oracle.h"
 #include "sim/configurations.h"
 #include "sim/durability_oracle.h"
+#include "sim/forwarding_oracle.h"
 #include "sim/group_log.h"
 #include "sim/ledger.h"
 #include "sim/raft_oracle.h"
@@ -47,6 +48,7 @@ class Oracles {
 
   Ledger& ledger() { return ledger_; }
   CalmOracle& calm() { return calm_; }
+  ForwardingOracle& forwarding() { return forwarding_; }
   const RaftOracle& raft() const { return raft_; }
   const Configurations& configurations() const { return configurations_; }
   base::LogIndex committed() const { return committed_.last_index(); }                                   // by anybody
@@ -68,6 +70,7 @@ class Oracles {
   TimerOracle timer_;
   VoteOracle votes_;
   CalmOracle calm_;
+  ForwardingOracle forwarding_;
   SnapshotCounts snapshots_;
   const std::vector<Oracle*> all_;
 };

@@ -261,7 +261,6 @@ class Engine final : private Truth, private Machines {
     for (Member* const member : core()) member->wake_up();
     progress_.begin(now());
     look_again();
-    // Those who know nobody cannot tell: then it may begin, and the operator is to blame (docs/fault-model.md).
     sim_.after(kMistakeAfter, [this] {
       if (course_->is_inspecting || plan_.spares > 0 || !has_quorum()) return;
       for (const std::unique_ptr<Member>& member : members_) {
@@ -423,6 +422,7 @@ class Engine final : private Truth, private Machines {
     for (const Member* const member : core()) {
       const std::string who = machines_of(plan_) == 1 ? "the member" : "member " + member->name();
       const Subject subject{{}, member->name(), {}};
+      oracles_->forwarding().judge(member->name());
       if (member->is_late()) stuck(who + " is not ready, long after all faults have ended", subject);
       if (plan_.spares > 0 && !oracles_->configurations().is_member(member->name())) stuck(who + " was removed from the group, and goes on", subject);
     }

@@ -154,6 +154,7 @@ constexpr Promise kPromises[] = {
     {"state hash", "the same log makes the same state on every member, also after a crash"},
     {"election timer", "a member that gave its vote waits before it campaigns itself"},
     {"votes", "a vote is on the voter's disk before the candidate hears of it, and there is one vote in a term"},
+    {"forwarding", "a proposal that a follower forwards reaches the leader, unless its connection breaks"},
     {"recovery", "a member starts again from its own files, unless a disk has spoilt them"},
     {"progress", "once all faults have ended the group serves again, and every client gets its answers"},
     {"calm", "when nothing is wrong and nobody asks for anything, members are at rest, and hold nothing for clients that have gone"},
@@ -197,7 +198,9 @@ std::string to_words(const Action& action) {
     case ActionKind::bit_rot: return "a bit changes in " + part_words(action.part) + " of " + self;
     case ActionKind::misdirected_write:
       return "the next write to " + part_words(action.part) + " of " + self + " reaches the disk at another place of that file";
-    case ActionKind::lost_disk: return self + " loses its power, and its disk with all that is on it";
+    case ActionKind::lost_disk:
+      return self + " loses its power, and its disk with all that is on it" +
+             (action.lasting > base::Duration() ? "; it is started with an empty one " + time + " later" : "");
     case ActionKind::clock_drift:
       return self + "'s clocks run " + (action.ppm < 0 ? "slow" : "fast") + " by " + std::to_string(std::abs(action.ppm)) + " µs in a second, for " + time;
     case ActionKind::partition: return partition_words(action) + ", for " + time + late_words(action);

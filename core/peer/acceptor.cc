@@ -74,11 +74,12 @@ void Acceptor::set_members(std::set<base::MemberId> members) {
 }
 
 std::optional<Hello> Acceptor::let_in(rpc::StreamCall& call) {
+  base::Result<Hello> hello = read_hello(call);
   if (listener_ == nullptr) {
+    if (hello) owner_.on_called_while_closed(*hello);
     call.finish({rpc::StatusCode::unavailable, "the member has not started yet, or is stopping"});
     return std::nullopt;
   }
-  base::Result<Hello> hello = read_hello(call);
   if (!hello) {
     turn_away(call, base::MemberId::none, rpc::StatusCode::invalid_argument, hello.error().detail);
     return std::nullopt;

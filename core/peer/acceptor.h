@@ -30,6 +30,8 @@ class AcceptorOwner {
  public:
   // A member has called, on its first lane, and is let in. Within a call of the server's: the owner makes a note.
   virtual void on_called(base::MemberId from) = 0;
+  // A member has called while the acceptor is not open, and is refused. Likewise.
+  virtual void on_called_while_closed(const Hello& hello) = 0;
 
  protected:
   ~AcceptorOwner() = default;

@@ -20,6 +20,7 @@ constexpr std::string_view kToName = "lockstep-to";
 constexpr std::string_view kAddressesName = "lockstep-addresses";
 constexpr std::string_view kProcessName = "lockstep-process";
 constexpr std::string_view kReverseName = "lockstep-reverse";
+constexpr std::string_view kSeenName = "lockstep-seen";
 
 // As base::hex() writes it, and in no other way.
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
@@ -78,6 +79,9 @@ Reverse parse_reverse(std::string_view text) {
   return Reverse::unknown;
 }
 
+// It depends on the IDs, so that corrupted metadata says neither yes nor no.
+std::uint64_t seen_value(const Hello& hello, bool has_seen) { return base::mix64(hello.salt(Lane::control), has_seen ? 1 : 0); }
+
 // `find` gives the value of a name.
 template <typename Find>
 base::Result<Hello> read_hello(const Find& find) {
@@ -94,13 +98,17 @@ base::Result<Hello> read_hello(const Find& find) {
   if (!version || !cluster || !from || !to) {
     return base::fail(base::Code::invalid, "the call does not say who speaks to whom, in which cluster");
   }
-  return Hello{*version,
-               base::ClusterId(*cluster),
-               base::MemberId(*from),
-               base::MemberId(*to),
-               parse_addresses(find(kAddressesName).value_or("")),
-               number(kProcessName).value_or(0),
-               parse_reverse(find(kReverseName).value_or(""))};
+  Hello hello{*version,
+              base::ClusterId(*cluster),
+              base::MemberId(*from),
+              base::MemberId(*to),
+              parse_addresses(find(kAddressesName).value_or("")),
+              number(kProcessName).value_or(0),
+              parse_reverse(find(kReverseName).value_or(""))};
+  for (const bool has_seen : {false, true}) {
+    if (number(kSeenName) == seen_value(hello, has_seen)) hello.has_seen = has_seen;
+  }
+  return hello;
 }
 
 }  // namespace
@@ -148,6 +156,7 @@ std::vector<std::pair<std::string, std::string>> metadata_of(const Hello& hello)
   if (!hello.addresses.empty()) metadata.emplace_back(kAddressesName, text_of(hello.addresses));
   if (hello.process != 0) metadata.emplace_back(kProcessName, base::hex(hello.process));
   if (hello.reverse != Reverse::unknown) metadata.emplace_back(kReverseName, text_of(hello.reverse));
+  if (hello.has_seen) metadata.emplace_back(kSeenName, base::hex(seen_value(hello, *hello.has_seen)));
   return metadata;
 }
 

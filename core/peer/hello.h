@@ -59,6 +59,8 @@ struct Hello {
   // Drawn by each process: who says the same `from` and another number is another caller. 0: a version that says none.
   std::uint64_t process = 0;
   Reverse reverse = Reverse::unknown;
+  // Whether the caller has ever seen `to` running (bootstrap_check.h). Earlier releases do not say.
+  std::optional<bool> has_seen = {};
 
   // Of the ids and the version. Goes into every checksum on the stream: a changed byte in these words must not put one member's messages
   // into another's mouth.

@@ -26,6 +26,8 @@ rpc::Server& Member::server() {
   if (server_ == nullptr) {
     server_ = std::make_unique<rpc::Server>(network_.server_world(), server_options(options_));
     transport_ = std::make_unique<Transport>(world_, options_, *server_, &network_);
+    transport_->set_sightings(bootstrap_);
+    bootstrap_.add_to(*server_);
   }
   return *server_;
 }
@@ -37,15 +39,22 @@ replica::Replica& Member::replica() {
 
 // --- start ------------------------------------------------------------------------------------------
 
-void Member::start(replica::Options options) {
+void Member::start(replica::Options options, BootstrapOptions bootstrap) {
   ASSERT(stage_ == Stage::idle);
   ASSERT(done_ == nullptr);
-  stage_ = Stage::booting;
+  stage_ = Stage::checking;
   election_ticks_ = options.election_ticks;
   tick_interval_ = options.tick_interval;
   election_timeout_ = options.election_ticks * options.tick_interval;
+  if (transport_ != nullptr) bootstrap_.start(options, std::move(bootstrap), *this);
   replica::ReplicaListener& events = *this;
   replica_ = std::make_unique<replica::Replica>(world_, std::move(options), machine_, transport_.get(), events);
+  if (transport_ == nullptr) on_checked({});
+}
+
+void Member::on_checked(const base::Status& status) {
+  if (!status) return listener_.on_stopped(status.error());
+  stage_ = Stage::booting;
   replica_->start();
 }
 
@@ -53,12 +62,15 @@ void Member::on_started() {
   ASSERT(stage_ == Stage::booting);
   if (done_ != nullptr) return close();
   stage_ = Stage::running;
-  if (transport_ != nullptr) set_group({});
+  if (transport_ != nullptr) {
+    bootstrap_.on_started({replica_->identity().cluster, replica_->identity().member});
+    set_group({});
+  }
   listener_.on_started();
 }
 
 void Member::join(const std::map<base::MemberId, std::vector<io::Address>>& members, bool hastens_election) {
-  ASSERT(stage_ != Stage::idle && stage_ != Stage::booting);
+  ASSERT(stage_ > Stage::booting);
   // While it leaves it says goodbye to those whom it knows, and news of the others may still come.
   if (stage_ != Stage::running || transport_ == nullptr) return;
   set_group(members);
@@ -104,6 +116,7 @@ void Member::on_timer() {
     case Stage::running: return look_for_others();
     case Stage::handing_over: return is_handed_over_ ? close() : hand_over();
     case Stage::idle:
+    case Stage::checking:
     case Stage::booting:
     case Stage::stopped:
     case Stage::closing: ASSERT(false && "nothing is waited for");
@@ -126,6 +139,7 @@ void Member::on_stopped(const base::Error& why) {
       return world_.clock.arm(*this, world_.clock.now());
     case Stage::stopped: break;  // the tenant gave up first
     case Stage::idle:
+    case Stage::checking:
     case Stage::closing: ASSERT(false && "a replica stops once, and not when it has been closed");
   }
   listener_.on_stopped(why);
@@ -143,8 +157,11 @@ void Member::leave(io::Completion& done) {
   done_ = &done;
   switch (stage_) {
     case Stage::idle:
+    case Stage::checking:
+      stage_ = Stage::closing;
       fall_silent();
-      return world_.loop.on_next_turn(*this);
+      if (bootstrap_.stop(*this)) world_.loop.on_next_turn(*this);
+      return;
     case Stage::booting: return;  // it cannot be called back: on_started() or on_stopped() goes on
     case Stage::running: return hand_over();
     case Stage::stopped: return close();
@@ -182,7 +199,11 @@ void Member::close() {
   replica_->close(*this);
 }
 
-void Member::complete(base::Status status) { done_->complete(std::move(status)); }
+void Member::complete(base::Status status) {
+  if (stage_ == Stage::checking) return on_checked(status);
+  if (closed_) closed_ = std::move(status);
+  if (bootstrap_.stop(*this)) done_->complete(closed_);
+}
 
 void Member::on_end_of_turn() { done_->complete({}); }
 

@@ -1,7 +1,7 @@
 // core/peer/member.h: one member of a group, wired: its replica, the server that the other members call, and the transport between them.
 //
-//   idle -> booting -> running -> handing over -> closing -> closed
-//                 \-> stopped (by itself) ---------/
+//   idle -> checking (bootstrap.h) -> booting -> running -> handing over -> closing -> closed
+//                                           \-> stopped (by itself) ---------/
 //
 // What every tenant needs between its state machine and its clients. A tenant brings the state machine, hears through
 // replica::ReplicaListener when requests are taken, and asks replica() for everything else.
@@ -13,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "core/peer/bootstrap.h"
 #include "core/peer/transport.h"
 #include "core/replica/replica.h"
 #include "core/rpc/server.h"
@@ -34,7 +35,9 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   rpc::Server& server();
 
   // Opens the files; the listener's on_started() or on_stopped() follows. Once.
-  void start(replica::Options options);
+  // Without a WAL it first asks the members of `bootstrap` whether it has run before, and waits for a majority (bootstrap_check.h).
+  // If none are given it asks none, and nothing protects the cluster from a member that lost its data.
+  void start(replica::Options options, BootstrapOptions bootstrap = {});
 
   // Where members are reached; this one may be among them, and then tells the others where it is. In the listener's on_started(), unless the tenant gives up there, and
   // again when that changes (on_configuration() tells). If `hastens_election`, a member that reaches the others does not wait out its first election timeout.
@@ -45,6 +48,8 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
 
   // Requires: start() was called.
   replica::Replica& replica();
+  // Whether this member has ever been connected to that one. Requires: the replica has started.
+  bool has_seen(base::MemberId member) const { return bootstrap_.has_seen(member); }
   const Transport* transport() const { return transport_.get(); }  // null without server()
 
   // The world in which this member also reaches those that it cannot dial, at their addresses, once it has joined: for whatever a tenant
@@ -60,7 +65,7 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   void leave(io::Completion& done);
 
  private:
-  enum class Stage : std::uint8_t { idle, booting, running, stopped, handing_over, closing };
+  enum class Stage : std::uint8_t { idle, checking, booting, running, stopped, handing_over, closing };
 
   void on_started() override;
   void on_leader(base::MemberId leader) override;
@@ -68,8 +73,9 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   void on_stopped(const base::Error& why) override;
   void on_timer() override;                     // running: the first election; handing over: it is over
   void on_end_of_turn() override;               // left without ever having started
-  void complete(base::Status status) override;  // closed
+  void complete(base::Status status) override;  // checked, or closed
 
+  void on_checked(const base::Status& status);
   void set_group(const std::map<base::MemberId, std::vector<io::Address>>& members);
   void look_for_others();
   void hand_over();  // begins with it, or goes on
@@ -82,6 +88,8 @@ class Member final : private replica::ReplicaListener, private io::Timer, privat
   const Options options_;
   Stage stage_ = Stage::idle;
   io::Completion* done_ = nullptr;  // of leave()
+  base::Status closed_;             // what `done_` gets
+  Bootstrap bootstrap_{world_};
   std::unique_ptr<Transport> transport_;
   std::unique_ptr<rpc::Server> server_;
   std::unique_ptr<replica::Replica> replica_;

@@ -80,6 +80,8 @@ void Outgoing::dial() {
   stage_ = Stage::opening;
   sent_packets_ = 0;
   received_packets_ = 0;
+  message_packets_ = 0;
+  hello_.has_seen = owner_.has_seen(hello_.to);
   is_loss_told_ = false;
   dialled_at_ = last_sent_ = world_.clock.now();
   waiting_since_ = last_sent_;
@@ -101,6 +103,7 @@ void Outgoing::send(const raft::Message& message) {
     return note_loss();
   }
   for (std::string_view packet = writer_.next(); !packet.empty(); packet = writer_.next()) put(packet);
+  message_packets_ = sent_packets_;
 }
 
 void Outgoing::put(std::string_view packet) {
@@ -113,8 +116,14 @@ void Outgoing::put(std::string_view packet) {
 
 void Outgoing::on_room() { is_loss_told_ = false; }
 
+// Only an open connection may lose a proposal: the replica sends none before that.
+void Outgoing::report_break() {
+  if (lane_ == Lane::appends && stage_ == Stage::open) world_.observer.on_event(io::Forwarding{io::Forwarding::Step::broken, hello_.to, {}});
+}
+
 void Outgoing::note_loss() {
   ++measures_.send_failures;
+  report_break();
   if (std::exchange(is_loss_told_, true)) return;
   if (stage_ != Stage::resting) {
     world_.observer.reached(base::Mark::message_lost_for_room);
@@ -135,6 +144,7 @@ void Outgoing::on_message(std::string_view bytes) {
   waiting_since_.reset();
   if (received_packets_ < sent_packets_) waiting_since_ = world_.clock.now();
   if (stage_ == Stage::opening) on_open();
+  if (received_packets_ >= message_packets_ && std::exchange(is_awaited_, false)) owner_.on_changed(hello_.to);
   if (lane_ == Lane::control) owner_.on_receipt(hello_.to, address_, receipt.wants_connections());
 }
 
@@ -162,6 +172,7 @@ void Outgoing::end(std::string_view what, const std::string& why, bool is_refuse
   // One that ends as soon as it is made is no better than none.
   if (stage_ == Stage::open && now - open_since_ >= options_.redial_last) failures_ = 0;
   if (stage_ == Stage::opening) is_failing_ = true;
+  report_break();
   stage_ = Stage::resting;
   channel_.reset();
   waiting_since_.reset();

@@ -34,6 +34,8 @@ class OutgoingOwner {
   virtual void on_changed(base::MemberId peer) = 0;
   // On the first lane: the other side lives, at this address; and it cannot dial this member, and asks for connections, or can.
   virtual void on_receipt(base::MemberId peer, const io::Address& at, bool wants_connections) = 0;
+  // For Hello::has_seen, each time the connection is dialled.
+  virtual std::optional<bool> has_seen(base::MemberId peer) const = 0;
 
  protected:
   ~OutgoingOwner() = default;
@@ -58,6 +60,8 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
 
   // When the other side let this connection in; nothing: it has not, or the connection is gone.
   std::optional<base::Instant> open_since() const { return stage_ == Stage::open ? std::optional(open_since_) : std::nullopt; }
+  // The connection is open, and the peer has not confirmed every message yet. OutgoingOwner::on_changed() follows when that ends.
+  bool await_receipts() { return is_awaited_ = stage_ == Stage::open && received_packets_ < message_packets_; }
   std::size_t unsent_bytes() const { return channel_ == nullptr ? 0 : channel_->unsent_bytes(); }
 
  private:
@@ -72,6 +76,7 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
   void put(std::string_view packet);
   void on_open();
   void end(std::string_view what, const std::string& why, bool is_refused);
+  void report_break();
   void note_loss();
   void say(std::string_view what, const std::string& why);
   void arm();
@@ -99,6 +104,8 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
   // Of this connection.
   std::uint64_t sent_packets_ = 0;
   std::uint64_t received_packets_ = 0;           // by the other side; invariant: <= sent_packets_
+  std::uint64_t message_packets_ = 0;            // sent_packets_ after the last message; keep-alives follow
+  bool is_awaited_ = false;                      // by await_receipts()
   base::Instant last_sent_;
   std::optional<base::Instant> waiting_since_;   // for a receipt; nothing: for none
   bool is_loss_told_ = false;                    // since messages were taken again

@@ -103,9 +103,11 @@ base::Status PlainServer::start() {
   const base::Result<io::Address> bound = member_.server().listen(config_.group.at(config_.self).front());
   if (!bound) return base::fail(bound.error());
   replica::Options options = config_.tuning;
-  options.identity = {base::ClusterId(base::hash64(config_.service)), config_.self};
+  const std::uint64_t of_service = base::hash64(config_.service);
+  const std::uint64_t cluster = config_.cluster_token.empty() ? of_service : base::hash64(config_.cluster_token, of_service);
+  options.identity = {base::ClusterId(cluster), config_.self};
   for (const auto& member : config_.group) options.configuration.members.push_back({member.first, false, {}});
-  member_.start(std::move(options));
+  member_.start(std::move(options), {config_.group});
   return {};
 }
 

@@ -39,6 +39,9 @@ struct PlainServerConfig {
   std::size_t request_bytes_max = 1U << 20U;
   Options peer;
   replica::Options tuning;  // the identity and the configuration are filled in
+  // Gives a new cluster an ID of its own, so that two clusters of one service refuse each other's members. A member that has a WAL keeps
+  // the ID that it has.
+  std::string cluster_token = {};
 };
 
 // As flags say it: `1`, `HOST:PORT`, and `1=HOST:PORT,2=HOST:PORT,…`; the service is left open. invalid for anything else, and for a
@@ -48,7 +51,8 @@ base::Result<PlainServerConfig> parse_plain_config(std::string_view self, std::s
 class PlainServer final : private replica::ReplicaListener {
  public:
   // All references outlive the server. `owner` hears on_started() when clients are served, and on_stopped() when the member
-  // cannot go on; then stop() it, or end the process.
+  // cannot go on; then stop() it, or end the process. A member without data starts only once a majority of the members is up, and is
+  // refused if it has run before (bootstrap_check.h).
   PlainServer(const io::World& world, PlainServerConfig config, replica::StateMachine& machine, const PlainReader& reader,
               replica::ReplicaListener& owner);
   // Requires: start() was not called, stop() has completed, or the member crashed (its I/O is dead).

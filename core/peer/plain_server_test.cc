@@ -62,13 +62,13 @@ struct Served final : replica::ReplicaListener {
 };
 
 struct PlainFixture {
-  explicit PlainFixture(std::uint64_t count) : client(sim.add_node("client")) {
+  explicit PlainFixture(std::uint64_t count, bool starts = true) : client(sim.add_node("client")) {
     for (std::uint64_t i = 1; i <= count; ++i) {
       nodes.push_back(&sim.add_node("m" + std::to_string(i)));
       group[base::MemberId(i)] = {{"m" + std::to_string(i), 2380}};
       members.emplace_back();
     }
-    for (std::size_t i = 0; i < count; ++i) start(i);
+    for (std::size_t i = 0; i < count && starts; ++i) start(i);
   }
   ~PlainFixture() {
     for (std::size_t i = 0; i < members.size(); ++i) {
@@ -92,6 +92,14 @@ struct PlainFixture {
   void restart(std::size_t i) {
     nodes[i]->restart();
     start(i);
+  }
+  void restart_empty(std::size_t i) {
+    nodes[i]->wipe_disk();
+    restart(i);
+  }
+  bool is_refused(std::size_t i) {
+    return sim.run_until([&] { return members[i]->stopped.has_value(); }, 10s) && !members[i]->is_started &&
+           members[i]->stopped->detail.find("has already been bootstrapped") != std::string::npos;
   }
   void wait_for_leader() {
     REQUIRE(sim.run_until([&] {
@@ -212,6 +220,155 @@ TEST_CASE("a log of another member, or of another group, is not gone on with") {
   REQUIRE(f.sim.run_until([&] { return f.members[0]->stopped.has_value(); }, 10s));
   CHECK_EQ(f.members[0]->stopped->code, base::Code::invalid);
   CHECK_FALSE(f.members[0]->is_started);
+}
+
+TEST_CASE("a member that lost its disk waits while the others are down, and is refused by one that lacks the last write") {
+  PlainFixture f(3);
+  f.wait_for_leader();
+  f.sim.run_for(1s);
+  static_cast<void>(f.nodes[2]->crash(CrashKind::power_loss));
+  f.members[2].reset();
+  f.sim.run_for(5s);
+  REQUIRE_EQ(f.ask(0, "Write", "a").answer, "a");
+  f.crash(0);
+  f.crash(1);
+  f.restart_empty(1);
+  f.sim.run_for(60s);
+  CHECK_FALSE(f.members[1]->is_started);
+  CHECK_FALSE(f.members[1]->stopped);
+  SUBCASE("it can dial that member") {}
+  SUBCASE("it can only be dialled") { f.sim.network().set_dialing(f.nodes[1]->host(), f.nodes[2]->host(), io::sim::Dialing::refused); }
+  f.restart(2);
+  CHECK(f.is_refused(1));
+  CHECK(f.nodes[1]->world().disk.list("")->empty());
+  f.crash(1);
+  f.restart(0);
+  f.wait_for_leader();
+  CHECK_EQ(f.ask(2, "Read", "").answer, "a");
+}
+
+TEST_CASE("one objection outweighs a majority that has never seen the member") {
+  PlainFixture f(3, false);
+  f.start(0);
+  f.start(1);
+  f.wait_for_leader();
+  f.sim.run_for(1s);
+  f.crash(1);
+  f.start(2);
+  f.wait_for_leader();
+  f.restart_empty(1);
+  CHECK(f.is_refused(1));
+}
+
+TEST_CASE("founders start in any order, as soon as they are a majority") {
+  for (const std::size_t count : {2U, 3U, 4U, 5U}) {
+    CAPTURE(count);
+    PlainFixture f(count, false);
+    for (std::size_t started = 1; started <= count; ++started) {
+      f.start(count - started);
+      f.sim.run_for(started == 1 ? 100s : 3s);
+      for (std::size_t i = count - started; i < count; ++i) CHECK_EQ(f.members[i]->is_started, started > count / 2);
+    }
+    CHECK_EQ(f.ask(0, "Write", "a").answer, "a");
+  }
+}
+
+TEST_CASE("a founder that can dial no other member starts, first or last") {
+  for (const std::size_t first : {0U, 2U}) {
+    CAPTURE(first);
+    PlainFixture f(3, false);
+    for (const std::size_t other : {1U, 2U}) f.sim.network().set_dialing(f.nodes[0]->host(), f.nodes[other]->host(), io::sim::Dialing::silent);
+    f.start(first);
+    f.start(1);
+    f.wait_for_leader();
+    f.start(2 - first);
+    f.wait_for_leader();
+    CHECK_EQ(f.ask(0, "Write", "a").answer, "a");
+  }
+}
+
+TEST_CASE("a member that waits for a majority can be stopped") {
+  for (const base::Duration after : {base::Duration(), base::Duration(2s)}) {
+    PlainFixture f(3, false);
+    f.start(0);
+    if (after > 0s) f.sim.run_for(after);
+    PlainDone done;
+    f.members[0]->server.stop(done);
+    CHECK(f.sim.run_until([&] { return done.is_done; }, 1s));
+  }
+}
+
+TEST_CASE("members of an earlier release, which do not know the bootstrap check, count as founders") {
+  PlainFixture f(3, false);
+  rpc::Server earlier(f.nodes[1]->world(), {});
+  REQUIRE(earlier.listen({"m2", 2380}));
+  f.start(0);
+  CHECK(f.sim.run_until([&] { return f.members[0]->is_started; }, 2s));
+}
+
+TEST_CASE("a member with a full disk takes part, and records its peers once there is space") {
+  PlainFixture f(3, false);
+  f.start(0);
+  f.start(1);
+  f.wait_for_leader();
+  f.sim.run_for(1s);
+  f.nodes[0]->disk_faults().is_full = true;
+  f.start(2);
+  f.wait_for_leader();
+  f.sim.run_for(3s);
+  CHECK_FALSE(f.nodes[0]->is_durable(SeenPeers::path_of(base::MemberId(3))));
+  f.nodes[0]->disk_faults().is_full = false;
+  f.sim.run_for(2s);
+  CHECK(f.nodes[0]->is_durable(SeenPeers::path_of(base::MemberId(3))));
+}
+
+TEST_CASE("a record of peers without a WAL is left over from another cluster") {
+  PlainFixture f(2, false);
+  io::Disk& disk = f.nodes[0]->world().disk;
+  REQUIRE(disk.create_directory(SeenPeers::kDirectory));
+  REQUIRE(disk.open_page_file(SeenPeers::path_of(base::MemberId(2)), io::Open::create));
+  f.start(0);
+  f.sim.run_for(1s);
+  CHECK(disk.list(SeenPeers::kDirectory)->empty());
+  f.start(1);
+  f.wait_for_leader();
+}
+
+TEST_CASE("a cluster token separates new clusters of one service, and does not change an existing one") {
+  PlainFixture f(3, false);
+  const auto start_with = [&](std::size_t i, const std::string& token) {
+    PlainServerConfig config = f.config(i);
+    config.cluster_token = token;
+    f.members[i] = std::make_unique<Served>(f.nodes[i]->world(), config);
+  };
+  start_with(0, "staging");
+  start_with(1, "staging");
+  f.wait_for_leader();
+  start_with(2, "production");
+  f.sim.run_for(10s);
+  CHECK_FALSE(f.members[2]->is_started);
+  f.crash(2);
+  f.crash(1);
+  f.nodes[1]->restart();
+  start_with(1, "another");
+  f.wait_for_leader();
+  CHECK_EQ(f.ask(1, "Write", "a").answer, "a");
+}
+
+TEST_CASE("a proposal waits for the connection to the leader, and is not lost when a dialled connection replaces a reverse one") {
+  PlainFixture f(3);
+  f.wait_for_leader();
+  const std::size_t follower = (f.leader() + 1) % 3;
+  const io::sim::Host& from = f.nodes[follower]->host();
+  const io::sim::Host& to = f.nodes[f.leader()]->host();
+  f.sim.network().set_dialing(from, to, io::sim::Dialing::refused);
+  f.sim.network().reset_connections(from, to);
+  f.sim.run_for(20ms);
+  REQUIRE_EQ(f.ask(follower, "Write", "a").code, rpc::StatusCode::ok);
+  f.sim.network().set_dialing(from, to, io::sim::Dialing::works);
+  for (const io::sim::VirtualTime until = f.sim.now() + 1200ms; f.sim.now() < until;) {
+    REQUIRE_EQ(f.ask(follower, "Write", "b").code, rpc::StatusCode::ok);
+  }
 }
 
 TEST_CASE("a member's flags") {

@@ -57,6 +57,7 @@ void Transport::set_group(const Identity& identity, const std::map<base::MemberI
     }
     lost_.erase(std::remove(lost_.begin(), lost_.end(), gone), lost_.end());
     peer = peers_.erase(peer);
+    world_.observer.on_event(io::Forwarding{io::Forwarding::Step::broken, gone, {}});
     acceptor_.pool().drop(gone);
     reachability_.forget(gone);
   }
@@ -112,7 +113,23 @@ void Transport::send(base::MemberId to, raft::Message message) {
   if (const auto* const reply = std::get_if<raft::AppendReply>(&message)) {
     world_.observer.on_event(io::AppendAnswered{to, reply->term, reply->index, reply->is_accepted});
   }
+  if (const auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) {
+    world_.observer.on_event(io::Forwarding{io::Forwarding::Step::sent, to, replica::first_command(*proposal)});
+  }
   (lane == Lane::control ? found->second.control : found->second.appends).speaker().send(message);
+}
+
+bool Transport::can_forward(base::MemberId to) const {
+  const Outgoing* const appends = find(to, Lane::appends);
+  return appends != nullptr && appends->open_since();
+}
+
+std::optional<bool> Transport::has_seen(base::MemberId peer) const {
+  return sightings_ != nullptr ? std::optional(sightings_->has_seen(peer)) : std::nullopt;
+}
+
+void Transport::on_called_while_closed(const Hello& hello) {
+  if (sightings_ != nullptr) sightings_->on_called_before_start(hello);
 }
 
 // --- snapshots ----------------------------------------------------------------------------------------
@@ -189,6 +206,8 @@ void Transport::look(base::MemberId id) {
   Peer& peer = found->second;
   note_reachability(id, peer);
   const Way& control = peer.control;
+  const bool is_connected = control.speaker().open_since() || peer.appends.speaker().open_since() || acceptor_.is_called_by(id);
+  if (is_connected && sightings_ != nullptr) sightings_->on_seen(id);
   if (!control.dialled->open_since() && peer.reverse_dialer != nullptr) peer.reverse_dialer->take_back();  // it may not know of them any more
   const bool is_helped = acceptor_.is_helped_by(id);
   const bool needs_help = !control.dialled->open_since() && (control.dialled->is_failing() || control.reversed != nullptr);
@@ -207,6 +226,7 @@ void Transport::look_at_way(base::MemberId id, Peer& peer, Lane lane, bool needs
     OutgoingOwner& owner = *this;
     way.reversed = std::make_unique<Outgoing>(with_network(world_, *peer.reverse_network), options_, hello, lane, std::vector{address_in_name(id)}, owner);
   } else if (is_dialled || (!is_helped && !way.reversed->open_since())) {
+    if (way.reversed->await_receipts()) return;  // it may carry proposals, which nothing would send again
     way.reversed.reset();
     on_lost(id);  // what was on its way there
   }

@@ -36,6 +36,17 @@
 
 namespace peer {
 
+// The transport's part in the bootstrap check (bootstrap_check.h).
+class PeerSightings {
+ public:
+  virtual void on_seen(base::MemberId peer) = 0;  // a connection to or from it is open
+  virtual bool has_seen(base::MemberId peer) const = 0;
+  virtual void on_called_before_start(const Hello& hello) = 0;  // within a call of the server's
+
+ protected:
+  ~PeerSightings() = default;
+};
+
 class Transport final : public replica::Transport,
                         private OutgoingOwner,
                         private SnapshotSenderOwner,
@@ -59,10 +70,13 @@ class Transport final : public replica::Transport,
 
   // What callers say of themselves; null: nobody wants to hear.
   void set_hello_listener(HelloListener* listener) { acceptor_.set_hello_listener(listener); }
+  // Before start(); `sightings` outlives the transport.
+  void set_sightings(PeerSightings& sightings) { sightings_ = &sightings; }
 
   // Requires: set_group() was called.
   void start(replica::TransportListener& listener) override;
   void send(base::MemberId to, raft::Message message) override;
+  bool can_forward(base::MemberId to) const override;
   void send_snapshot(base::MemberId to, const raft::Snapshot& snapshot, std::unique_ptr<replica::SnapshotSource> source) override;
   void cancel_snapshot(base::MemberId to) override;
   // Everybody's streams end as well, which a server that drains waits for.
@@ -99,7 +113,9 @@ class Transport final : public replica::Transport,
   void on_lost(base::MemberId peer) override;
   void on_changed(base::MemberId peer) override;
   void on_receipt(base::MemberId peer, const io::Address& at, bool wants_connections) override;
+  std::optional<bool> has_seen(base::MemberId peer) const override;
   void on_called(base::MemberId from) override;
+  void on_called_while_closed(const Hello& hello) override;
   std::unique_ptr<io::Stream> connect_around(const io::Address& address, io::StreamHandler& handler) override;
   void on_sender_over(base::MemberId peer, base::Status status) override;
   void on_end_of_turn() override;
@@ -118,6 +134,7 @@ class Transport final : public replica::Transport,
   const std::uint64_t process_;
   Acceptor acceptor_;
   Reachability reachability_;
+  PeerSightings* sightings_ = nullptr;
   Identity identity_;
   std::vector<io::Address> own_addresses_;
   std::map<base::MemberId, std::vector<io::Address>> members_;  // the others

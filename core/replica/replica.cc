@@ -258,6 +258,9 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
   ASSERT(!std::holds_alternative<raft::Snapshot>(message));  // its state comes first
   // Of whom this member's own configuration does not know as well: one that joins reads in its log how the group began, and is led by
   // members that came later (thesis §4.1). Whom to listen to at all is the transport's to know.
+  if (const auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) {
+    world_.observer.on_event(io::Forwarding{io::Forwarding::Step::received, from, first_command(*proposal)});
+  }
   if (!is_running()) return;
   if (!has_room_for(message)) {
     world_.observer.reached(base::Mark::append_without_room);
@@ -356,6 +359,8 @@ void Replica::tell_configuration() {
 
 void Replica::flush_proposals() {
   const bool has_leader = raft_->leader() != base::MemberId::none;
+  // The leader's next heartbeat, or the next tick, comes here again.
+  if (has_leader && raft_->role() != raft::Role::leader && !transport_->can_forward(raft_->leader())) return;
   if (proposals_.has_passed_on() && has_leader && !raft_->is_handing_over()) step(proposals_.take_passed_on());
   while (!proposals_.is_queue_empty() && !is_refused_ && raft_->leader() != base::MemberId::none) {
     const bool leads = raft_->role() == raft::Role::leader;

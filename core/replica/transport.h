@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
@@ -12,6 +13,12 @@
 #include "core/replica/snapshot.h"
 
 namespace replica {
+
+// Identifies the message in io::Forwarding.
+inline std::string_view first_command(const raft::ForwardedProposal& proposal) {
+  const bool has_one = !proposal.items.empty() && proposal.items.front().data != nullptr;
+  return has_one ? std::string_view(*proposal.items.front().data) : std::string_view();
+}
 
 // On turns of their own.
 class TransportListener {
@@ -41,6 +48,8 @@ class Transport {
   // Leaves with everything else that is sent in this turn; a member that the transport does not know gets nothing. Not a
   // raft::Snapshot.
   virtual void send(base::MemberId to, raft::Message message) = 0;
+  // Whether the connection that carries proposals to this member is established. Until then the replica keeps them.
+  virtual bool can_forward(base::MemberId /*to*/) const { return true; }
   // The state that `source` holds, on a way of its own and as fast as the other side takes it. on_snapshot_over() follows on a later
   // turn, unless it is cancelled or everything is stopped. Requires: none is on its way there.
   virtual void send_snapshot(base::MemberId to, const raft::Snapshot& snapshot, std::unique_ptr<SnapshotSource> source) = 0;

@@ -83,7 +83,7 @@ void RealObserver::count(const Event& event) {
                               },
                               [](const AppendAnswered&) {}, [](const SnapshotRefused&) {},
                               [this](const SnapshotBegun&) { ++counters_.snapshot_count; },
-                              [](const SnapshotEnded&) {}, [](const Stopped&) {}},
+                              [](const SnapshotEnded&) {}, [](const Stopped&) {}, [](const Forwarding&) {}},
              event);
 }
 
@@ -147,6 +147,7 @@ void RealObserver::describe(const Event& event) {
                  {"store", base::to_text(installed.store)},
                  {"state", base::to_text(installed.state)}});
           },
+          [](const Forwarding&) {},
           [this](const AppendAnswered& answer) {
             log(Level::debug, answer.is_accepted ? "acknowledged log entries" : "declined log entries",
                 {{"to", base::to_text(answer.to)}, {"term", base::to_text(answer.term)}, {"index", number(answer.index)}});

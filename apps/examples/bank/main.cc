@@ -11,7 +11,7 @@
 namespace bank {
 namespace {
 
-constexpr const char* kUsage = "usage: bankd --id N --listen HOST:PORT --peers N=HOST:PORT,N=HOST:PORT,... --data-dir DIR";
+constexpr const char* kUsage = "usage: bankd --id N --listen HOST:PORT --peers N=HOST:PORT,N=HOST:PORT,... --data-dir DIR [--cluster-token TEXT]";
 constexpr std::uint64_t kStateAfterBytes = 1U << 20U;  // of commands the state is written anew
 
 // Serves until a signal or a failure.
@@ -51,6 +51,7 @@ base::Status run(std::map<std::string, std::string> flags) {
   base::Result<peer::PlainServerConfig> config = peer::parse_plain_config(flags["--id"], flags["--listen"], flags["--peers"]);
   if (!config) return base::fail(config.error());
   config->service = kService;
+  config->cluster_token = flags["--cluster-token"];
   config->request_bytes_max = kRequestBytesMax;
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(flags["--data-dir"]);
   if (!directory) return base::fail(directory.error());

@@ -13,7 +13,7 @@ namespace etcd {
 namespace {
 
 constexpr base::Duration kJoinTimeout = std::chrono::seconds(10);  // etcd cluster_util.go
-constexpr base::Duration kObjectionTimeout = std::chrono::seconds(1);  // as BootstrapCheck
+constexpr base::Duration kObjectionTimeout = std::chrono::seconds(1);  // as peer::BootstrapCheck
 
 std::vector<std::string> sorted(std::vector<std::string> urls) {
   std::sort(urls.begin(), urls.end());

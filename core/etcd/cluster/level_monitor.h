@@ -1,6 +1,7 @@
 // core/etcd/cluster/level_monitor.h: the leader raises the feature level (level.h) once every member understands a higher one.
 //
 // A member of the first released version does not know the question, and one that is down answers none: the level stays as it is.
+// A new cluster gets its first level from founding.h.
 #pragma once
 
 #include <optional>
@@ -11,6 +12,11 @@
 #include "core/etcd/level.h"
 
 namespace etcd {
+
+// Of a member that gave this response to kPeerLevelPath, or none.
+Level understood_level(const std::optional<std::string>& response);
+std::string raise_level_command(Level level);
+void log_raised_level(io::Observer& observer, Level level);
 
 class LevelMonitor final : public Agreement {
  public:

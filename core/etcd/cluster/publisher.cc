@@ -1,5 +1,7 @@
 #include "core/etcd/cluster/publisher.h"
 
+#include <algorithm>
+
 #include "core/api/membership.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/command.h"
@@ -30,7 +32,9 @@ void Publisher::stop() {
 
 void Publisher::propose() {
   stage_ = replica_.propose(command_, {}, 0, *this) ? Stage::proposed : Stage::waiting;
-  world_.clock.arm(*this, world_.clock.now() + config_.request_timeout());
+  const bool is_retry = wait_ != base::Duration() && replica_.status().leader != base::MemberId::none;
+  wait_ = is_retry ? std::min(2 * wait_, config_.request_timeout()) : config_.election_timeout;
+  world_.clock.arm(*this, world_.clock.now() + wait_);
 }
 
 void Publisher::on_timer() {

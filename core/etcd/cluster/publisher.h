@@ -1,5 +1,7 @@
 // core/etcd/cluster/publisher.h: a member tells the cluster, through the log, how it is called and where clients reach it.
-//   idle -> proposed -> idle: published; or -> waiting -> proposed: each attempt has the request timeout
+//   idle -> proposed -> idle: published; or -> waiting -> proposed
+//
+// The command is idempotent, so a lost one is proposed again after an election timeout. The wait doubles up to the request timeout.
 #pragma once
 
 #include <cstdint>
@@ -42,6 +44,7 @@ class Publisher final : private replica::Proposal, private io::Timer {
   PublisherListener& listener_;
   Stage stage_ = Stage::idle;
   std::string command_;
+  base::Duration wait_{};  // for the current attempt
 };
 
 }  // namespace etcd

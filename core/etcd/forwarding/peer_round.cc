@@ -49,7 +49,10 @@ void PeerRound::on_peer_answer(PeerQuestion& question, std::optional<std::string
 void PeerRound::on_end_of_turn() {
   std::vector<PeerAnswer> answers;
   answers.reserve(asked_.size());
-  for (Asked& one : asked_) answers.push_back({one.member, std::exchange(one.answer, std::nullopt)});
+  for (Asked& one : asked_) {
+    const bool is_unimplemented = one.question != nullptr && one.question->last_status().code == rpc::StatusCode::unimplemented;
+    answers.push_back({one.member, std::exchange(one.answer, std::nullopt), is_unimplemented});
+  }
   listener_.on_round_over(std::move(answers));
 }
 

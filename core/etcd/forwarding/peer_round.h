@@ -18,6 +18,7 @@ namespace etcd {
 struct PeerAnswer {
   base::MemberId member;
   std::optional<std::string> answer;  // nothing: it was silent, refused, or does not know the question
+  bool is_unimplemented = false;      // the last of these
 };
 
 class PeerRoundListener {

@@ -54,6 +54,7 @@ void HealthPage::handle(rpc::HttpCall& call) {
   }
   if (call.request().parameter("serializable") == "true") return answer(context_, call, range_error(read_something(context_)));
   if (context_.leadership.leader() == base::MemberId::none) return answer(context_, call, "RAFT NO LEADER");
+  if (!context_.is_serving) return answer(context_, call, "MEMBER NOT READY");
   checks_.take(context_, checks_).start(call);
 }
 

@@ -62,6 +62,11 @@ void ReadyPage::Run::go_on() {
     else if (check == kNoLearner) note(context_.is_learner ? "not supported for learner" : "");
     else note(context_.is_stopped ? wire_error(ErrorId::stopped).text : read_something(context_));
   }
+  // Not a check of its own, since tools compare the list of checks with etcd's.
+  if (call_->request().path == "/readyz" && (!context_.is_serving || context_.is_stopping)) {
+    has_failed_ = true;
+    lines_.append("[-]serving failed: the member is ").append(context_.is_stopping ? "stopping\n" : "still starting\n");
+  }
   const bool is_verbose = call_->request().parameter("verbose").has_value();
   rpc::HttpResponse response;
   if (has_failed_) {

@@ -43,6 +43,7 @@ struct ServiceContext {
   bool is_stopped = false;   // the replica takes no request any more
   std::uint64_t growing_bytes = 0;  // of commands on their way that add data (log_write.h)
   Quota* quota = nullptr;           // null: there is none, not even a default
+  bool is_serving = false;          // the client listeners have been opened
 };
 
 // The gates before a request is looked at (behaviour reference §2.1, gate 2), and whether there is a member to

@@ -32,10 +32,10 @@ class ClientDoor::Waiting final : private io::StreamHandler {
   bool is_closed_ = false;
 };
 
-class ClientDoor::Place final : public io::Listener, private io::ListenHandler, private io::EndOfTurn {
+class ClientDoor::Place final : private io::ListenHandler, private io::EndOfTurn {
  public:
   Place(const io::World& world, std::size_t waiting_max) : world_(world), waiting_max_(waiting_max) {}
-  ~Place() override { world_.loop.forget(*this); }
+  ~Place() { world_.loop.forget(*this); }
 
   base::Status open(const io::Address& address) {
     base::Result<std::unique_ptr<io::Listener>> listener = world_.network.listen(address, *this);
@@ -43,12 +43,17 @@ class ClientDoor::Place final : public io::Listener, private io::ListenHandler, 
     listener_ = std::move(*listener);
     return {};
   }
-  io::Address address() const override { return listener_->address(); }
+  io::Address address() const { return listener_->address(); }
 
   void take_over(io::ListenHandler& handler) {
     handler_ = &handler;
     world_.loop.on_next_turn(*this);
   }
+  void give_back() {
+    handler_ = nullptr;
+    world_.loop.forget(*this);
+  }
+  bool is_taken() const { return handler_ != nullptr; }
 
  private:
   void on_accept(std::unique_ptr<io::Stream> stream) override {
@@ -73,12 +78,22 @@ class ClientDoor::Place final : public io::Listener, private io::ListenHandler, 
   io::ListenHandler* handler_ = nullptr;           // of who has taken over
 };
 
+class ClientDoor::TakenPlace final : public io::Listener {
+ public:
+  TakenPlace(std::shared_ptr<Place> place, io::ListenHandler& handler) : place_(std::move(place)) { place_->take_over(handler); }
+  ~TakenPlace() override { place_->give_back(); }
+  io::Address address() const override { return place_->address(); }
+
+ private:
+  const std::shared_ptr<Place> place_;
+};
+
 ClientDoor::ClientDoor(const io::World& world, const Bounds& bounds) : world_(world), waiting_max_(bounds.waiting_clients) {}
 ClientDoor::~ClientDoor() = default;
 
 base::Status ClientDoor::open(const std::vector<io::Address>& addresses) {
   for (const io::Address& address : addresses) {
-    auto place = std::make_unique<Place>(world_, waiting_max_);
+    auto place = std::make_shared<Place>(world_, waiting_max_);
     if (base::Status opened = place->open(address); !opened) return opened;
     places_.emplace_back(address, std::move(place));
   }
@@ -88,12 +103,10 @@ base::Status ClientDoor::open(const std::vector<io::Address>& addresses) {
 void ClientDoor::close() { places_.clear(); }
 
 base::Result<std::unique_ptr<io::Listener>> ClientDoor::listen(const io::Address& address, io::ListenHandler& handler) {
-  const auto found = std::find_if(places_.begin(), places_.end(), [&address](const auto& place) { return place.first == address; });
+  const auto is_free = [&address](const auto& place) { return place.first == address && !place.second->is_taken(); };
+  const auto found = std::find_if(places_.begin(), places_.end(), is_free);
   ASSERT(found != places_.end());
-  std::unique_ptr<Place> place = std::move(found->second);
-  places_.erase(found);
-  place->take_over(handler);
-  return std::unique_ptr<io::Listener>(std::move(place));
+  return std::unique_ptr<io::Listener>(std::make_unique<TakenPlace>(found->second, handler));
 }
 
 }  // namespace etcd

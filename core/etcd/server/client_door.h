@@ -3,7 +3,7 @@
 // The port is bound before the member writes anything: one that is in use is found out early, and clients that come while the member
 // starts are let in and wait, as at etcd. To the server that takes over later this is a network whose listeners stand already.
 //
-//   listener:  waiting (clients are kept) -> taken over (they are passed on)
+//   listener:  waiting (clients are kept) <-> taken over (they are passed on)
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,8 @@ class ClientDoor final : public io::Network {
   // Turns away who still waits, and lets go of what nobody has taken over.
   void close();
 
-  // Takes over the listener of an address that open() was given, once each; `handler` gets whoever waits there on a turn of its own.
+  // Takes over the listener of an address that open() was given; `handler` gets the waiting clients on a turn of its own. When the
+  // result is destroyed, clients wait again, unless close() was called.
   base::Result<std::unique_ptr<io::Listener>> listen(const io::Address& address, io::ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override {
     return world_.network.connect(address, handler);
@@ -37,10 +38,11 @@ class ClientDoor final : public io::Network {
  private:
   class Waiting;
   class Place;
+  class TakenPlace;
 
   const io::World& world_;
   const std::size_t waiting_max_;
-  std::vector<std::pair<io::Address, std::unique_ptr<Place>>> places_;  // by the address that was asked for
+  std::vector<std::pair<io::Address, std::shared_ptr<Place>>> places_;  // by the address that was asked for
 };
 
 }  // namespace etcd

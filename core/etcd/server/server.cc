@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/etcd/cluster/founding.h"
+#include "core/etcd/cluster/published_members.h"
 #include "core/etcd/cluster/publisher.h"
 #include "core/etcd/group.h"
 #include "core/etcd/maintenance/damage_notice.h"
@@ -14,6 +16,7 @@
 #include "core/etcd/server/options.h"
 #include "core/etcd/server/peer_service.h"
 #include "core/etcd/server/running_member.h"
+#include "core/etcd/server/starting_probes.h"
 #include "core/etcd/server/startup.h"
 #include "core/etcd/version.h"
 #include "core/peer/member.h"
@@ -31,6 +34,7 @@ class Server::Impl final : private io::EndOfTurn,
                            private GroupNewsListener,
                            private DamageNoticeListener,
                            private InitialCheckListener,
+                           private FoundingListener,
                            private RunningMember::Listener {
  public:
   Impl(const io::World& world, ServerConfig config, ServerListener& listener, HostNames* names, ClusterFinder* finder);
@@ -81,6 +85,7 @@ class Server::Impl final : private io::EndOfTurn,
   void on_read_failed(const base::Error& error) override { fail(error); }
   void on_damage_told() override { tell_failure(); }
   void on_initially_checked(base::Status status) override;
+  void on_founded() override;
 
   void adopt_peer_urls();
   void publish();
@@ -103,6 +108,7 @@ class Server::Impl final : private io::EndOfTurn,
 
   // In the order in which they lean on each other; destroyed from the last.
   StateMachine machine_;
+  PublishedMembers published_members_{machine_};
   PeerService peer_service_{config_.understood_level};
   Startup startup_;
   peer::Member member_;  // the handlers of its server belong to those before it
@@ -111,9 +117,11 @@ class Server::Impl final : private io::EndOfTurn,
   GroupNews group_news_;
   PasswordQueue passwords_;
   std::unique_ptr<RunningMember> running_;       // from publishing on
+  std::unique_ptr<Founding> founding_;           // likewise
   std::unique_ptr<Publisher> publisher_;         // likewise
   std::unique_ptr<InitialCheck> initial_check_;  // before that, if it is wanted
   ClientDoor door_;                              // open from the first
+  std::unique_ptr<StartingProbes> probes_;       // while a member without a log boots
   std::unique_ptr<ClientPort> clients_;          // from publishing on; until the member serves for metrics alone
   DamageNotice damage_notice_;
   Stopping stopping_;
@@ -180,11 +188,14 @@ void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   replica::Options options = replica_options(config_);
   options.identity = beginning->identity;
   options.configuration = std::move(beginning->configuration);
-  member_.start(std::move(options));
+  if (!has_log && !config_.listen_metrics.empty()) probes_ = std::make_unique<StartingProbes>(world_, door_, config_.listen_metrics);
+  peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_};
+  member_.start(std::move(options), std::move(bootstrap));
 }
 
 void Server::Impl::on_started() {
   ASSERT(stage_ == Stage::booting);
+  probes_.reset();
   const wal::Identity identity = member_.replica().identity();
   listener_.on_identified(identity.member);
   if (base::Status opened = check_opened(); !opened) return fail(opened.error());
@@ -209,6 +220,12 @@ void Server::Impl::on_initially_checked(base::Status status) {
 }
 
 void Server::Impl::publish() {
+  FoundingListener& founding_listener = *this;
+  founding_ = std::make_unique<Founding>(running_->context(), member_, founding_listener);
+  founding_->start();
+}
+
+void Server::Impl::on_founded() {
   PublisherListener& publisher_listener = *this;
   publisher_ = std::make_unique<Publisher>(world_, config_, member_.replica(), publisher_listener);
   publisher_->start();
@@ -243,6 +260,7 @@ base::Status Server::Impl::check_opened() {
 void Server::Impl::on_leader(base::MemberId leader) {
   leadership_.on_leader(leader, world_.clock.now());
   if (running_ != nullptr) running_->on_leader(leader);
+  if (founding_ != nullptr) founding_->on_leader();
   const std::string self = to_text(member_.replica().identity().member);
   const std::string term = to_text(member_.replica().status().term);
   if (leader == base::MemberId::none) {
@@ -262,6 +280,7 @@ void Server::Impl::on_published() {
                        {"cluster-id", std::string_view(cluster)}});
   if (base::Status listening = clients_->listen(); !listening) return fail(listening.error());
   stage_ = Stage::serving;
+  running_->context().is_serving = true;
   log_ready();
   is_news_due_ = true;
   world_.loop.on_next_turn(*this);
@@ -321,6 +340,8 @@ void Server::Impl::fail_removed() {
 void Server::Impl::stop_background() {
   group_news_.forget();
   if (initial_check_ != nullptr) initial_check_->stop();
+  probes_.reset();
+  if (founding_ != nullptr) founding_->stop();
   if (publisher_ != nullptr) publisher_->stop();
   if (running_ != nullptr) running_->stop();
 }

@@ -30,7 +30,6 @@ void Startup::start() {
 bool Startup::stop(io::Completion& done) {
   if (finder_ != nullptr) finder_->stop();
   search_.reset();
-  check_.reset();
   question_.reset();
   if (is_looking_) stopped_ = &done;
   return !is_looking_;
@@ -94,18 +93,7 @@ void Startup::on_addresses_learnt(bool is_over) {
 
 void Startup::begin_new_cluster() {
   const InitialIds ids = initial_ids(config_);
-  beginning_ = {{ids.cluster, ids.self}, initial_configuration(ids)};
-  const PeerAddresses others = peers_of(beginning_.configuration, ids.self);
-  if (others.empty()) return listener_.on_startup_over(std::move(beginning_));
-  BootstrapCheckListener& listener = *this;
-  check_ = std::make_unique<BootstrapCheck>(world_, ids.self, others, listener);
-  check_->start();
-}
-
-void Startup::on_bootstrap_checked(base::Status status) {
-  check_.reset();
-  if (!status) return listener_.on_startup_over(base::fail(status.error()));
-  listener_.on_startup_over(std::move(beginning_));
+  listener_.on_startup_over(Joined{{ids.cluster, ids.self}, initial_configuration(ids)});
 }
 
 void Startup::on_joined(base::Result<Joined> joined) {

@@ -2,8 +2,7 @@
 //
 //   idle -> looking (a job: is there a log?) -> over: the log knows the rest
 //                                           \-> (finding: who is in the cluster, when no flag says it) -> one of these two:
-//                                           \-> (comparing: URLs that two flags spell differently) -> checking (a new cluster: do the
-//                                                others know this member?) -> over
+//                                           \-> (comparing: URLs that two flags spell differently) -> over
 //                                           \-> joining (a cluster that exists: which member is this?) -> over
 #pragma once
 
@@ -12,7 +11,6 @@
 #include <utility>
 
 #include "core/base/result.h"
-#include "core/etcd/cluster/bootstrap_check.h"
 #include "core/etcd/cluster/join.h"
 #include "core/etcd/cluster/url_addresses.h"
 #include "core/etcd/config.h"
@@ -33,11 +31,7 @@ class StartupListener {
   ~StartupListener() = default;
 };
 
-class Startup final : private io::Job,
-                      private BootstrapCheckListener,
-                      private JoinListener,
-                      private AddressSearchListener,
-                      private FoundClusterListener {
+class Startup final : private io::Job, private JoinListener, private AddressSearchListener, private FoundClusterListener {
  public:
   // All but `config` outlive it. Without `names` URLs are the same by their text alone; without `finder` the flags say who is in the cluster.
   Startup(const io::World& world, ServerConfig config, HostNames* names, ClusterFinder* finder, StartupListener& listener)
@@ -51,7 +45,6 @@ class Startup final : private io::Job,
  private:
   void run() override;       // looking
   void finished() override;  // likewise
-  void on_bootstrap_checked(base::Status status) override;
   void on_joined(base::Result<Joined> joined) override;
   void on_addresses_learnt(bool is_over) override;
   void on_cluster_found(base::Result<FoundCluster> found) override;
@@ -68,10 +61,8 @@ class Startup final : private io::Job,
   bool is_looking_ = false;
   std::optional<base::Result<bool>> has_log_;  // the job's until it has finished
   io::Completion* stopped_ = nullptr;
-  Joined beginning_;
   UrlAddresses addresses_;
   std::unique_ptr<AddressSearch> search_;
-  std::unique_ptr<BootstrapCheck> check_;
   std::unique_ptr<JoinQuestion> question_;
 };
 

@@ -53,11 +53,13 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   };
   // `users`: null where there are none. No `taping`: this life is not recorded.
   MemberProgram(io::sim::Node& node, std::uint32_t machine, bool speaks_tls, const ::etcd::ServerConfig& config, Roster& roster,
-                RunningServers& running, AuthClients* users, MemberHost& host, const std::optional<Taping>& taping)
+                RunningServers& running, const Upgrades& upgrades, AuthClients* users, MemberHost& host,
+                const std::optional<Taping>& taping)
       : world_(node.world()),
         machine_(machine),
         roster_(roster),
         running_(running),
+        upgrades_(upgrades),
         users_(users),
         host_(host),
         known_clients_(users != nullptr ? std::make_unique<KnownClients>(world_, machine, *users) : nullptr),
@@ -97,6 +99,8 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   // Whoever could not join yet had a list of the group that has changed since, and tries again with a newer one. Whoever is not to join any
   // more does not.
   void on_failed(const base::Error& error) override {
+    const bool is_too_old = upgrades_.is_late_founder(machine_) && error.detail.find("use the version that wrote it") != std::string::npos;
+    if (is_too_old) return host_.on_failed({base::Code::unavailable, error.detail});
     const bool is_joining = roster_.group_to_join(machine_) && !roster_.has_served(machine_);
     const bool is_about_the_group = error.code == base::Code::invalid || error.code == base::Code::unavailable;
     if (!is_joining || !is_about_the_group) return host_.on_failed(error);
@@ -108,6 +112,7 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   const std::uint32_t machine_;
   Roster& roster_;
   RunningServers& running_;
+  const Upgrades& upgrades_;
   AuthClients* const users_;
   MemberHost& host_;
   const std::unique_ptr<KnownClients> known_clients_;
@@ -218,7 +223,7 @@ class Group final : public Tenant, private CommittedListener {
     }
     std::optional<MemberProgram::Taping> taping;
     if (is_taped(plan_.seed, member, node.incarnation())) taping.emplace(MemberProgram::Taping{findings_, taped_});
-    return std::make_unique<MemberProgram>(node, member, members_speak_tls(plan_), config, roster_, running_,
+    return std::make_unique<MemberProgram>(node, member, members_speak_tls(plan_), config, roster_, running_, upgrades_,
                                            users_->has_any() ? users_ : nullptr, host, taping);
   }
   bool stop_member(io::sim::Program& program) override {

@@ -17,7 +17,18 @@ namespace sim::etcd {
   const bool is_upgraded = understood_.count(machine) > 0 || level_ > ::etcd::Level::first;
   const ::etcd::Level understood = is_mixed && !is_of_later && !is_upgraded ? ::etcd::Level::first : ::etcd::kNewestLevel;
   understood_[machine] = understood;
+  late_founders_.erase(machine);
   return understood;
+}
+
+void Upgrades::on_founding_level() {
+  std::uint32_t understanding_voters = 0;
+  for (const auto& [machine, understood] : understood_) {
+    if (understood < level_) late_founders_.insert(machine);
+    else if (machine < voters_of(plan_)) ++understanding_voters;
+  }
+  if (understanding_voters >= quorum_of(voters_of(plan_))) return;
+  findings_.safety("level", "a new cluster has a feature level that no majority of its founders understands");
 }
 
 void Upgrades::on_committed(const base::Entry& entry) {
@@ -31,12 +42,15 @@ void Upgrades::on_committed(const base::Entry& entry) {
     if (raised.ParseFromArray(command->message.data(), static_cast<int>(command->message.size()))) {
       level_ = std::max(level_, ::etcd::Level{raised.level()});
     }
+    if (!is_founded_) on_founding_level();
+  } else if (command->kind == ::etcd::CommandKind::publish_member) {
+    is_founded_ = true;
   } else if (needed > level_) {
     findings_.safety("level", entry_text(entry.id) + " needs a feature level that the cluster does not have");
   }
   if (plan_.spares > 0) return;  // some of them may have left the group
   for (const auto& [machine, understood] : understood_) {
-    if (needed <= understood) continue;
+    if (needed <= understood || is_late_founder(machine)) continue;
     findings_.safety("level", entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not understand");
   }
 }

@@ -1,13 +1,13 @@
-#include "core/etcd/forwarding/sealed.h"
+#include "core/peer/sealed.h"
 
 #include "core/base/codec.h"
 #include "core/base/hash.h"
 
-namespace etcd {
+namespace peer {
 
 namespace {
 
-constexpr std::size_t kSealBytes = 8;
+constexpr std::size_t kCallSealBytes = 8;
 
 std::string seal_of(std::string_view bytes, std::string_view purpose) {
   std::string seal;
@@ -20,10 +20,10 @@ std::string seal_of(std::string_view bytes, std::string_view purpose) {
 std::string seal(std::string_view bytes, std::string_view purpose) { return seal_of(bytes, purpose).append(bytes); }
 
 std::optional<std::string_view> unseal(std::string_view sealed, std::string_view purpose) {
-  if (sealed.size() < kSealBytes) return std::nullopt;
-  const std::string_view bytes = sealed.substr(kSealBytes);
-  if (sealed.substr(0, kSealBytes) != seal_of(bytes, purpose)) return std::nullopt;
+  if (sealed.size() < kCallSealBytes) return std::nullopt;
+  const std::string_view bytes = sealed.substr(kCallSealBytes);
+  if (sealed.substr(0, kCallSealBytes) != seal_of(bytes, purpose)) return std::nullopt;
   return bytes;
 }
 
-}  // namespace etcd
+}  // namespace peer

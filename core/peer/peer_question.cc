@@ -1,11 +1,11 @@
-#include "core/etcd/forwarding/peer_question.h"
+#include "core/peer/peer_question.h"
 
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/forwarding/sealed.h"
+#include "core/peer/sealed.h"
 
-namespace etcd {
+namespace peer {
 
 PeerQuestion::PeerQuestion(const io::World& world, std::vector<io::Address> addresses, PeerQuestionListener& listener)
     : world_(world), addresses_(std::move(addresses)), listener_(listener) {}
@@ -45,6 +45,7 @@ void PeerQuestion::on_message(std::string_view message) {
 }
 
 void PeerQuestion::on_status(const rpc::Status& status) {
+  last_status_ = status;
   if (status.code != rpc::StatusCode::ok) answer_.reset();
   world_.loop.at_end_of_turn(*this);
 }
@@ -56,4 +57,4 @@ void PeerQuestion::on_end_of_turn() {
   listener_.on_peer_answer(*this, std::exchange(answer_, std::nullopt));
 }
 
-}  // namespace etcd
+}  // namespace peer

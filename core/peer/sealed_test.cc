@@ -1,8 +1,8 @@
-#include "core/etcd/forwarding/sealed.h"
+#include "core/peer/sealed.h"
 
 #include <doctest/doctest.h>
 
-namespace etcd {
+namespace peer {
 
 TEST_CASE("what was sealed comes back, and no bit of it may change, nor its purpose") {
   for (const std::string_view bytes : {std::string_view(), std::string_view("x"), std::string_view("a list of members")}) {
@@ -18,4 +18,4 @@ TEST_CASE("what was sealed comes back, and no bit of it may change, nor its purp
   }
 }
 
-}  // namespace etcd
+}  // namespace peer

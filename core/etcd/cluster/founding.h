@@ -1,0 +1,60 @@
+// core/etcd/cluster/founding.h: a new cluster gets its feature level (level.h) before any member publishes itself and serves clients.
+//
+// A cluster is new until a member has published itself. Its leader sets the highest level that the founders understand, and ignores those
+// that have neither responded nor ever connected. One of those may be of an earlier release: it stops at the log entry that sets the level.
+// The leader then publishes itself, and the others wait for that. Afterwards only LevelMonitor raises the level.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/etcd/forwarding/peer_round.h"
+#include "core/etcd/request/service_context.h"
+#include "core/peer/member.h"
+
+namespace etcd {
+
+class FoundingListener {
+ public:
+  // This member may publish itself. Once; in a cluster that is not new, within Founding::start().
+  virtual void on_founded() = 0;
+
+ protected:
+  ~FoundingListener() = default;
+};
+
+class Founding final : private io::Timer, private PeerRoundListener, private replica::Proposal {
+ public:
+  Founding(ServiceContext& context, const peer::Member& member, FoundingListener& listener)
+      : context_(context), member_(member), listener_(listener), round_(context.world, *this) {}
+  ~Founding() { stop(); }
+  Founding(const Founding&) = delete;
+  Founding& operator=(const Founding&) = delete;
+
+  void start() { on_timer(); }
+  // The leader has changed. May come within a call of the replica's.
+  void on_leader();
+  void stop();
+
+ private:
+  void on_timer() override;
+  void on_round_over(std::vector<PeerAnswer> responses) override;
+  void on_applied(std::string response) override;
+  void on_refused(const base::Error& error) override;
+  void cancel();
+  void poll_later();
+  void finish();
+
+  ServiceContext& context_;
+  const peer::Member& member_;
+  FoundingListener& listener_;
+  PeerRound round_;
+  std::uint32_t round_count_ = 0;
+  bool is_over_ = false;
+};
+
+// Whether any member has published itself.
+bool is_founded(const Members& members);
+
+}  // namespace etcd

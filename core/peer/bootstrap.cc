@@ -1,0 +1,70 @@
+#include "core/peer/bootstrap.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/peer/sealed.h"
+
+namespace peer {
+
+void Bootstrap::start(const replica::Options& replica, BootstrapOptions options, io::Completion& done) {
+  ASSERT(stage_ == Stage::idle);
+  stage_ = Stage::reading;
+  identity_ = {replica.identity.cluster, replica.identity.member};
+  configuration_ = replica.configuration;
+  options_ = std::move(options);
+  options_.members.erase(identity_.self);
+  done_ = &done;
+  seen_.open(replica.wal, *this);
+}
+
+void Bootstrap::complete(base::Status status) {
+  if (status && stage_ == Stage::reading && !seen_.has_wal() && !options_.members.empty()) {
+    stage_ = Stage::checking;
+    io::Completion& checked = *this;
+    check_ = std::make_unique<BootstrapCheck>(world_, identity_, configuration_, options_, checked);
+    return;
+  }
+  check_.reset();
+  stage_ = status ? Stage::passed : Stage::stopped;
+  done_->complete(std::move(status));
+}
+
+void Bootstrap::on_started(const Identity& identity) {
+  ASSERT(stage_ == Stage::passed);
+  stage_ = Stage::running;
+  identity_ = identity;
+}
+
+bool Bootstrap::stop(io::Completion& done) {
+  stage_ = Stage::stopped;
+  check_.reset();
+  return seen_.close(done);
+}
+
+bool Bootstrap::has_seen(base::MemberId peer) const {
+  return seen_.contains(peer) || (stage_ == Stage::running && options_.history != nullptr && options_.history->has_run(peer));
+}
+
+void Bootstrap::on_called_before_start(const Hello& hello) {
+  if (check_ != nullptr && hello.has_seen && !refusal(hello, identity_, true)) check_->on_report(hello.from, *hello.has_seen);
+}
+
+void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<std::string_view> bytes = unseal(request, kBootstrapPath);
+  std::optional<Hello> hello = bytes ? decode_bootstrap_request(*bytes) : std::nullopt;
+  if (!hello) return call.fail({rpc::StatusCode::unavailable, "the request is corrupted"});
+  // While a member opens its files it knows neither its ID nor its state, so it can only object.
+  const bool is_informed = stage_ == Stage::running || stage_ == Stage::checking || (stage_ == Stage::passed && !seen_.has_wal());
+  if (!is_informed && !seen_.contains(hello->from)) return call.fail({rpc::StatusCode::unavailable, "the member is starting or stopping"});
+  if (const std::optional<std::string> why = is_informed ? refusal(*hello, identity_, true) : std::nullopt) {
+    return call.fail({rpc::StatusCode::failed_precondition, *why});
+  }
+  call.respond(seal(has_seen(hello->from) ? kBootstrapSeen : kBootstrapNeverSeen, kBootstrapPath));
+  hello->has_seen = false;  // only a member without a WAL asks
+  on_called_before_start(*hello);
+}
+
+}  // namespace peer

@@ -1,0 +1,100 @@
+// core/peer/bootstrap_check.h: before a member creates its WAL, it asks its peers whether they have seen it running.
+//
+// A member that lost its data has forgotten its votes and acknowledged entries. Under its old ID it could elect a leader that lacks a
+// committed entry. So it is refused if any peer has seen it, and it waits until a majority of the voters, itself included, has not.
+// docs/fault-model.md describes the one case that this leaves open.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/result.h"
+#include "core/peer/hello.h"
+#include "core/peer/peer_question.h"
+#include "core/raft/configuration.h"
+#include "io/completion.h"
+#include "io/world.h"
+
+namespace peer {
+
+// A unary call with sealed messages (docs/formats/peer.md).
+inline constexpr std::string_view kBootstrapPath = "/lockstep.peer.Peer/Bootstrap";
+inline constexpr std::string_view kBootstrapSeen = "seen";
+inline constexpr std::string_view kBootstrapNeverSeen = "never";
+// The request carries the cluster, `from` and `to`.
+std::string encode_bootstrap_request(const Hello& hello);
+std::optional<Hello> decode_bootstrap_request(std::string_view bytes);
+
+// What the service's own state says about members that have run. It covers members that ran before peers kept a record (seen_peers.h).
+class MemberHistory {
+ public:
+  // Requires: the replica has started.
+  virtual bool has_run(base::MemberId member) const = 0;
+  // A call of the service's that provides the same. It goes to peers of an earlier release, and to peers with another cluster ID.
+  virtual std::string_view fallback_path() const = 0;
+  virtual bool has_run(base::MemberId member, const std::string& fallback_response) const = 0;
+
+ protected:
+  ~MemberHistory() = default;
+};
+
+struct BootstrapOptions {
+  std::map<base::MemberId, std::vector<io::Address>> members;  // may include this member
+  // The member joins a running cluster. Its member list may be outdated, so one response is enough.
+  bool is_joining = false;
+  const MemberHistory* history = nullptr;  // outlives the member
+};
+
+class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
+ public:
+  // `done` completes once, on a turn of its own, and may destroy the check. The error is `invalid`. Requires: there are other members.
+  BootstrapCheck(const io::World& world, const Identity& identity, const raft::Configuration& configuration,
+                 const BootstrapOptions& options, io::Completion& done);
+  ~BootstrapCheck();
+  BootstrapCheck(const BootstrapCheck&) = delete;
+  BootstrapCheck& operator=(const BootstrapCheck&) = delete;
+
+  // A peer has said it unasked, in a call of its own. That is all that a member behind a firewall may learn.
+  void on_report(base::MemberId peer, bool has_seen);
+
+ private:
+  // One address of one peer.
+  struct Target {
+    base::MemberId peer;
+    io::Address address;
+    std::unique_ptr<PeerQuestion> question;
+    bool is_in_fallback = false;
+    std::size_t unimplemented_count = 0;  // responses in a row
+    std::string logged_error;
+  };
+
+  void on_timer() override;
+  void on_peer_answer(PeerQuestion& question, std::optional<std::string> response) override;
+  void on_failure(Target& target);
+  void ask(Target& target) const;
+  void schedule();
+  bool has_majority() const;
+  bool is_asking() const;
+
+  const io::World& world_;
+  const Identity identity_;
+  const MemberHistory* const history_;
+  io::Completion& done_;
+  std::vector<Target> targets_;
+  std::set<base::MemberId> learners_;  // their confirmations do not count
+  std::size_t needed_ = 0;             // confirmations of other members
+  std::set<base::MemberId> confirmed_;
+  base::MemberId seen_by_;
+  base::Instant warn_at_;
+  // With a majority, the other peers are asked once more, and have until then to object.
+  std::optional<base::Instant> objections_until_;
+};
+
+}  // namespace peer
