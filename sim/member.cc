@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/peer/seen_peers.h"
 #include "sim/progress.h"
 #include "sim/words.h"
 
@@ -143,6 +144,7 @@ void Member::after_turn() {
   look_at_turn();
   if (gone_ && failed_) {
     is_turned_away_ = is_turned_away_ || failed_->code == base::Code::invalid;
+    if (!course_.is_calm && !is_turned_away_) has_come_back_empty_ = false;  // a fault has stopped it
     failed_.reset();
     return end_process();
   }
@@ -361,11 +363,34 @@ void Member::lose_disk(const Action& action) {
   waiting_crash_ = nullptr;
   is_disk_lost_ = true;
   go("its disk is lost");
+  const std::string record = peer::SeenPeers::path_of(course_.oracles.configurations().id_of(name()));
+  for (Member* const other : course_.members) {
+    if (other->node_.is_durable(record)) seen_by_.push_back(other);
+    // This member's record of the other one is lost too.
+    if (other->is_let_in() && other->could_bootstrap_again()) {
+      other->has_come_back_empty_ = false;
+      if (other->node_.is_up()) other->end_process();
+    }
+  }
+  is_restarted_early_ = action.lasting > base::Duration();
+  if (!is_restarted_early_) return;
+  course_.sim.after(action.lasting, [this] {
+    if (!course_.is_calm && is_missed()) come_back_empty();
+  });
+}
+
+// With the voters that have no record of it, it is a majority.
+bool Member::could_bootstrap_again() const {
+  const std::uint32_t voters = voters_of(course_.plan);
+  const auto would_object = [voters](const Member* other) { return other->number_ < voters && !other->is_disk_lost_; };
+  return voters - std::count_if(seen_by_.begin(), seen_by_.end(), would_object) >= quorum_of(voters);
 }
 
 void Member::come_back_empty() {
   ASSERT(is_missed());
   has_come_back_empty_ = true;
+  is_turned_away_ = false;
+  if (node_.is_up()) end_process();
   node_.restart();
 }
 
@@ -412,6 +437,7 @@ void Member::strike() {
 void Member::crash(CrashKind kind, base::Duration down) {
   if (!node_.is_up() || !is_in_use_) return;
   is_removed_ = false;  // it will find out again
+  has_come_back_empty_ = false;
   const bool was_recovering = !is_ready_;
   course_.oracles.on_crash(name());
   failed_.reset();

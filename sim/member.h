@@ -81,8 +81,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
 
   // It refuses its files, or its disk is lost: why. It never comes back.
   const std::optional<std::string>& is_gone() const { return gone_; }
-  // Its disk is lost, and others know of it: it had served.
-  bool is_missed() const { return is_disk_lost_ && has_served_; }
+  // Its disk is lost, and the others must refuse it: it had served, or, if the plan starts it early, enough of them had recorded it.
+  bool is_missed() const { return is_disk_lost_ && (is_restarted_early_ ? !could_bootstrap_again() : has_served_); }
   // Somebody makes a mistake, and starts it with an empty disk, as if it were the old one. Requires: is_missed().
   void come_back_empty();
   // It did, and was not refused.
@@ -118,6 +118,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool rot(const Action& action);
   std::string file_of(Part part) const;
   void lose_disk(const Action& action);
+  bool could_bootstrap_again() const;
   void go(const std::string& why);
   void restart_after(base::Duration down);
   bool is_storing() const;
@@ -146,6 +147,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   std::optional<std::string> gone_;
   bool has_served_ = false;
   bool is_disk_lost_ = false;
+  bool is_restarted_early_ = false;
+  std::vector<const Member*> seen_by_;  // these had durably recorded it when it lost its disk
   bool has_come_back_empty_ = false;
   bool is_turned_away_ = false;
   io::sim::VirtualTime calm_since_;  // its last start since the faults ended

@@ -7,6 +7,7 @@
 #include "sim/plain.h"
 #include "sim/plain_client.h"
 #include "sim/plain_sizes.h"
+#include "sim/swarm.h"
 
 namespace sim {
 
@@ -170,7 +171,12 @@ class PlainScenario final : public Scenario {
   explicit PlainScenario(PlainKind kind) : kind_(std::move(kind)) {}
   std::string_view name() const override { return kind_.name; }
 
-  Plan draw_plan(std::uint64_t seed) const override { return drafted_plan(kind_.name, seed, draw_plain_sizes, kind_.draw); }
+  Plan draw_plan(std::uint64_t seed) const override {
+    Plan plan = drafted_plan(kind_.name, seed, draw_plain_sizes, kind_.draw);
+    io::sim::Decisions decisions(seed);
+    draw_wiped_member(decisions, plan);
+    return plan;
+  }
 
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
     const base::Result<PlainSizes> sizes = plain_sizes_of(plan);

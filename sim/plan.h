@@ -31,7 +31,7 @@ enum class ActionKind : std::uint8_t {
   reset_links,   // every connection between the member and `others` is reset
   cut_leader,    // a partition in which the member and whoever leads then have exchanged their places
   misdirected_write,  // the next one to `part` of the member's files reaches the disk at another place of its file
-  lost_disk,     // the member loses its power, and its disk with all that is on it: it never comes back
+  lost_disk,     // the member loses its power, and its disk with all that is on it: after `lasting`, if that is not zero, it is started empty
   process_stop,  // the member is asked to end, as by SIGTERM, and so are `others`, one after the other; each starts again later
   one_way_dial,  // `others` cannot make connections to the member for a while, and lose those that they have; the member can
   no_descriptors,  // the member opens no file for a while, and accepts no connection

@@ -337,6 +337,31 @@ void draw_versions(Decisions& decisions, Plan& plan) {
   }
 }
 
+void draw_wiped_member(Decisions& decisions, Plan& plan) {
+  using std::chrono::milliseconds;
+  constexpr std::uint32_t kFirstId = 9000;
+  const bool is_spoilt = std::any_of(plan.actions.begin(), plan.actions.end(), [](const Action& one) { return spoils_a_disk(one.kind); });
+  if (is_spoilt || voters_of(plan) < 3 || !decisions.happens("plan-wiped", {}, 250'000)) return;
+  Action wipe;
+  wipe.id = kFirstId;
+  wipe.kind = ActionKind::lost_disk;
+  wipe.member = static_cast<std::uint32_t>(decisions.below("plan-wiped-member", {}, voters_of(plan)));
+  wipe.at = decisions.between("plan-wiped-at", {}, plan.faults_until / 10, plan.faults_until * 9 / 10);
+  wipe.lasting = decisions.between("plan-wiped-down", {}, milliseconds(1), milliseconds(2000));
+  plan.actions.push_back(wipe);
+  for (const std::uint32_t other : all_others(plan, wipe.member)) {
+    if (!decisions.happens("plan-wiped-other-crashes", {other}, 800'000)) continue;
+    Action crash;
+    crash.id = kFirstId + 1 + other;
+    crash.kind = decisions.happens("plan-wiped-other-killed", {other}, kHalf) ? ActionKind::process_kill : ActionKind::power_loss;
+    crash.member = other;
+    crash.at = wipe.at - decisions.between("plan-wiped-other-before", {other}, {}, std::min<base::Duration>(wipe.at / 2, milliseconds(2000)));
+    crash.lasting = decisions.between("plan-wiped-other-down", {other}, milliseconds(1), milliseconds(8000));
+    plan.actions.push_back(crash);
+  }
+  sort_by_time(plan.actions);
+}
+
 void draw_damage(Decisions& decisions, Plan& plan) {
   const std::uint32_t voters = voters_of(plan);
   const std::uint32_t dispensable = voters - quorum_of(voters);

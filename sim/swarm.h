@@ -33,6 +33,10 @@ void draw_versions(io::sim::Decisions& decisions, Plan& plan);
 // may demand follows from what it comes to (Ledger), not from this.
 void draw_damage(io::sim::Decisions& decisions, Plan& plan);
 
+// In a quarter of the seeds that spoil no disk otherwise and can do without a voter: one loses its disk and is started empty, mostly while
+// the others are down, and they come back in any order. Adds to plan.actions.
+void draw_wiped_member(io::sim::Decisions& decisions, Plan& plan);
+
 // Parts of draw_faults(), which drills (drill.h) have too.
 void draw_turn_cost(io::sim::Decisions& decisions, Plan& plan);
 // Who stays broken when the faults end: often nobody, often all whom a quorum can do without. Requires: a group.

@@ -81,6 +81,7 @@ class ClusterScenario final : public GroupScenario {
       draw_damage(decisions, plan);
       draw_more_faults(decisions, plan);
     }
+    draw_wiped_member(decisions, plan);
     draw_versions(decisions, plan);
     pace.draw_workload(operations, plan.faults_until + kClusterCalmBefore, plan);
     draw_json_clients(decisions, plan);
