@@ -18,24 +18,22 @@ std::string lower(std::string_view text) {
 
 std::string quoted(std::string_view text) { return '"' + base::escaped(text) + '"'; }
 
-bool is_literal_address(std::string_view host) {
-  return host.find(':') != std::string_view::npos || (!host.empty() && host.find_first_not_of("0123456789.") == std::string_view::npos);
-}
-
 std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
   std::string all;
   for (const std::string& text : texts) (all += all.empty() ? std::string_view() : separator) += text;
   return all;
 }
 
-// The star stands for one label, the first. `pattern` and `host` are in lower case.
+// The star stands for one label, the first. A malformed pattern or host matches only its exact copy. Both are in lower case.
 bool is_match(std::string_view pattern, std::string_view host) {
+  const bool is_wildcard = pattern.starts_with("*.");
+  if (!is_host_name(host) || !is_host_name(pattern.substr(is_wildcard ? 2 : 0)) || pattern.ends_with('.')) {
+    return pattern == host && !host.empty() && host != ".";
+  }
   if (host.ends_with('.')) host.remove_suffix(1);
-  if (pattern.ends_with('.')) pattern.remove_suffix(1);
-  if (pattern.empty() || host.empty()) return false;
-  if (!pattern.starts_with("*.")) return pattern == host;
+  if (!is_wildcard) return pattern == host;
   const std::size_t dot = host.find('.');
-  return dot != std::string_view::npos && dot > 0 && pattern.substr(1) == host.substr(dot);
+  return dot != std::string_view::npos && pattern.substr(1) == host.substr(dot);
 }
 
 bool contains(const std::vector<std::string>& texts, std::string_view text) {
@@ -69,6 +67,21 @@ base::Status check_caller_names(const std::vector<std::string>& dns_names, const
 }
 
 }  // namespace
+
+bool is_literal_address(std::string_view host) {
+  return host.find(':') != std::string_view::npos ||
+         (host.find_first_not_of("0123456789.") == std::string_view::npos && std::count(host.begin(), host.end(), '.') == 3);
+}
+
+bool is_host_name(std::string_view name) {
+  char before = '.';
+  for (const char c : lower(name)) {
+    const bool may_begin_label = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
+    if (!may_begin_label && (before == '.' || (c != '.' && c != '-'))) return false;
+    before = c;
+  }
+  return !name.empty();
+}
 
 base::Status check_host(const Certificate& certificate, std::string_view host) {
   if (is_literal_address(host)) {

@@ -18,6 +18,11 @@ struct Certificate {
   std::string serial;                     // in hexadecimal digits, lower case, without leading zeros
 };
 
+// Whether `host` has the form of an IPv4 or IPv6 address.
+bool is_literal_address(std::string_view host);
+// Labels of letters, digits, `_` and `-`, none of which is empty or begins with `-`. A final dot is allowed.
+bool is_host_name(std::string_view name);
+
 // Whether a server with this certificate is the one that was dialled: by alternative names only, with `*` for the first label (RFC 6125 §6.4).
 // The error says what it is valid for. A literal address has the form of those in certificates.
 base::Status check_host(const Certificate& certificate, std::string_view host);

@@ -11,6 +11,7 @@
 
 #include "core/base/assert.h"
 #include "io/real/errors.h"
+#include "io/real/tls/certificate_fields.h"
 #include "io/real/tls/machine_names.h"
 #include "io/real/tls/openssl_session.h"
 #include "io/real/tls/pem.h"
@@ -23,8 +24,13 @@ namespace {
 
 // Of TLS 1.2. Without ECDHE whoever gets the key later could read what was said before.
 constexpr std::string_view kUsualSuites = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES";
-// Certificates with keys of 1024 bits are still about, and Go's library takes them.
-constexpr std::string_view kSecurityLevel = "@SECLEVEL=1";
+// verify_chain() judges the keys and signatures of certificates. A higher level would also judge those that no path needs, such as a
+// cross-certificate with SHA-1 in this member's own chain.
+constexpr std::string_view kSecurityLevel = "@SECLEVEL=0";
+// For handshake signatures, as in Go. The security level alone would allow SHA-1.
+constexpr const char* kSignatureSchemes =
+    "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:RSA+SHA256:RSA+SHA384:RSA+SHA512";
+constexpr long kChainBytesMax = 256L << 10U;  // as in Go
 // Of ciphertext that is read at once; a record has 16 KiB.
 constexpr std::size_t kReadBytes = 64U << 10U;
 
@@ -63,13 +69,35 @@ void set_habits(SSL_CTX& context) {
   SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(&context, 0);
   SSL_CTX_set_mode(&context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_max_cert_list(&context, kChainBytesMax);
   SSL_CTX_set_read_ahead(&context, 1);
   SSL_CTX_set_default_read_buffer_len(&context, kReadBytes);
 }
 
+base::Status check_fields(const X509& certificate, const std::string& file, std::size_t index) {
+  const base::Result<CertificateFields> fields = decode_fields(certificate);
+  ERR_clear_error();
+  if (fields) return {};
+  return base::fail(base::Code::invalid,
+                    file + ": certificate " + std::to_string(index + 1) + " must be replaced: " + fields.error().detail);
+}
+
+base::Result<std::vector<X509Ptr>> read_authorities(const std::string& file) {
+  base::Result<std::vector<X509Ptr>> certificates = read_certificates(file);
+  for (std::size_t i = 0; certificates && i < certificates->size(); ++i) {
+    if (base::Status checked = check_fields(*(*certificates)[i], file, i); !checked) return base::fail(checked.error());
+  }
+  return certificates;
+}
+
+Settings with_canonical_hosts(Settings settings) {
+  for (std::string& host : settings.admission.host_names) host = canonical_host(host);
+  return settings;
+}
+
 }  // namespace
 
-Credentials::Credentials(Settings settings) : settings_(std::move(settings)) {}
+Credentials::Credentials(Settings settings) : settings_(with_canonical_hosts(std::move(settings))) {}
 
 base::Status Credentials::check() {
   Complaints complaints;
@@ -93,9 +121,15 @@ Credentials::Stamp Credentials::stamp_of(const std::vector<std::string>& files) 
 base::Result<Credentials::Shown> Credentials::read_shown(const KeyPair& files) {
   base::Result<std::vector<X509Ptr>> chain = read_certificates(files.certificate_file);
   if (!chain) return base::fail(chain.error());
+  X509& leaf = *chain->front();
+  if (base::Status checked = check_fields(leaf, files.certificate_file, 0); !checked) return base::fail(checked.error());
+  if (!is_signing_key(X509_get0_pubkey(&leaf))) {
+    return base::fail(base::Code::invalid, files.certificate_file + ": unsupported public key: " + std::string(kSigningKeys));
+  }
+  hide_key_usage(leaf);
   base::Result<KeyPtr> key = read_key(files.key_file);
   if (!key) return base::fail(key.error());
-  if (X509_check_private_key(chain->front().get(), key->get()) != 1) {
+  if (X509_check_private_key(&leaf, key->get()) != 1) {
     ERR_clear_error();
     return base::fail(base::Code::invalid,
                       "tls: private key does not match public key: " + files.key_file + " is not the key of " + files.certificate_file);
@@ -133,7 +167,7 @@ base::Result<ContextPtr> Credentials::context(Role role, Complaints& complaints)
   std::shared_ptr<const Authorities> authorities;
   if (!settings_.trusted_ca_file.empty()) {
     base::Result<std::shared_ptr<const Authorities>> found = refresh(
-        authorities_, {settings_.trusted_ca_file}, [this] { return read_certificates(settings_.trusted_ca_file); },
+        authorities_, {settings_.trusted_ca_file}, [this] { return read_authorities(settings_.trusted_ca_file); },
         "the trusted CA file cannot be read", complaints);
     if (!found) return base::fail(found.error());
     authorities = std::move(*found);
@@ -155,6 +189,7 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
   const std::string suites =
       (settings_.cipher_suites.empty() ? std::string(kUsualSuites) : settings_.cipher_suites) + ":" + std::string(kSecurityLevel);
   if (SSL_CTX_set_cipher_list(context.get(), suites.c_str()) != 1) return base::fail(broken("the cipher suites cannot be used"));
+  if (SSL_CTX_set1_sigalgs_list(context.get(), kSignatureSchemes) != 1) return base::fail(broken("the signature schemes cannot be used"));
 
   if (shown != nullptr) {
     bool is_taken = SSL_CTX_use_certificate(context.get(), shown->chain.front().get()) == 1;
@@ -174,13 +209,13 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
   } else if (demands) {
     SSL_CTX_set_default_verify_paths(context.get());
   }
-  // An authority that another one has signed is one all the same, and so is a certificate that stands in the file itself.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_cert_verify_callback(context.get(), &OpensslSession::verify, nullptr);
   if (is_accepting) {
     SSL_CTX_set_alpn_select_cb(context.get(), &choose_protocol, nullptr);
     SSL_CTX_set_verify(context.get(), demands ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_NONE, nullptr);
   } else {
+    // Send only the certificate file, as Go does. A CA that OpenSSL added could share its serial number with an entry of the server's CRL.
+    SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
     constexpr std::array<unsigned char, 3> kHttp2 = {2, 'h', '2'};
     if (settings_.offers_http2) ASSERT(SSL_CTX_set_alpn_protos(context.get(), kHttp2.data(), kHttp2.size()) == 0);
     SSL_CTX_set_verify(context.get(), demands ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);

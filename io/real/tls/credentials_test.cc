@@ -127,6 +127,7 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   CHECK(contains(with(files.path("."), own.key_file, ""), "is a directory"));
   CHECK(contains(with(own.key_file, own.key_file, ""), "has no certificate, but a block `EC PRIVATE KEY`"));
   CHECK(contains(with(own.certificate_file, own.certificate_file, ""), "has no private key that can be read, but a block `CERTIFICATE`"));
+  CHECK(contains(with("/dev/zero", own.key_file, ""), "/dev/zero: is larger than 64 MiB"));
   replace(bad, "");
   CHECK(contains(with(bad, own.key_file, ""), "is empty"));
   replace(bad, "\x30\x82\x01\x02");
@@ -140,6 +141,11 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   const BioPtr out(BIO_new_file(bad.c_str(), "w"));
   REQUIRE_EQ(PEM_write_bio_PKCS8PrivateKey(out.get(), key->get(), EVP_aes_256_cbc(), "secret", 6, nullptr, nullptr), 1);
   REQUIRE_EQ(BIO_flush(out.get()), 1);
+  CHECK(contains(with(own.certificate_file, bad, ""), "the key has a passphrase"));
+  const BioPtr legacy(BIO_new_file(bad.c_str(), "w"));
+  const auto* const secret = reinterpret_cast<const unsigned char*>("secret");
+  REQUIRE_EQ(PEM_write_bio_PrivateKey_traditional(legacy.get(), key->get(), EVP_aes_256_cbc(), secret, 6, nullptr, nullptr), 1);
+  REQUIRE_EQ(BIO_flush(legacy.get()), 1);
   CHECK(contains(with(own.certificate_file, bad, ""), "the key has a passphrase"));
 }
 
@@ -213,6 +219,22 @@ TEST_CASE("revoked serial numbers are read again, and without a list nobody can 
   std::filesystem::remove(list);
   CHECK_FALSE(credentials.check_revoked({"1"}).has_value());
   CHECK_FALSE(credentials.check().has_value());
+}
+
+TEST_CASE("a client sends only its certificate file, so the serial number of its CA is not looked up in the CRL") {
+  const TestCertificates files;
+  const std::string list = files.path("revoke.crl");
+  save_revoked(list, files.authority(), {files.authority().certificate.get()});
+  Credentials credentials({.own = files.make("member"), .trusted_ca_file = files.ca_file(), .revocation_file = list});
+  Credentials::Complaints complaints;
+  const auto client = std::move(*credentials.dial("localhost", complaints));
+  const auto server = std::move(*credentials.accept(complaints));
+  for (int flight = 0; flight < 2; ++flight) {
+    client->handshake(std::exchange(server->output(), {}));
+    server->handshake(std::exchange(client->output(), {}));
+  }
+  REQUIRE(server->is_verified());
+  CHECK(credentials.let_in(*server, "127.0.0.1").has_value());
 }
 
 TEST_CASE("cipher suites go by their standard names") {

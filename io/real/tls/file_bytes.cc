@@ -11,6 +11,12 @@
 
 namespace io::real::tls {
 
+namespace {
+
+constexpr std::size_t kFileBytesMax = 64U << 20U;  // a CRL of more than a million entries
+
+}  // namespace
+
 base::Result<std::string> read_bytes(const std::string& file) {
   // A pipe that nobody writes to would hold up the start.
   const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
@@ -19,6 +25,9 @@ base::Result<std::string> read_bytes(const std::string& file) {
   ssize_t count = in.is_open() ? 1 : -1;
   while (count > 0 || (count < 0 && errno == EINTR && in.is_open())) {
     count = ::read(in.get(), part.data(), part.size());
+    if (count > 0 && bytes.size() >= kFileBytesMax) {
+      return base::fail(base::Code::invalid, file + ": is larger than 64 MiB: expected certificates, a key or CRLs");
+    }
     if (count > 0) bytes.append(part.data(), static_cast<std::size_t>(count));
   }
   if (count < 0) return base::fail(error_of(errno, "read " + file));

@@ -1,8 +1,6 @@
 // io/real/tls/machine_names.h: addresses in the one form that certificates are compared in, and what the machine's resolver knows of them.
 #pragma once
 
-#include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,9 +9,9 @@
 
 namespace io::real::tls {
 
-// Of four or sixteen bytes; nothing for any other number of them.
-std::optional<std::string> ip_text(std::span<const unsigned char> bytes);
-// `host` in that form if it is a literal address; otherwise as it is.
+// Requires: four or sixteen bytes.
+std::string ip_text(std::string_view bytes);
+// `host` in that form if it is a literal address, with or without brackets; otherwise as it is.
 std::string canonical_host(std::string_view host);
 
 // Waits for answers: off the loop only.

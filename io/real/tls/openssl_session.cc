@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "io/real/tls/chain.h"
 #include "io/real/tls/machine_names.h"
 #include "io/real/tls/pem.h"
 #include "io/real/tls/words.h"
@@ -78,8 +79,7 @@ OpensslSession::OpensslSession(const ContextPtr& context, Admission admission, c
   begin(context);
   SSL_set_connect_state(ssl_.get());
   // Literal addresses are no server names (RFC 6066 §3).
-  const bool is_name = host_.find(':') == std::string::npos && host_.find_first_not_of("0123456789.") != std::string::npos;
-  if (is_name) SSL_set_tlsext_host_name(ssl_.get(), host_.c_str());
+  if (!is_literal_address(host_)) SSL_set_tlsext_host_name(ssl_.get(), host_.c_str());
 }
 
 // OpenSSL counts the context's owners by itself.
@@ -121,15 +121,16 @@ int OpensslSession::verify(X509_STORE_CTX* store, void* /*argument*/) {
 }
 
 int OpensslSession::check(X509_STORE_CTX& store) {
+  const bool is_dialling = SSL_is_server(ssl_.get()) == 0;
+  if (is_dialling) hide_key_usage(*X509_STORE_CTX_get0_cert(&store));
   if (SSL_get_verify_mode(ssl_.get()) == SSL_VERIFY_NONE) return 1;
-  if (X509_verify_cert(&store) != 1) {
-    const Rejection why = rejection_of(X509_STORE_CTX_get_error(&store), X509_STORE_CTX_get_current_cert(&store));
-    refusal_ = "tls: failed to verify certificate: " + why.text;
-    X509_STORE_CTX_set_error(&store, why.reason);
+  if (const std::optional<Rejection> why = verify_chain(store, is_dialling ? Usage::server_auth : Usage::client_auth)) {
+    refusal_ = "tls: failed to verify certificate: " + why->text;
+    X509_STORE_CTX_set_error(&store, why->reason);
     return 0;
   }
   const Certificate certificate = parse(*X509_STORE_CTX_get0_cert(&store));
-  base::Status fits = host_.empty() ? base::Status() : check_host(certificate, host_);
+  base::Status fits = is_dialling ? check_host(certificate, host_) : base::Status();
   if (!fits) refusal_ = "tls: failed to verify certificate: " + fits.error().detail;
   if (fits) {
     fits = admit(certificate, admission_);

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
@@ -11,10 +13,22 @@
 
 namespace io::real::tls {
 
+struct PemBlock {
+  std::string_view label;
+  std::optional<std::string> der;  // nothing: the block is damaged or cut off
+  bool is_encrypted = false;
+};
+// Of text from base::pem_lines(). Text between blocks is ignored.
+std::vector<PemBlock> pem_blocks(std::string_view lines);
+
 // Every certificate of the file, at least one. Anything between them is passed over. The error names the file, and what is there instead.
 base::Result<std::vector<X509Ptr>> read_certificates(const std::string& file);
-// The first private key.
+// The first private key: PKCS #1, PKCS #8 or SEC 1, whatever its label says.
 base::Result<KeyPtr> read_key(const std::string& file);
+
+// Go's crypto/tls ignores the key usage of a leaf, but with TLS 1.2 libssl refuses an ECDSA server certificate that lacks digitalSignature.
+// This hides the extension from libssl, without changing the certificate's encoding. Call it before OpenSSL first inspects the extensions.
+void hide_key_usage(X509& leaf);
 
 // What the owner of a certificate may rely on.
 Certificate parse(const X509& certificate);

@@ -8,7 +8,7 @@
 
 namespace io::real::tls {
 
-// DER, or PEM, which is often there instead. Neither who signed the list nor its dates matter, as at etcd.
+// Of all CRLs in the file, in DER or PEM. Fails unless every one can be read. As in etcd, issuers, signatures and dates are ignored.
 base::Result<std::set<std::string>> read_revoked(const std::string& file);
 
 }  // namespace io::real::tls

@@ -2,6 +2,7 @@
 #include "io/tls/secure_network.h"
 
 #include <doctest/doctest.h>
+#include <openssl/x509v3.h>
 
 #include <memory>
 #include <string>
@@ -122,6 +123,22 @@ TEST_CASE("tls: a server is the one that was dialled, or nobody speaks to it") {
   const auto second = test.call(careless);
   CHECK_EQ(test.outcome(*second), "heard");
   CHECK_MESSAGE(second->stream->verified_identity() == "", "a name that nobody has verified is none");
+}
+
+TEST_CASE("tls: an ECDSA certificate without the key usage digitalSignature works with both TLS versions") {
+  for (const bool allows_1_3 : {false, true}) {
+    CAPTURE(allows_1_3);
+    TlsFixture test;
+    const Issued issued = issue({.common_name = "server", .hosts = {"server"}, .is_client = true}, &test.files.authority());
+    const std::unique_ptr<ASN1_BIT_STRING, Free<&ASN1_BIT_STRING_free>> usage(ASN1_BIT_STRING_new());
+    REQUIRE_EQ(ASN1_BIT_STRING_set_bit(usage.get(), 2, 1), 1);  // keyEncipherment
+    REQUIRE_EQ(X509_add1_ext_i2d(issued.certificate.get(), NID_key_usage, usage.get(), 1, X509V3_ADD_REPLACE_EXISTING), 1);
+    REQUIRE_GT(X509_sign(issued.certificate.get(), test.files.authority().key.get(), EVP_sha256()), 0);
+    const Settings both{.own = test.files.write("both", issued), .trusted_ca_file = test.files.ca_file(), .allows_1_3 = allows_1_3};
+    test.serve(both);
+    const auto client = test.call(both);
+    CHECK_EQ(test.outcome(*client), "heard");
+  }
 }
 
 TEST_CASE("tls: without authorities nobody needs a certificate") {

@@ -20,7 +20,7 @@ struct Settings {
   // who are held against the machine's authorities otherwise.
   std::string trusted_ca_file = {};
   bool demands_certificates = false;  // also without a file, and then by the machine's authorities
-  std::string revocation_file = {};   // DER
+  std::string revocation_file = {};   // CRLs in DER or PEM
   Admission admission = {};
   bool checks_callers = false;    // alternative names have to fit the address that a caller has
   bool verifies_dialled = true;   // or anybody may answer

@@ -26,14 +26,6 @@ std::string now_text() {
   return ::gmtime_r(&now, &parts) == nullptr ? "?" : time_text(parts);
 }
 
-std::string validity_text(bool is_over, const X509* certificate) {
-  std::string text = "x509: certificate has expired or is not yet valid";
-  if (certificate == nullptr) return text;
-  return text + ": current time " + now_text() +
-         (is_over ? " is after " + time_text(X509_get0_notAfter(certificate))
-                  : " is before " + time_text(X509_get0_notBefore(certificate)));
-}
-
 }  // namespace
 
 std::string alert_text(int alert) {
@@ -88,20 +80,10 @@ std::string failure_text(const std::string& refusal) {
   return std::string("tls: ") + (text == nullptr ? "unknown error" : text);
 }
 
-Rejection rejection_of(int error, const X509* certificate) {
-  switch (error) {
-    case X509_V_ERR_CERT_HAS_EXPIRED: return {validity_text(true, certificate), X509_V_ERR_CERT_HAS_EXPIRED};
-    case X509_V_ERR_CERT_NOT_YET_VALID: return {validity_text(false, certificate), X509_V_ERR_CERT_HAS_EXPIRED};
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return {"x509: certificate signed by unknown authority", X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY};
-    case X509_V_ERR_INVALID_PURPOSE: return {"x509: certificate specifies an incompatible key usage", X509_V_ERR_CERT_REJECTED};
-    default: return {std::string("x509: ") + X509_verify_cert_error_string(error), X509_V_ERR_CERT_REJECTED};
-  }
+std::string validity_text(bool is_over, const X509& certificate) {
+  return "x509: certificate has expired or is not yet valid: current time " + now_text() +
+         (is_over ? " is after " + time_text(X509_get0_notAfter(&certificate))
+                  : " is before " + time_text(X509_get0_notBefore(&certificate)));
 }
 
 }  // namespace io::real::tls

@@ -13,11 +13,7 @@ std::string alert_text(int alert);
 // Of the last error that OpenSSL noted on this thread. `refusal` is what was wrong with a certificate, if that was it.
 std::string failure_text(const std::string& refusal);
 
-// Why a certificate was not verified, and under which of OpenSSL's reasons the other side learns of it.
-struct Rejection {
-  std::string text;
-  int reason = 0;
-};
-Rejection rejection_of(int error, const X509* certificate);
+// For a certificate that has expired (`is_over`), or is not yet valid.
+std::string validity_text(bool is_over, const X509& certificate);
 
 }  // namespace io::real::tls
