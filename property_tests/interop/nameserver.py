@@ -7,7 +7,7 @@ import sys
 import threading
 
 IN_NAMESPACE = 'LOCKSTEP_TEST_NETWORK'  # set: nobody outside hears this process
-A, SRV = 1, 33
+A, PTR, SRV = 1, 12, 33
 NO_SUCH_NAME = 3
 
 
@@ -37,11 +37,13 @@ def encoded(name: str) -> bytes:
 
 
 class NameServer:
-    """`hosts` has addresses by name, `services` has (port, target) by name. Questions for `silent` names are not answered."""
+    """`hosts` has addresses by name, `services` has (port, target) by name, `pointers` has PTR targets by name. Questions for `silent`
+    names are not answered."""
 
     def __init__(self) -> None:
         self.hosts: dict[str, str] = {}
         self.services: dict[str, list[tuple[int, str]]] = {}
+        self.pointers: dict[str, list[str]] = {}
         self.silent: set[str] = set()
         self.asked: list[str] = []
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -70,7 +72,9 @@ class NameServer:
             records = [socket.inet_aton(self.hosts[name])]
         if kind == SRV:
             records = [struct.pack('!HHH', 0, 0, port) + encoded(target) for port, target in self.services.get(name, [])]
-        is_known = name in self.hosts or name in self.services
+        if kind == PTR:
+            records = [encoded(target) for target in self.pointers.get(name, [])]
+        is_known = name in self.hosts or name in self.services or name in self.pointers
         header = question[:2] + struct.pack('!HHHHH', 0x8180 | (0 if is_known else NO_SUCH_NAME), 1, len(records), 0, 0)
         answers = b''.join(b'\xc0\x0c' + struct.pack('!HHIH', kind, 1, 1, len(data)) + data for data in records)
         return header + question[12:at + 5] + answers
