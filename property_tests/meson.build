@@ -87,6 +87,11 @@ test('lease_clients', python, args: [files('interop/lease_test.py'), lockstepd_e
 test('lock_clients', python, args: [files('interop/lock_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('mirror', python, args: [files('interop/mirror_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
 test('tls_clients', python, args: [files('interop/tls_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
+foreach name : ['certificate', 'peer_names']
+  script = [files('interop' / name + '_test.py'), lockstepd_exe]
+  test(name, python, args: script, suite: 'process', timeout: 300)
+  test(name + '_etcd', python, args: script + [meson.project_source_root() / 'build/etcd-3.7/etcd'], suite: 'long', timeout: 900)
+endforeach
 test('auth_clients', python, args: [files('interop/auth_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('alarm', python, args: [files('interop/alarm_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('room', python, args: [files('interop/room_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
