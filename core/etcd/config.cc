@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <string_view>
+#include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/url.h"
+#include "core/base/utf8.h"
 
 namespace etcd {
 
@@ -44,6 +47,21 @@ base::Status validate_request_size(const ServerConfig& config) {
                  std::to_string(request_bytes_max));
 }
 
+// Names and URLs enter the log as protobuf strings, which no member can parse unless they are UTF-8.
+base::Status validate_texts(const ServerConfig& config) {
+  std::vector<std::pair<std::string_view, std::string_view>> texts = {{"--name", config.name}};
+  for (const std::string& url : config.advertise_client_urls) texts.emplace_back("--advertise-client-urls", url);
+  for (const std::string& url : config.initial_advertise_peer_urls) texts.emplace_back("--initial-advertise-peer-urls", url);
+  for (const InitialMember& member : config.initial_cluster) {
+    texts.emplace_back("--initial-cluster", member.name);
+    for (const std::string& url : member.peer_urls) texts.emplace_back("--initial-cluster", url);
+  }
+  for (const auto& [flag, text] : texts) {
+    if (!base::is_utf8(text)) return invalid(std::string(flag) + " is not valid UTF-8: \"" + base::to_valid_utf8(text) + "\"; write it in UTF-8");
+  }
+  return {};
+}
+
 const InitialMember* find_self(const ServerConfig& config) {
   const auto found = std::find_if(config.initial_cluster.begin(), config.initial_cluster.end(),
                                   [&config](const InitialMember& member) { return member.name == config.name; });
@@ -62,6 +80,7 @@ base::Result<io::Address> peer_address(const std::string& url) {
 }
 
 base::Status validate_bootstrap(const ServerConfig& config) {
+  if (base::Status texts = validate_texts(config); !texts) return texts;  // discovery may have replaced the initial cluster
   std::set<std::string> urls;
   for (const InitialMember& member : config.initial_cluster) {
     for (const std::string& url : member.peer_urls) {
@@ -91,6 +110,7 @@ base::Status validate(const ServerConfig& config) {
   if (config.name.empty()) return invalid("--name must not be empty");
   if (config.listen_client.empty()) return invalid("--listen-client-urls must name at least one URL");
   if (config.advertise_client_urls.empty()) return invalid("--advertise-client-urls must name at least one URL");
+  if (base::Status texts = validate_texts(config); !texts) return texts;
   if (base::Status size = validate_request_size(config); !size) return size;
   return validate_timing(config);
 }

@@ -26,6 +26,15 @@ TEST_CASE("a member with a log is not asked about the initial cluster") {
   CHECK(!validate_bootstrap(config).has_value());
 }
 
+TEST_CASE("names and URLs must be UTF-8, also those that discovery has found") {
+  ServerConfig config = good();
+  config.name = "z\xFCrich";
+  CHECK(validate(config).error().detail.starts_with("--name is not valid UTF-8"));
+  config = good();
+  config.initial_cluster.push_back({"other", {"http://z\xFCrich:2380"}});
+  CHECK(validate_bootstrap(config).error().detail.starts_with("--initial-cluster is not valid UTF-8"));
+}
+
 TEST_CASE("a request may wait five seconds and two election timeouts") {  // behaviour reference §9
   CHECK(good().request_timeout() == std::chrono::seconds(7));
 }
