@@ -46,7 +46,7 @@ constexpr std::array<std::string_view, 2> kOfHttp2 = {"ECDHE-RSA-AES128-GCM-SHA2
 
 }  // namespace
 
-base::Result<std::string> parse_suites(std::string_view names) {
+base::Result<std::string> parse_suites(std::string_view names, bool needs_http2) {
   std::string list;
   bool serves_http2 = false;
   while (!names.empty()) {
@@ -59,7 +59,7 @@ base::Result<std::string> parse_suites(std::string_view names) {
     serves_http2 = serves_http2 || std::find(kOfHttp2.begin(), kOfHttp2.end(), suite->ours) != kOfHttp2.end();
     (list += list.empty() ? "" : ":") += suite->ours;
   }
-  if (serves_http2) return list;
+  if (serves_http2 || !needs_http2) return list;
   return base::fail(
       base::Code::invalid,
       "HTTP/2 needs one of the cipher suites TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 and TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");

@@ -9,6 +9,7 @@
 namespace io::real::tls {
 
 // A list with commas, as OpenSSL writes it. Names of TLS 1.3 and of suites that OpenSSL no longer has are taken, and have no effect.
-base::Result<std::string> parse_suites(std::string_view names);
+// With `needs_http2`, one of the suites that HTTP/2 prescribes must be among them. Without it the result may be empty.
+base::Result<std::string> parse_suites(std::string_view names, bool needs_http2 = true);
 
 }  // namespace io::real::tls
