@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/lockstepd/small_file.h"
 #include "apps/lockstepd/values.h"
 #include "core/etcd/auth/jwt.h"
 #include "core/etcd/auth/no_tokens.h"
 #include "core/etcd/auth/passwords.h"
-#include "io/real/tls/file_bytes.h"
 
 namespace lockstepd {
 namespace {
@@ -20,8 +20,8 @@ tl::unexpected<Refusal> bad_auth(const std::string& why) {
 
 Parsed<etcd::JwtKeyFile> read_key_file(const std::string& name) {
   if (name.empty()) return etcd::JwtKeyFile{};
-  base::Result<std::string> bytes = io::real::tls::read_bytes(name);
-  if (!bytes) return bad_auth(bytes.error().detail);
+  base::Result<std::string> bytes = read_small_file(name);
+  if (!bytes) return bad_auth("read " + name + ": " + bytes.error().detail);
   return etcd::JwtKeyFile{name, std::move(*bytes)};
 }
 

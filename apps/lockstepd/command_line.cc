@@ -8,7 +8,6 @@
 #include <optional>
 #include <utility>
 
-#include "apps/lockstepd/renamed_flags.h"
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
 
@@ -95,9 +94,8 @@ Parsed<std::vector<std::pair<const Flag*, std::string>>> run_cxxopts(const std::
 
 using Variables = std::map<std::string, std::string, std::less<>>;
 
-// ETCD_EXPERIMENTAL_…, which set what other variables set since.
-void rename(Variables& ours, std::vector<std::string>& warnings) {
-  Variables renamed;
+// ETCD_EXPERIMENTAL_…, which set what other variables set since. etcd ignores them, so they yield to their successors and never end the start.
+void add_renamed(Variables& ours, Settings& settings) {
   for (auto next = ours.begin(); next != ours.end();) {
     std::string name = lower(next->first.substr(std::string_view("ETCD_").size()));
     std::replace(name.begin(), name.end(), '_', '-');
@@ -106,15 +104,9 @@ void rename(Variables& ours, std::vector<std::string>& warnings) {
       ++next;
       continue;
     }
-    const std::string variable = variable_of(*successor->flag);
-    warnings.push_back("environment variable " + next->first + " is called " + variable + " since etcd 3.6");
-    const auto [known, is_new] = renamed.emplace(variable, successor->value_of(next->second));
-    if (!is_new) known->second = add_value(*successor->flag, known->second, successor->value_of(next->second));
+    const std::string ignored = add_renamed_value(settings, *successor, next->second, Origin::environment);
+    settings.warnings.push_back("environment variable " + next->first + " is called " + variable_of(*successor->flag) + " since etcd 3.6" + ignored);
     next = ours.erase(next);
-  }
-  for (const auto& [variable, value] : renamed) {
-    const auto [known, is_new] = ours.emplace(variable, value);
-    if (!is_new && variable == "ETCD_FEATURE_GATES") known->second = value + "," + known->second;
   }
 }
 
@@ -128,6 +120,16 @@ std::string_view Settings::get(std::string_view flag) const {
   return known->fallback;
 }
 
+std::vector<std::string> Settings::list(std::string_view flag) const {
+  if (const auto found = lists.find(flag); found != lists.end()) return found->second;
+  const std::string_view text = get(flag);
+  std::vector<std::string> items;
+  for (std::size_t begin = 0; !text.empty() && begin <= text.size(); begin += items.back().size() + 1) {
+    items.emplace_back(text.substr(begin, text.find(',', begin) - begin));
+  }
+  return items;
+}
+
 Parsed<Settings> parse_arguments(std::span<const std::string> arguments) {
   const Parsed<Normalised> normalised = normalise(arguments);
   if (!normalised) return tl::unexpected(normalised.error());
@@ -139,14 +141,27 @@ Parsed<Settings> parse_arguments(std::span<const std::string> arguments) {
   }
   Parsed<std::vector<std::pair<const Flag*, std::string>>> values = run_cxxopts(normalised->arguments);
   if (!values) return tl::unexpected(values.error());
+  const bool has_file = std::any_of(values->begin(), values->end(),
+                                    [](const auto& one) { return one.first == find_flag("config-file") && !one.second.empty(); });
   for (auto& [flag, value] : *values) {
     ASSERT(flag != nullptr);
+    if (has_file && flag->kind == Kind::level) value.clear();  // etcd checks it only where it uses it
     Parsed<std::string> checked = check_value(*flag, std::move(value), Origin::command_line);
     if (!checked) return tl::unexpected(checked.error());
     const auto [known, is_new] = settings.values.try_emplace(std::string(flag->name), *checked);
     if (!is_new) known->second = add_value(*flag, std::move(known->second), std::move(*checked));
   }
   return settings;
+}
+
+std::string add_renamed_value(Settings& settings, const Successor& successor, const std::string& value, Origin origin) {
+  const Flag& flag = *successor.flag;
+  const Parsed<std::string> checked = check_value(flag, successor.value_of(value), origin);
+  if (!checked) return ", and is ignored: " + checked.error().text;
+  const auto [known, is_new] = settings.values.try_emplace(std::string(flag.name), *checked);
+  if (!is_new && flag.kind != Kind::gates) return ", and is ignored, since that is set too";
+  if (!is_new) known->second = add_value(flag, *checked, known->second);
+  return "";
 }
 
 Parsed<Settings> add_environment(Settings settings, std::span<const std::string> environment) {
@@ -158,18 +173,23 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
       ours[line.substr(0, equals)] = line.substr(equals + 1);
     }
   }
-  rename(ours, settings.warnings);
+  if (settings.get("config-file").empty() && ours.contains("ETCD_CONFIG_FILE")) settings.values["config-file"] = ours["ETCD_CONFIG_FILE"];
+  const bool has_file = !settings.get("config-file").empty();
   for (const Flag& flag : all_flags()) {
     const auto found = ours.find(variable_of(flag));
     if (found == ours.end()) continue;
     const auto [variable, value] = *found;
     ours.erase(found);
-    if (flag.name == "version") {
-      settings.warnings.push_back("environment variable ETCD_VERSION is not a setting, ignored");
+    if (flag.name == "version" || flag.name == "help") {
+      settings.warnings.push_back("environment variable " + variable + " is not a setting, ignored");
       continue;
     }
     if (flag.support == Support::obsolete) {
       settings.warnings.push_back("environment variable " + variable + " is no longer supported, ignored");
+      continue;
+    }
+    if (has_file && flag.name != "check") {
+      settings.values.try_emplace(std::string(flag.name), value);
       continue;
     }
     if (settings.is_set(flag.name)) {
@@ -180,6 +200,7 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
     if (!checked) return tl::unexpected(checked.error());
     settings.values[std::string(flag.name)] = std::move(*checked);
   }
+  add_renamed(ours, settings);
   ours.erase("ETCD_UNSUPPORTED_ARCH");  // there is no architecture that we refuse
   for (const auto& [variable, value] : ours) {
     settings.warnings.push_back("unrecognized environment variable " + variable + "=" + value);

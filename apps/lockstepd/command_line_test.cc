@@ -168,6 +168,23 @@ TEST_CASE("a bad variable is refused by its name") {
   CHECK(bad.error().text.find("ETCD_HEARTBEAT_INTERVAL") != std::string::npos);
 }
 
+TEST_CASE("variables that etcd ignores do not end the start") {
+  const auto renamed = with_environment({"--max-learners=2", "--feature-gates=InitialCorruptCheck=false"},
+                                        {"ETCD_EXPERIMENTAL_MAX_LEARNERS=3", "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true",
+                                         "ETCD_EXPERIMENTAL_MEMORY_MLOCK=maybe", "ETCD_HELP=me"});
+  REQUIRE(renamed.has_value());
+  CHECK(renamed->get("max-learners") == "2");
+  CHECK(renamed->get("feature-gates") == "InitialCorruptCheck=true,InitialCorruptCheck=false");
+  CHECK_FALSE(renamed->is_set("memory-mlock"));
+  CHECK(renamed->warnings.size() == 4);
+  const auto by_flag = with_environment({"--config-file=a", "--name=a"}, {"ETCD_CONFIG_FILE=b", "ETCD_NAME=b", "ETCD_MAX_WALS=many"});
+  REQUIRE(by_flag.has_value());
+  CHECK(by_flag->get("config-file") == "a");
+  const auto by_variable = with_environment({"--name=a"}, {"ETCD_CONFIG_FILE=b", "ETCD_NAME=b"});
+  REQUIRE(by_variable.has_value());
+  CHECK(by_variable->get("config-file") == "b");
+}
+
 TEST_CASE("flags and variables of earlier versions mean what their successors mean") {
   const auto settings = with_environment({"--experimental-max-learners", "3", "-experimental-initial-corrupt-check", "--experimental-memory-mlock=false"},
                                          {"ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT=7"});

@@ -11,8 +11,8 @@ namespace lockstepd {
 
 // The settings of the file at `path`. A value that its flag would not take is refused, with file and line; an unknown key is a warning.
 //
-// Read more kindly than etcd does: `yes` is true, "100" is a number, `10s` a duration, and a list may stand where commas are wanted. A duration
-// without a unit counts nanoseconds, as in etcd.
+// A file that etcd reads has the same meaning here, unless that meaning would drop a TLS restriction by accident: then it is refused. Beyond
+// etcd, "100" is a number, `10s` a duration, and a list may stand where commas are wanted. A duration without a unit counts nanoseconds.
 Parsed<Settings> read_config_file(const std::string& path);
 // Likewise what was read of it.
 Parsed<Settings> parse_config(std::string_view bytes, const std::string& path);

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "apps/lockstepd/options.h"
 
@@ -85,14 +86,10 @@ TEST_CASE("the same file, as others would have typed or saved it") {
       changed(clean, ": ", ":\t"),
       changed(clean, ": ", ":   "),
       changed(clean, ": ", " : "),
-      changed(clean, ": ", ":\xC2\xA0"),
       changed(clean, "  ", "\t"),
       changed(clean, "  ", "        "),
       changed(clean, ": first", ": 'first'"),
       changed(clean, ": first", ": \"first\""),
-      changed(clean, ": first",
-              ": \xE2\x80\x9C"
-              "first\xE2\x80\x9D"),
       changed(clean, ": true", ": True"),
       changed(clean, ": true", ": yes"),
       changed(clean, ": true", ": on"),
@@ -110,6 +107,7 @@ TEST_CASE("the same file, as others would have typed or saved it") {
       changed(clean, "peer-transport", "Peer-Transport"),
       "---\n" + clean + "...\n",
       clean + "wal-dir:\ncors: ''\nclient-transport-security:\n",
+      clean + "client-transport-security: {cert-file:, key-file:}\n",
       clean.substr(0, clean.size() - 1),
       as_utf16(clean, true, true),
       as_utf16(clean, false, true),
@@ -152,13 +150,30 @@ TEST_CASE("what cannot be read is refused by its line") {
       {"data-dir: a\nname: 'first\nlog-level: info\n", "f.yml:2: a quote begins here that does not end"},
       {"name: \"first\nlog-level: \\\"info\n", "f.yml:1: a quote begins here that does not end"},
       {"name: \"first\" member\n", "f.yml:1"},
-      {"a: 1\n---\nb: 2\n", "f.yml:3: another document begins here"},
+      {"a: 1\n---\nclient-transport-security: {client-cert-auth: true}\n", "f.yml:3: another document begins here"},
+      {"  name: a\npeer-transport-security:\n  trusted-ca-file: ca\n", "f.yml:2: another document begins here"},
+      {R"({"name": "a"}, "client-transport-security": {"client-cert-auth": true}})", "f.yml:1: another document begins here"},
+      {"peer-transport-security: {trusted-ca-file: ca}\npeer-transport-security: {cert-file: c}\n",
+       "f.yml:1: trusted-ca-file has no effect, since line 2 replaces all of peer-transport-security; join the two maps"},
+      {"peer-transport-security:\n  allowed-cn: Doe, John\n", "f.yml:2: allowed-cn could be one name or several"},
+      {"ClientTLSInfo: {AllowedCN: a}\n", "f.yml:1: AllowedCN is not supported"},
+      {"a: &a {<<: *a}\n", "f.yml:1: the anchor &a contains itself"},
+      {"name: *a\n", "f.yml:1: *a needs an anchor &a before it"},
+      {"name: a\n<<: b\n", "f.yml:2: << needs a map, or a list of maps"},
+      {"data-dir: \"a\\0b\"\n", "f.yml:1: invalid value for data-dir: it contains a NUL character"},
+      {"name: a\ndata-dir: \x01\n", "f.yml:2: control characters are not allowed"},
+      {"name: \"\\ud83d\"\n", "f.yml:1: found invalid Unicode character escape code"},
+      {"name: \xED\xA0\xBD\n", "f.yml:1: this is not text in UTF-8"},
+      {"max-txn-ops: 1.5\n", "f.yml:1: invalid value \"1.5\""},
+      {"max-txn-ops: 1e20\n", "f.yml:1: invalid value \"1e20\""},
+      {"quota-backend-bytes: -inf\n", "f.yml:1: invalid value \"-inf\""},
       {"peer-transport-security:\n  cert-file: a\n\tkey-file: b\n", "indent with spaces alone"},
       {"name: caf\xE9\n", "f.yml:1: this is not text in UTF-8; save the file as UTF-8"},
       {std::string_view("name: a\nb\0c", 11), "f.yml:2: this is not text"},
       {"listen-peer-urls: ftp://a:1\n", "f.yml:1: invalid value"},
       {"a: &a [*a, *a]\n", "f.yml:1"},
       {"```yaml\nname: a\n```\n", "take out what the page around it has left"},
+      {"{\n  // the name\n  \"name\": \"a\"\n}\n", "begin a comment with #"},
       {"- name: a\n", "f.yml:1: these are no settings"},
   };
   for (const Case& c : cases) {
@@ -179,6 +194,90 @@ TEST_CASE("references that would make a file endless are refused") {
     text += "]\n";
   }
   CHECK(said_by(text).find("this is too much for a configuration") != std::string::npos);
+}
+
+TEST_CASE("files that would take much time or memory are refused") {
+  const auto times = [](std::size_t count, std::string_view part) {
+    std::string text;
+    while (count-- > 0) text += part;
+    return text;
+  };
+  std::string chain = "a0: &a0 x\n";
+  for (int i = 1; i < 200; ++i) chain += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [*a" + std::to_string(i - 1) + "]\n";
+  const std::string large(100'000, 'x');
+  const std::string texts[] = {
+      times(100'000, "["),
+      times(100'000, "- "),
+      times(50'000, "{a: "),
+      chain,
+      "a: &a " + large + "\nlog-outputs: [" + times(1000, "*a,") + "]\n",
+      "a: &a {" + times(300, "b: 1,") + "}\n" + times(300, "<<: *a\n"),
+      "%TAG !e! " + large + "\n---\na: [" + times(1000, "!e!a b,") + "]\n",
+      times(1000, "%TAG !e! a\n"),
+  };
+  for (const std::string& text : texts) CHECK(said_by(text).find("this is too much for a configuration") != std::string::npos);
+  CHECK(said_by("host-whitelist: " + times(1001, "a,") + "\n").ends_with("it has more than 1000 items"));
+}
+
+TEST_CASE("what follows the first document is ignored with a warning, as etcd ignores it") {
+  for (const std::string_view text : {"{\"name\": \"a\"},\n", "name: a\n---\nname: b\n", "name: a\n---\n---\n[\n", "{name: a}}"}) {
+    CAPTURE(text);
+    CHECK_EQ(said_by(text), "--name=a ");
+    CHECK(warnings_of(text).find("only the first one is read") != std::string::npos);
+  }
+  CHECK(parse_config("name: a\n---\nname: b\n", "f.yml")->has_unknown_keys);
+  CHECK_EQ(warnings_of("name: a\n---\n# nothing\n---\n"), "");
+}
+
+TEST_CASE("typographic characters are replaced only where they stand for syntax, and with a warning") {
+  const std::string clean(kClean);
+  for (const std::string& variant : {changed(clean, ": ", ":\u00A0"), changed(clean, ": first", ": \u201Cfirst\u201D"),
+                                     changed(clean, "  ", "\u00A0\u00A0"), changed(clean, "first\n", "first\u200B\n")}) {
+    CAPTURE(variant);
+    CHECK_EQ(said_by(variant), said_by(kClean));
+    CHECK_EQ(warnings_of(variant), "f.yml has typographic quotes or special spaces; all of them are read as ASCII, also within values\n");
+  }
+  CHECK_EQ(said_by("name: O\u2019Brien\u00A0Ltd\n"), "--name=O\u2019Brien\u00A0Ltd ");
+  CHECK_EQ(said_by("name: \"\u201Ca\u201D\"\n"), "--name=\u201Ca\u201D ");
+  CHECK_EQ(said_by("name: |-\n  a\n  \tb\n"), "--name=a\n\tb ");
+}
+
+TEST_CASE("JSON's surrogate pairs are one character") {
+  CHECK_EQ(said_by(R"({"name": "\ud83d\uDE00 \\ud83d\\ude00"})"), "--name=\U0001F600 \\ud83d\\ude00 ");
+  CHECK_EQ(said_by(R"(name: '\ud83d\ude00')"), R"(--name=\ud83d\ude00 )");
+}
+
+TEST_CASE("merge keys bring TLS settings, and a warning names those that are replaced") {
+  const std::string merged = "x-tls: &tls {client-cert-auth: true}\nclient-transport-security: {<<: *tls, cert-file: c}\n";
+  CHECK_EQ(said_by(merged), "--cert-file=c --client-cert-auth=true ");
+  CHECK_EQ(warnings_of(merged), "");
+  CHECK(parse_config("x-tls: &unused {client-cert-auth: true}\n", "f.yml")->has_unknown_keys);
+  CHECK_EQ(warnings_of("<<: {client-transport-security: {client-cert-auth: true}}\nclient-transport-security: {cert-file: c}\n"),
+           "f.yml:1: client-cert-auth has no effect, since line 2 replaces all of client-transport-security\n");
+  CHECK_EQ(warnings_of("name: a\n<<: {name: b}\n"), "f.yml:2: name is merged by a later <<, and this value counts, not that of line 1\n");
+  CHECK_EQ(said_by("PeerTLSInfo: {CRLFile: revoked, AllowedCN: ''}\n"), "--peer-crl-file=revoked ");
+}
+
+TEST_CASE("lists keep their items whole") {
+  using Items = std::vector<std::string>;
+  const auto options_of = [](const std::string& text) { return make_options(*parse_config(text, "f.yml"), ""); };
+  const std::string peers = "peer-transport-security:\n  cert-file: c\n  key-file: k\n  ";
+  CHECK_EQ(options_of(peers + "allowed-cn: ['Doe, John', Roe]")->tls.members->admission.common_names, Items{"Doe, John", "Roe"});
+  CHECK_EQ(options_of(peers + "allowed-cn: ['']")->tls.members->admission.common_names, Items{""});
+  CHECK_EQ(options_of(peers + "allowed-cn:\n  -\n")->tls.members->admission.common_names, Items{""});
+  CHECK_EQ(options_of(peers + "allowed-hostname: ['a,b']")->tls.members->admission.host_names, Items{"a,b"});
+  CHECK_EQ(options_of("host-whitelist: ['a,*', 'b,']")->config.host_whitelist, Items{"a,*", "b,"});
+  CHECK_EQ(options_of("log-outputs: ['a,b.log']")->log.outputs, Items{"a,b.log"});
+  CHECK_FALSE(options_of("cipher-suites: ['TLS_RSA_WITH_AES_128_CBC_SHA,TLS_RSA_WITH_AES_256_CBC_SHA']").has_value());
+  CHECK_FALSE(options_of("discovery-config: {token: t, client: {endpoints: ['a,b:1']}}").has_value());
+}
+
+TEST_CASE("values that etcd ignores or replaces in a file") {
+  CHECK_EQ(said_by("max-learners: 2\nexperimental-max-learners: 3\nexperimental-memory-mlock: maybe\n"), "--max-learners=2 ");
+  CHECK_EQ(said_by("v2-deprecation: not-yet\nself-signed-cert-validity: 0\n"), "--self-signed-cert-validity=1 ");
+  CHECK_EQ(said_by("auth-token: ''\ndata-dir: ''\n"), "--auth-token= ");
+  CHECK(make_options(*parse_config("discovery-srv: a.invalid\ninitial-cluster: default=http://localhost:2380\n", "f.yml"), "")
+            ->discovery.dns);
 }
 
 TEST_CASE("an unknown key is passed over, and told with what was probably meant") {

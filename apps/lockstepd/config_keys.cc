@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -60,6 +61,16 @@ constexpr Key kKeys[] = {
     {kDiscoveryUser, "password", "discovery-password"},
     {kSockets, "reuse-port", "socket-reuse-port"},
     {kSockets, "reuse-address", "socket-reuse-address"},
+};
+
+// etcd also fills the fields of its Go structs by their names. That is the only way to name a CRL in its file.
+constexpr Key kGoKeys[] = {
+    {"clienttlsinfo", "crlfile", "client-crl-file"},
+    {"clienttlsinfo", "allowedcn", "client-cert-allowed-cn"},
+    {"clienttlsinfo", "allowedhostname", "client-cert-allowed-hostname"},
+    {"peertlsinfo", "crlfile", "peer-crl-file"},
+    {"peertlsinfo", "allowedcn", "peer-cert-allowed-cn"},
+    {"peertlsinfo", "allowedhostname", "peer-cert-allowed-hostname"},
 };
 
 // etcd's own sample file still has some of them.
@@ -122,13 +133,20 @@ const Flag* flag_of_key(std::string_view section, std::string_view key) {
     const Flag* const flag = find_flag(name);
     return flag == nullptr || has_no_key(*flag) ? nullptr : flag;
   }
-  const auto* const found =
-      std::find_if(std::begin(kKeys), std::end(kKeys), [&](const Key& one) { return one.section == lower(section) && one.name == name; });
-  return found == std::end(kKeys) ? nullptr : find_flag(found->flag);
+  const std::string path = lower(section);
+  for (const Key& key_in_map : is_go_section(path) ? std::span<const Key>(kGoKeys) : kKeys) {
+    if (key_in_map.section == path && key_in_map.name == name) return find_flag(key_in_map.flag);
+  }
+  return nullptr;
 }
 
 bool is_section(std::string_view path) {
-  return std::any_of(std::begin(kKeys), std::end(kKeys), [name = lower(path)](const Key& key) { return key.section == name; });
+  return is_go_section(path) ||
+         std::any_of(std::begin(kKeys), std::end(kKeys), [name = lower(path)](const Key& key) { return key.section == name; });
+}
+
+bool is_go_section(std::string_view path) {
+  return std::any_of(std::begin(kGoKeys), std::end(kGoKeys), [name = lower(path)](const Key& key) { return key.section == name; });
 }
 
 bool is_obsolete_key(std::string_view section, std::string_view key) {

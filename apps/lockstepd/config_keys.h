@@ -22,6 +22,8 @@ namespace lockstepd {
 const Flag* flag_of_key(std::string_view section, std::string_view key);
 // Whether a map has this path.
 bool is_section(std::string_view path);
+// ClientTLSInfo and PeerTLSInfo. A value there is never a list.
+bool is_go_section(std::string_view path);
 // Earlier versions of etcd had it, and this one passes over it.
 bool is_obsolete_key(std::string_view section, std::string_view key);
 

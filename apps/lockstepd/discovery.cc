@@ -16,7 +16,7 @@ Discovery::Discovery(const DiscoveryOptions& options, io::real::RealWorld& world
 base::Status Discovery::secure() {
   if (!options_.registry_tls) return {};
   auto credentials = std::make_shared<io::real::tls::Credentials>(*options_.registry_tls);
-  if (base::Status checked = credentials->check(); !checked) return checked;
+  if (base::Status checked = credentials->check(); !checked && !options_.has_log) return checked;
   network_.secure_clients(std::move(credentials));
   return {};
 }

@@ -7,6 +7,7 @@
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
 #include "core/base/url.h"
+#include "core/base/utf8.h"
 #include "io/address.h"
 
 namespace lockstepd {
@@ -16,6 +17,10 @@ tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode:
 
 // With a scheme or without: then TLS is spoken if any flag says something of it.
 Parsed<io::Address> endpoint_of(std::string_view text, bool has_tls) {
+  if (text.find(',') != std::string_view::npos && !text.starts_with("unix")) {
+    return no_discovery("--discovery-endpoints: \"" + std::string(text) +
+                        "\" is one item of the list; write each endpoint as an item of its own");
+  }
   const bool has_scheme = text.find("://") != std::string_view::npos;
   const base::Result<base::Url> url = base::parse_url(has_scheme ? std::string(text) : "http://" + std::string(text));
   if (!url) return no_discovery("--discovery-endpoints: " + url.error().detail);
@@ -28,16 +33,14 @@ Parsed<io::Address> endpoint_of(std::string_view text, bool has_tls) {
   return io::Address{url->host, url->port, is_secure ? io::Security::clients : io::Security::none};
 }
 
-Parsed<std::vector<io::Address>> endpoints_of(std::string_view text, bool has_tls) {
+Parsed<std::vector<io::Address>> endpoints_of(const std::vector<std::string>& items, bool has_tls) {
   std::vector<io::Address> endpoints;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    const std::string_view one = without_blanks(text.substr(begin, end - begin));
+  for (const std::string& item : items) {
+    const std::string_view one = without_blanks(item);
     if (one.empty()) return no_discovery("--discovery-endpoints must not contain empty endpoints");
     Parsed<io::Address> endpoint = endpoint_of(one, has_tls);
     if (!endpoint) return tl::unexpected(endpoint.error());
     if (std::find(endpoints.begin(), endpoints.end(), *endpoint) == endpoints.end()) endpoints.push_back(std::move(*endpoint));
-    begin = end + 1;
   }
   return endpoints;
 }
@@ -63,9 +66,12 @@ Parsed<std::optional<io::real::tls::Settings>> tls_of(const Settings& settings) 
 }
 
 Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std::string>& warnings) {
+  for (const std::string_view flag : {"discovery-user", "discovery-password"}) {
+    if (!base::is_utf8(settings.get(flag))) return no_discovery("--" + std::string(flag) + " is not valid UTF-8");
+  }
   Parsed<std::optional<io::real::tls::Settings>> tls = tls_of(settings);
   if (!tls) return tl::unexpected(tls.error());
-  Parsed<std::vector<io::Address>> endpoints = endpoints_of(settings.get("discovery-endpoints"), tls->has_value());
+  Parsed<std::vector<io::Address>> endpoints = endpoints_of(settings.list("discovery-endpoints"), tls->has_value());
   if (!endpoints) return tl::unexpected(endpoints.error());
   DiscoveryOptions options;
   const bool is_secure =
@@ -88,7 +94,7 @@ Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std
 
 }  // namespace
 
-Parsed<DiscoveryOptions> read_discovery(const Settings& settings, std::vector<std::string>& warnings) {
+Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, std::vector<std::string>& warnings) {
   const std::string_view fallback = settings.get("discovery-fallback");
   if (fallback == "proxy") return no_discovery("v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
   if (!fallback.empty() && fallback != "exit") {
@@ -96,7 +102,9 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, std::vector<st
   }
   const bool has_endpoints = !settings.get("discovery-endpoints").empty();
   const bool has_dns = !settings.get("discovery-srv").empty();
-  const bool has_cluster = !settings.get("initial-cluster").empty();
+  // In a file, etcd cannot tell the default from a key that is not there.
+  const std::string_view cluster = settings.get("initial-cluster");
+  const bool has_cluster = !cluster.empty() && (settings.file.empty() || cluster != kDefaultInitialCluster);
   if (int{has_endpoints} + int{has_dns} + int{has_cluster} > 1) {
     return no_discovery(
         "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"");
@@ -104,10 +112,19 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, std::vector<st
   if (settings.get("discovery-token").empty() == has_endpoints) {
     return no_discovery("both --discovery-token and --discovery-endpoints must be set");
   }
-  if (has_endpoints) return read_register(settings, warnings);
+  if (has_endpoints) {
+    Parsed<DiscoveryOptions> options = read_register(settings, warnings);
+    if (options) options->has_log = has_log;
+    return options;
+  }
   DiscoveryOptions options;
   const std::string_view service = settings.get("discovery-srv-name");
-  if (!service.empty() && !has_dns) return no_discovery("--discovery-srv-name needs --discovery-srv, which names the domain");
+  if (!service.empty() && !has_dns) {
+    // Without either, the member would begin a cluster of its own instead of the one that was meant.
+    if (cluster.empty() && !has_log && settings.file.empty())
+      return no_discovery("--discovery-srv-name needs --discovery-srv, which names the domain");
+    warnings.emplace_back("--discovery-srv-name has no effect without --discovery-srv");
+  }
   if (has_dns) options.dns = DnsDiscovery{std::string(settings.get("discovery-srv")), std::string(service)};
   return options;
 }

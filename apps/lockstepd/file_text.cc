@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/base/utf8.h"
+
 namespace lockstepd {
 namespace {
 
@@ -15,17 +17,10 @@ unsigned byte_at(std::string_view text, std::size_t at) { return at < text.size(
 // Takes one character from the front of UTF-8. kNoCharacter: that is none.
 char32_t take_utf8(std::string_view& text) {
   const unsigned first = byte_at(text, 0);
-  const std::size_t size = first < 0x80                     ? 1
-                           : first >= 0xC2 && first <= 0xDF ? 2
-                           : first >= 0xE0 && first <= 0xEF ? 3
-                           : first >= 0xF0 && first <= 0xF4 ? 4
-                                                            : 0;
-  if (size == 0 || text.size() < size) return kNoCharacter;
+  const std::size_t size = base::utf8_length(text);
+  if (size == 0) return kNoCharacter;
   char32_t character = size == 1 ? first : first & (0xFFU >> (size + 1));
-  for (std::size_t i = 1; i < size; ++i) {
-    if (byte_at(text, i) >> 6U != 2) return kNoCharacter;
-    character = character << 6U | (byte_at(text, i) & 0x3FU);
-  }
+  for (std::size_t i = 1; i < size; ++i) character = character << 6U | (byte_at(text, i) & 0x3FU);
   text.remove_prefix(size);
   return character;
 }
@@ -63,24 +58,6 @@ void append(std::string& out, char32_t character) {
   }
 }
 
-// What stands for it in a file of settings; kNoCharacter: nothing.
-char32_t plain(char32_t character) {
-  switch (character) {
-    case 0x00A0:
-    case 0x2007:
-    case 0x202F: return ' ';
-    case 0x2018:
-    case 0x2019:
-    case 0x201A: return '\'';
-    case 0x201C:
-    case 0x201D:
-    case 0x201E: return '"';
-    case 0x200B:
-    case 0xFEFF: return kNoCharacter;
-    default: return character;
-  }
-}
-
 }  // namespace
 
 base::Result<std::string> clean_text(std::string_view bytes) {
@@ -96,8 +73,8 @@ base::Result<std::string> clean_text(std::string_view bytes) {
       return base::fail(base::Code::invalid, "line " + std::to_string(line) + ": this is not text in UTF-8; save the file as UTF-8");
     }
     const bool is_second_half = std::exchange(is_behind_return, character == '\r') && character == '\n';
-    if (is_second_half) continue;
-    if (const char32_t kept = plain(character); kept != kNoCharacter) append(out, kept == '\r' ? '\n' : kept);
+    const bool is_byte_order_mark = character == 0xFEFF && out.empty();
+    if (!is_second_half && !is_byte_order_mark) append(out, character == '\r' ? '\n' : character);
   }
   return out;
 }

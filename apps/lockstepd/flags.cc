@@ -242,6 +242,13 @@ std::string add_value(const Flag& flag, std::string earlier, std::string value) 
 Parsed<std::string> check_value(const Flag& flag, std::string value, Origin origin) {
   const bool is_flag = origin == Origin::command_line;
   if (flag.support == Support::obsolete) return value;
+  // The items of most lists are compared with each other.
+  const std::ptrdiff_t items_max = flag.name.find("-allowed-") == std::string_view::npos ? 1000 : 100'000;
+  const bool has_nul = value.find('\0') != std::string::npos;  // system calls would take it for the end
+  if (has_nul || std::count(value.begin(), value.end(), ',') >= items_max) {
+    const std::string fault = has_nul ? "it contains a NUL character" : "it has more than " + std::to_string(items_max) + " items";
+    return refuse(is_flag ? ExitCode::bad_syntax : ExitCode::failed, "invalid value for " + name_at(flag, origin) + ": " + fault);
+  }
   if (const std::string fault = fault_in(flag.kind, value); !fault.empty()) {
     const std::string where = is_flag ? "flag -" + std::string(flag.name) : name_at(flag, origin);
     return refuse(is_flag ? ExitCode::bad_syntax : ExitCode::failed, "invalid value \"" + value + "\" for " + where + ": " + fault);

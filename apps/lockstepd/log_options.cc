@@ -1,5 +1,6 @@
 #include "apps/lockstepd/log_options.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <utility>
 
 #include "apps/lockstepd/values.h"
+#include "io/real/descriptor.h"
 #include "io/real/log_file.h"
 #include "io/real/log_journal.h"
 #include "io/real/log_target.h"
@@ -33,13 +35,8 @@ bool has(const std::vector<std::string>& outputs, std::string_view output) {
 }
 
 // Each once, in the order in which etcd shows them.
-std::vector<std::string> outputs_of(std::string_view text) {
-  std::vector<std::string> outputs;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    if (end > 0) outputs.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+std::vector<std::string> outputs_of(std::vector<std::string> outputs) {
+  std::erase(outputs, "");
   if (outputs.empty()) outputs.emplace_back(kDefault);
   std::sort(outputs.begin(), outputs.end());
   outputs.erase(std::unique(outputs.begin(), outputs.end()), outputs.end());
@@ -55,9 +52,12 @@ std::string quoted(const std::vector<std::string>& outputs) {
 
 constexpr std::string_view kInvalid = "invalid log rotation config: ";
 
+// dump() recurses as deeply as the value is nested.
+std::string text_of(const nlohmann::json& value) { return value.is_structured() ? std::string("an ") + value.type_name() : value.dump(); }
+
 Parsed<std::uint64_t> whole_number(const std::string& key, const nlohmann::json& value) {
   if (value.is_null()) return std::uint64_t{0};
-  if (!value.is_number_integer()) return refused_log(std::string(kInvalid) + key + " is a whole number, not " + value.dump());
+  if (!value.is_number_integer()) return refused_log(std::string(kInvalid) + key + " is a whole number, not " + text_of(value));
   // etcd takes a size below 0, and writes nothing then.
   if (!value.is_number_unsigned()) return refused_log(std::string(kInvalid) + key + " cannot be below 0");
   return value.get<std::uint64_t>();
@@ -75,7 +75,7 @@ Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
     const std::string key = lower(name);
     if (key == "localtime" || key == "compress") {
       if (!value.is_boolean() && !value.is_null())
-        return refused_log(std::string(kInvalid) + key + " is true or false, not " + value.dump());
+        return refused_log(std::string(kInvalid) + key + " is true or false, not " + text_of(value));
       (key == "compress" ? rotation.compresses : rotation.uses_local_time) = value.is_boolean() && value.get<bool>();
     } else if (key == "maxsize" || key == "maxage" || key == "maxbackups") {
       const Parsed<std::uint64_t> number = whole_number(key, value);
@@ -95,7 +95,7 @@ Parsed<LogOptions> read_log(const Settings& settings) {
   const std::string_view logger = settings.get("logger");
   if (logger == "capnslog") return refused_log("--logger=capnslog is removed in v3.5");
   if (!logger.empty() && logger != "zap") return refused_log("unknown logger option \"" + std::string(logger) + "\"");
-  options.outputs = outputs_of(settings.get("log-outputs"));
+  options.outputs = outputs_of(settings.list("log-outputs"));
   const bool is_several = options.outputs.size() > 1;
   if (is_several && has(options.outputs, kDefault)) return refused_log("multi logoutput for \"default\" is not supported yet");
   if (parse_boolean(settings.get("enable-log-rotation")) == true) {
@@ -150,6 +150,10 @@ base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& op
     } else if (is_stream(output)) {
       targets.push_back(std::make_unique<io::real::LogDescriptor>(output == kStdout ? STDOUT_FILENO : STDERR_FILENO));
     } else {
+      // Opening a FIFO waits for a reader. If it has none yet, this process stands in until it exits, and the pipe buffers the first lines.
+      constexpr int kAtOnce = O_NONBLOCK | O_CLOEXEC | O_NOCTTY;
+      const io::real::Descriptor probe(::open(output.c_str(), O_WRONLY | kAtOnce));
+      if (!probe.is_open() && errno == ENXIO) static_cast<void>(::open(output.c_str(), O_RDONLY | kAtOnce));
       auto file = io::real::LogTextFile::open(output, options.rotation);
       if (!file) return base::fail(file.error());
       targets.push_back(std::move(*file));

@@ -1,6 +1,7 @@
 #include "apps/lockstepd/options.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -173,19 +174,24 @@ Parsed<bool> fill_addresses(const Settings& settings, const std::string& default
   return check_distinct(config);
 }
 
-Parsed<bool> fill_cluster(const Settings& settings, etcd::ServerConfig& config) {
+Parsed<bool> fill_cluster(const Settings& settings, bool has_log, Options& options) {
+  etcd::ServerConfig& config = options.config;
   config.initial_cluster_token = settings.get("initial-cluster-token");
   config.is_joining = settings.get("initial-cluster-state") == "existing";
   config.force_new_cluster = boolean_of(settings, "force-new-cluster");
   config.strict_reconfig_check = boolean_of(settings, "strict-reconfig-check");
   config.max_learners = static_cast<std::uint64_t>(std::max<std::int64_t>(number_of(settings, "max-learners"), 0));
-  if (settings.get("initial-cluster").empty()) {
+  // etcd's default, which sample files spell out, follows the member's name.
+  const std::string_view cluster = settings.get("initial-cluster");
+  if (cluster.empty() || (cluster == kDefaultInitialCluster && config.name != "default")) {
     config.initial_cluster = {{config.name, config.initial_advertise_peer_urls}};
     return true;
   }
-  Parsed<std::vector<etcd::InitialMember>> members = parse_initial_cluster(settings.get("initial-cluster"));
-  if (!members) return tl::unexpected(members.error());
-  config.initial_cluster = std::move(*members);
+  Parsed<std::vector<etcd::InitialMember>> members = parse_initial_cluster(cluster);
+  if (!members && !has_log) return tl::unexpected(members.error());
+  if (!members) options.warnings.push_back("ignored, since the member has data: " + members.error().text);
+  // If the log turns out to be empty, validate_bootstrap() refuses a cluster without members.
+  config.initial_cluster = members.value_or(std::vector<etcd::InitialMember>());
   return true;
 }
 
@@ -258,12 +264,9 @@ void fill_access(const Settings& settings, etcd::ServerConfig& config) {
     ASSERT(urls.has_value());
     config.cors_origins = texts_of(*urls);
   }
-  std::string_view hosts = settings.get("host-whitelist");
-  while (!hosts.empty()) {
-    const std::size_t end = std::min(hosts.find(','), hosts.size());
-    config.host_whitelist.emplace_back(without_blanks(hosts.substr(0, end)));
-    hosts.remove_prefix(std::min(end + 1, hosts.size()));
-  }
+  if (settings.get("host-whitelist").empty()) return;
+  for (const std::string& host : settings.list("host-whitelist")) config.host_whitelist.emplace_back(without_blanks(host));
+  if (config.host_whitelist.size() > 1 && config.host_whitelist.back().empty()) config.host_whitelist.pop_back();  // a trailing comma
 }
 
 // Behaviour reference §8.3 and §8.5. Whatever is not above 0 means "none", but for the second.
@@ -307,7 +310,7 @@ Parsed<bool> fill_log(const Settings& settings, Options& options) {
 
 }  // namespace
 
-Parsed<Options> make_options(const Settings& settings, const std::string& default_host) {
+Parsed<Options> make_options(const Settings& settings, const std::string& default_host, bool is_replay) {
   Options options;
   options.warnings = settings.warnings;
   if (const auto filled = fill_log(settings, options); !filled) return tl::unexpected(filled.error());
@@ -316,10 +319,12 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   options.data_directory = settings.get("data-dir");
   if (options.data_directory.empty()) options.data_directory = options.config.name + ".etcd";
   options.log_directory = settings.get("wal-dir");
+  std::error_code error;
+  const bool has_log = is_replay || std::filesystem::exists(options.data_directory + "/wal", error);
 
   // In this order: the initial cluster's default is what the member advertises.
   if (const auto filled = fill_addresses(settings, default_host, options.config); !filled) return tl::unexpected(filled.error());
-  if (const auto filled = fill_cluster(settings, options.config); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_cluster(settings, has_log, options); !filled) return tl::unexpected(filled.error());
   if (const auto filled = fill_limits(settings, options); !filled) return tl::unexpected(filled.error());
   if (const auto filled = fill_checks(settings, options.config); !filled) return tl::unexpected(filled.error());
   if (const auto filled = fill_flight(settings, options); !filled) return tl::unexpected(filled.error());
@@ -331,7 +336,7 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   Parsed<TlsOptions> tls = read_tls(settings, options.config, options.data_directory, options.warnings);
   if (!tls) return tl::unexpected(tls.error());
   options.tls = std::move(*tls);
-  Parsed<DiscoveryOptions> discovery = read_discovery(settings, options.warnings);
+  Parsed<DiscoveryOptions> discovery = read_discovery(settings, has_log, options.warnings);
   if (!discovery) return tl::unexpected(discovery.error());
   options.discovery = std::move(*discovery);
   if (options.discovery.dns && options.tls.members && options.tls.members->trusted_ca_file.empty()) {

@@ -33,7 +33,8 @@ struct Options {
 // Refuses settings that contradict each other or ask for what is not there (behaviour reference §7.2, §11.5, §11.8), in one
 // line each. What etcd::validate() checks is left to it. `default_host` is the address that this machine is
 // reached at, for members that listen everywhere and do not say what to advertise; empty when there is none.
-Parsed<Options> make_options(const Settings& settings, const std::string& default_host);
+// Settings that only a first start uses are not refused for a member that has a log, or in the replay of a flight recording.
+Parsed<Options> make_options(const Settings& settings, const std::string& default_host, bool is_replay = false);
 
 // Without --memory-limit a member may use three quarters of these bytes, which the machine has. 0: nobody knows.
 void use_memory_of(std::uint64_t machine_bytes, Options& options);

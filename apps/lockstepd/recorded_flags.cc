@@ -1,5 +1,6 @@
 #include "apps/lockstepd/recorded_flags.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,16 @@ flight::Head head_of(const Settings& settings, const std::string& default_host, 
   head.default_host = default_host;
   head.machine_memory_bytes = machine_memory_bytes;
   head.flags = settings.values;
+  // A replay splits lists at commas, and must find as many items.
+  for (const std::string flag : {"host-whitelist", "log-outputs"}) {
+    if (!settings.lists.contains(flag)) continue;
+    std::string& value = head.flags[flag];
+    value.clear();
+    for (std::string item : settings.list(flag)) {
+      std::replace(item.begin(), item.end(), ',', ';');
+      value += (value.empty() ? "" : ",") + item;
+    }
+  }
   for (auto& [name, value] : head.flags) {
     if (name.ends_with("password") && !value.empty()) value = "blanked";
     // A provider without keys: the witness has what each token said.
@@ -31,7 +42,7 @@ base::Result<etcd::ServerConfig> config_of(const flight::Head& head) {
   for (const auto& [name, value] : head.flags) arguments.push_back(std::string("--").append(name).append("=").append(value));
   const Parsed<Settings> settings = parse_arguments(arguments);
   if (!settings) return refused(settings.error());
-  Parsed<Options> options = make_options(*settings, head.default_host);
+  Parsed<Options> options = make_options(*settings, head.default_host, true);
   if (!options) return refused(options.error());
   use_memory_of(head.machine_memory_bytes, *options);
   if (const base::Status valid = etcd::validate(options->config); !valid) return base::fail(valid.error());

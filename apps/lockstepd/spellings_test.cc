@@ -234,6 +234,33 @@ TEST_CASE("flags and variables mean what they mean to etcd") {
   }
 }
 
+TEST_CASE("no value of any flag reaches an assertion") {
+  const std::string values[] = {"",
+                                "0",
+                                "-1",
+                                "9223372036854775807",
+                                "-9223372036854775808",
+                                "18446744073709551615",
+                                "2562047h",
+                                "-2562047h",
+                                ",",
+                                "\xFC",
+                                "{\"maxsize\":" + std::string(30'000, '[') + std::string(30'000, ']') + "}"};
+  for (const Flag& flag : all_flags()) {
+    for (const std::string& value : values) {
+      CAPTURE(flag.name);
+      Settings settings;
+      settings.values = {{"enable-log-rotation", "true"}, {"log-outputs", "a.log"}, {"enable-distributed-tracing", "true"}};
+      if (flag.support == Support::obsolete || !check_value(flag, value, Origin::command_line)) continue;
+      if (value.size() > 100 && flag.name != "log-rotation-config-json") continue;
+      settings.values[std::string(flag.name)] = value;
+      const Parsed<Options> options = make_options(settings, "");
+      if (!options) CHECK_FALSE(options.error().text.empty());
+      else if (etcd::validate(options->config)) CHECK(options->config.lease_ttl_min() > 0);
+    }
+  }
+}
+
 TEST_CASE("a list of URLs without any leaves the default in force, or what the flag said before") {
   const Parsed<Options> empty =
       read({"--listen-client-urls=", "--listen-peer-urls=", "--advertise-client-urls=", "--initial-advertise-peer-urls="}, {});

@@ -1,6 +1,9 @@
 #include "apps/lockstepd/tls_options.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "apps/lockstepd/values.h"
@@ -28,14 +31,16 @@ tl::unexpected<Refusal> wrong(std::string text) { return refuse(ExitCode::failed
 
 bool is_on(const Settings& settings, std::string_view flag) { return parse_boolean(settings.get(flag)).value_or(false); }
 
-std::vector<std::string> list_of(std::string_view text) {
+// A stray comma in a flag adds no name. But a list of empty names alone must not become the empty list, which admits every certificate.
+std::vector<std::string> names_of(const Settings& settings, std::string_view flag) {
+  const std::vector<std::string> items = settings.list(flag);
   std::vector<std::string> names;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    const std::string name(text.substr(0, end));
-    if (!name.empty() && std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
-    text.remove_prefix(std::min(end + 1, text.size()));
+  std::set<std::string_view> seen;
+  for (const std::string& item : items) {
+    if (item.empty() && !settings.lists.contains(flag)) continue;
+    if (seen.insert(item).second) names.push_back(item);
   }
+  if (names.empty() && !items.empty()) names.emplace_back();
   return names;
 }
 
@@ -46,7 +51,7 @@ std::string in_brackets(const std::vector<std::string>& names) {
 }
 
 // Of the versions and cipher suites, which both sides have in common.
-Parsed<TlsSettings> read_common(const Settings& settings) {
+Parsed<TlsSettings> read_common(const Settings& settings, bool needs_http2) {
   constexpr std::string_view k12 = "TLS1.2";
   constexpr std::string_view k13 = "TLS1.3";
   const std::string_view least = settings.get("tls-min-version").empty() ? k12 : settings.get("tls-min-version");
@@ -62,21 +67,31 @@ Parsed<TlsSettings> read_common(const Settings& settings) {
   const std::string_view suites = settings.get("cipher-suites");
   if (suites.empty()) return common;
   if (!common.allows_1_2) return wrong("cipher suites cannot be configured when only TLS1.3 is enabled");
-  base::Result<std::string> list = io::real::tls::parse_suites(suites);
+  for (const std::string& item : settings.list("cipher-suites")) {
+    if (item.find(',') != std::string::npos) return wrong("--cipher-suites: unexpected TLS cipher suite \"" + item + "\"");
+  }
+  base::Result<std::string> list = io::real::tls::parse_suites(suites, needs_http2);
   if (!list) return wrong("--cipher-suites: " + list.error().detail);
+  common.allows_1_2 = !list->empty();  // an empty list would allow the usual suites
   common.cipher_suites = std::move(*list);
   return common;
 }
 
-Parsed<TlsSettings> read_side(const Settings& settings, const Names& names, TlsSettings side) {
+TlsSettings read_side(const Settings& settings, const Names& names, TlsSettings side) {
   const auto text = [&](std::string_view flag) { return std::string(settings.get(std::string(names.prefix) + std::string(flag))); };
   side.own = {text("cert-file"), text("key-file")};
   side.dialling = {text("client-cert-file"), text("client-key-file")};
   side.trusted_ca_file = text("trusted-ca-file");
   side.demands_certificates = is_on(settings, std::string(names.prefix) + "client-cert-auth");
   side.revocation_file = settings.get(names.revocations);
-  side.admission.host_names = list_of(settings.get(names.host_names));
-  side.admission.common_names = list_of(settings.get(names.common_names));
+  side.admission.host_names = names_of(settings, names.host_names);
+  side.admission.common_names = names_of(settings, names.common_names);
+  return side;
+}
+
+Parsed<bool> check_side(const TlsSettings& side) {
+  if (!side.allows_1_2 && !side.allows_1_3)
+    return wrong("--cipher-suites names no suite that TLS1.2 can use, and --tls-max-version is TLS1.2");
   if (side.own.certificate_file.empty() != side.own.key_file.empty()) {
     return wrong("KeyFile and CertFile must both be present[key: " + side.own.key_file + ", cert: " + side.own.certificate_file + "]");
   }
@@ -88,7 +103,31 @@ Parsed<TlsSettings> read_side(const Settings& settings, const Names& names, TlsS
     return wrong("AllowedCNs and AllowedHostnames are mutually exclusive (cns=" + in_brackets(side.admission.common_names) +
                  ", hostnames=" + in_brackets(side.admission.host_names) + ")");
   }
-  return side;
+  return true;
+}
+
+// A member without an https peer listener may still dial https peers that are added later. etcd then reads its own certificate and the CA file,
+// and with --peer-auto-tls not even that. What etcd does not read is used here if it can be, and never ends the start.
+void drop_unusable(TlsSettings& side, bool signs_itself, std::vector<std::string>& warnings) {
+  const auto is_readable = [](const std::string& file) { return ::access(file.c_str(), R_OK) == 0; };
+  const auto warn = [&warnings](const std::string& what) { warnings.push_back("ignoring " + what + ": no peer listener uses TLS"); };
+  side.revocation_file.clear();  // only for accepted connections
+  if (side.own.is_given()) return;
+  const bool names_pair = side.dialling.is_given() || !side.dialling.key_file.empty();
+  if (names_pair && !(is_readable(side.dialling.certificate_file) && is_readable(side.dialling.key_file))) {
+    warn("--peer-client-cert-file and --peer-client-key-file, which cannot both be read");
+    side.dialling = {};
+  }
+  if (signs_itself && !side.trusted_ca_file.empty() && !is_readable(side.trusted_ca_file)) {
+    warn("--peer-trusted-ca-file, which cannot be read");
+    side.trusted_ca_file.clear();
+  }
+  if (!side.admission.common_names.empty() && !std::exchange(side.admission.host_names, {}).empty()) warn("--peer-cert-allowed-hostname");
+}
+
+bool restricts_callers(const TlsSettings& side) {
+  return side.demands_certificates || !side.trusted_ca_file.empty() || !side.revocation_file.empty() ||
+         !side.admission.common_names.empty() || !side.admission.host_names.empty();
 }
 
 bool is_secure(const io::Address& address) { return address.security != io::Security::none; }
@@ -132,52 +171,64 @@ Parsed<SelfSigned> sign_itself(const Settings& settings, const std::vector<io::A
 
 Parsed<TlsOptions> read_tls(const Settings& settings, const etcd::ServerConfig& config, const std::string& data_directory,
                             std::vector<std::string>& warnings) {
-  const Parsed<TlsSettings> common = read_common(settings);
+  // With separate HTTP listeners, the others serve gRPC alone, and etcd accepts any suites for that.
+  const std::vector<io::Address>& http = config.listen_http.empty() ? config.listen_client : config.listen_http;
+  const Parsed<TlsSettings> common = read_common(settings, std::any_of(http.begin(), http.end(), &is_secure));
   if (!common) return tl::unexpected(common.error());
   TlsOptions options;
   for (const bool is_for_clients : {true, false}) {
     const Names& names = is_for_clients ? kClients : kMembers;
     const std::vector<io::Address> listen = is_for_clients ? addresses_of_clients(config) : config.listen_peer;
-    Parsed<TlsSettings> side = read_side(settings, names, *common);
-    if (!side) return tl::unexpected(side.error());
+    TlsSettings side = read_side(settings, names, *common);
     const bool has_secure_metrics = is_for_clients && std::any_of(config.listen_metrics.begin(), config.listen_metrics.end(), &is_secure);
     const bool is_wanted = has_secure_metrics || std::any_of(listen.begin(), listen.end(), &is_secure);
-    if (is_on(settings, std::string(names.prefix) + "auto-tls")) {
-      if (side->own.is_given()) {
-        warnings.push_back("ignoring " + std::string(names.side) + " auto TLS since certs given");
-      } else if (is_wanted) {
-        Parsed<SelfSigned> wanted = sign_itself(settings, listen, data_directory + "/fixtures/" + std::string(names.side), *side);
-        if (!wanted) return tl::unexpected(wanted.error());
-        options.self_signed.push_back(std::move(*wanted));
+    const bool has_auto_tls = is_on(settings, std::string(names.prefix) + "auto-tls");
+    if (has_auto_tls && (side.own.is_given() || !side.own.key_file.empty())) {
+      warnings.push_back("ignoring " + std::string(names.side) + " auto TLS since certs given");
+    } else if (has_auto_tls && is_wanted) {
+      if (restricts_callers(side)) {
+        warnings.push_back("--" + std::string(names.prefix) + "auto-tls: no " + std::string(names.side) +
+                           " certificate is checked; ignoring the trusted CA, client cert auth, CRL and allowed names");
       }
+      Parsed<SelfSigned> wanted = sign_itself(settings, listen, data_directory + "/fixtures/" + std::string(names.side), side);
+      if (!wanted) return tl::unexpected(wanted.error());
+      options.self_signed.push_back(std::move(*wanted));
     }
+    if (!is_wanted && !is_for_clients) drop_unusable(side, has_auto_tls, warnings);
+    const bool is_dialled = !is_for_clients && has_secure_member(config);
+    const bool is_given = side.own.is_given() || !side.own.key_file.empty() || side.dialling.is_given() || !side.trusted_ca_file.empty();
+    const bool is_used = is_wanted || is_dialled || (is_given && !is_for_clients);
+    if (const Parsed<bool> checked = check_side(side); is_used && !checked) return tl::unexpected(checked.error());
     for (const io::Address& address : listen) {
-      if (is_secure(address) && !side->own.is_given()) {
+      if (is_secure(address) && !side.own.is_given()) {
         return is_for_clients ? wrong("TLS key/cert (--cert-file, --key-file) must be provided for client url " + io::to_url(address) +
                                       " with HTTPS scheme")
                               : wrong("cannot listen on TLS for " + io::to_text(address) + ": KeyFile and CertFile are not presented");
       }
       if (is_secure(address)) continue;
-      if (side->own.is_given()) {
+      if (side.own.is_given()) {
         warnings.push_back("scheme is HTTP while key and cert files are present; ignoring key and cert files: " + io::to_url(address));
       }
-      if (side->demands_certificates) {
+      if (side.demands_certificates) {
         warnings.push_back("scheme is HTTP while --" + std::string(names.prefix) +
                            "client-cert-auth is enabled; ignoring client cert auth for this URL: " + io::to_url(address));
       }
     }
-    if (has_secure_metrics && !side->own.is_given()) {
+    if (has_secure_metrics && !side.own.is_given()) {
       return wrong("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     }
-    const bool is_dialled = !is_for_clients && has_secure_member(config);
-    const bool is_given = is_dialled || side->own.is_given() || side->dialling.is_given() || !side->trusted_ca_file.empty();
-    if (!is_wanted && !is_given) continue;
-    if (has_secure_metrics) {
-      options.monitors = *side;
-      options.monitors->checks_callers = side->verifies_dialled;
+    if (!is_used) continue;
+    const bool has_names = !side.admission.common_names.empty() || !side.admission.host_names.empty();
+    if (is_wanted && has_names && !side.demands_certificates && side.trusted_ca_file.empty()) {
+      warnings.push_back("the allowed names of " + std::string(names.side) + " certificates restrict no caller without --" +
+                         std::string(names.prefix) + "trusted-ca-file");
     }
-    side->checks_callers = !is_for_clients && side->verifies_dialled && !is_on(settings, "peer-skip-client-san-verification");
-    (is_for_clients ? options.clients : options.members) = std::move(*side);
+    if (has_secure_metrics) {
+      options.monitors = side;
+      options.monitors->checks_callers = side.verifies_dialled;
+    }
+    side.checks_callers = !is_for_clients && side.verifies_dialled && !is_on(settings, "peer-skip-client-san-verification");
+    (is_for_clients ? options.clients : options.members) = std::move(side);
   }
   return options;
 }

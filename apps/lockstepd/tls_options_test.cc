@@ -72,6 +72,18 @@ TEST_CASE("a member makes its own certificates where it has none") {
   CHECK_EQ(given->warnings, std::vector<std::string>{"ignoring client auto TLS since certs given"});
 }
 
+TEST_CASE("a restriction is never lost without a warning") {
+  const auto self_signed = options_of(with(kSecure, {"--auto-tls", "--peer-auto-tls", "--trusted-ca-file=ca"}));
+  REQUIRE_EQ(self_signed->warnings.size(), 1);
+  CHECK(self_signed->warnings[0].starts_with("--auto-tls: no client certificate is checked"));
+  const auto commas = options_of(with(with(kSecure, kFiles), {"--peer-cert-allowed-cn=,"}));
+  CHECK_EQ(commas->tls.members->admission.common_names, std::vector<std::string>{""});
+  CHECK_EQ(commas->warnings.size(), 1);  // there is no CA
+  // OpenSSL would take the empty list of TLS 1.2 suites for its default.
+  CHECK_FALSE(options_of(with(kFiles, {"--cipher-suites=TLS_AES_256_GCM_SHA384"}))->tls.members->allows_1_2);
+  CHECK_FALSE(options_of(with(kFiles, {"--cipher-suites=TLS_AES_256_GCM_SHA384", "--tls-max-version=TLS1.2"})).has_value());
+}
+
 TEST_CASE("http and https of one address share a port for clients") {
   const auto both =
       options_of(with(kFiles, {"--listen-client-urls=http://127.0.0.1:1,https://127.0.0.1:1", "--advertise-client-urls=https://a:1"}));

@@ -7,6 +7,7 @@
 
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
+#include "core/base/utf8.h"
 #include "io/address.h"
 
 namespace lockstepd {
@@ -37,6 +38,9 @@ Parsed<etcd::TracingConfig> read_tracing(const Settings& settings) {
   if (!collector || collector->port == 0 || collector->host.empty()) {
     return refused_tracing("--distributed-tracing-address \"" + address + "\" does not have the form host:port");
   }
+  for (const std::string_view flag : {"distributed-tracing-service-name", "distributed-tracing-instance-id"}) {
+    if (!base::is_utf8(settings.get(flag))) return refused_tracing("--" + std::string(flag) + " is not valid UTF-8");
+  }
   tracing.collector = std::move(*collector);
   tracing.service_name = settings.get("distributed-tracing-service-name");
   tracing.instance_id = settings.get("distributed-tracing-instance-id");
@@ -48,6 +52,9 @@ Parsed<etcd::TracingConfig> read_tracing(const Settings& settings) {
 Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, etcd::ServerConfig& config) {
   config.warning_apply_duration = warning_after(settings, "warning-apply-duration");
   config.warning_unary_request_duration = warning_after(settings, "warning-unary-request-duration");
+  if (config.warning_unary_request_duration == base::Duration(0)) {
+    config.warning_unary_request_duration = etcd::ServerConfig().warning_unary_request_duration;
+  }
   config.has_profiles = parse_boolean(settings.get("enable-pprof")) == true || log_level == io::Level::debug;
   Parsed<etcd::TracingConfig> tracing = read_tracing(settings);
   if (!tracing) return tl::unexpected(tracing.error());

@@ -1,8 +1,9 @@
-// apps/lockstepd/yaml_document.h: a document of YAML, or of JSON, which is YAML too, as plain values with their lines.
+// apps/lockstepd/yaml_document.h: the first document of a YAML or JSON text, as plain values with their lines.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,11 +18,20 @@ struct Setting {
   std::size_t line = 0;
   Kind kind = Kind::nothing;
   std::string text = {};            // quotes and escapes are undone
-  std::vector<Setting> parts = {};  // in the order of the document; a key may come twice
+  std::vector<Setting> parts = {};  // a key may come twice: the last one counts, as in etcd
+  std::string anchor = {};          // that is defined here
+  bool is_merged = false;           // a merge key (<<) has put it into its map
 };
 
-// The outermost map, empty when there is nothing. `text` is clean (file_text.h). `invalid` begins with the line, and says what to do about what
-// people mostly mean by it.
-base::Result<Setting> parse_yaml(const std::string& text);
+struct Document {
+  Setting root;                    // a map; aliases and merge keys are expanded
+  std::set<std::string> aliases;   // the anchors that are used
+  std::string rest;                // further documents and stray text, which etcd ignores
+  std::size_t rest_line = 0;       // 0: there is no rest
+  bool has_replaced_text = false;  // with_ascii_punctuation() was applied (yaml_repairs.h)
+};
+
+// Time and memory are limited for any text. Requires: `text` is clean (file_text.h). The error begins with the line.
+base::Result<Document> parse_yaml(const std::string& text);
 
 }  // namespace lockstepd

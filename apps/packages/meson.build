@@ -40,7 +40,7 @@ import('pkgconfig').generate(
   version: version_text,
   subdirs: 'lockstep',
   libraries: ['-L${libdir}', '-llockstep', '-pthread'],
-  requires: ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-cpp', 'absl_btree', 'absl_flat_hash_map'])
+  requires: ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree', 'absl_flat_hash_map'])
 # As a subproject each name brings less to compile (the top's meson.build). This library has it all.
 foreach name, what : {'lockstep-sim': 'the simulator of replicated state machines', 'lockstep-etcd': 'simulated clusters of etcd, and workloads on them'}
   import('pkgconfig').generate(name: name, description: what, version: version_text, requires: ['lockstep'])
