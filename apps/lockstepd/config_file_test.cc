@@ -174,6 +174,7 @@ TEST_CASE("what cannot be read is refused by its line") {
       {"a: &a [*a, *a]\n", "f.yml:1"},
       {"```yaml\nname: a\n```\n", "take out what the page around it has left"},
       {"{\n  // the name\n  \"name\": \"a\"\n}\n", "begin a comment with #"},
+      {"// the member\n{\n  \"name\": \"a\"\n}\n", "begin a comment with #"},
       {"- name: a\n", "f.yml:1: these are no settings"},
   };
   for (const Case& c : cases) {

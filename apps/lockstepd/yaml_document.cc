@@ -235,6 +235,7 @@ tl::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, c
   // The parser may notice only on the line behind.
   std::string hint = hint_for(line_in(text, line));
   if (hint.empty() && line > 1) hint = hint_for(line_in(text, line - 1));
+  if (hint.empty() && text.starts_with("//")) hint = hint_for(line_in(text, 1));
   return base::fail(base::Code::invalid, "line " + std::to_string(line) + ": " + what + (hint.empty() ? "" : "; " + hint));
 }
 
