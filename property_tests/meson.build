@@ -80,6 +80,8 @@ test('ui_page', python, suite: 'long', timeout: 600, args: [files('browser/ui_te
 
 # Real processes on free ports of the loopback: an operator's mistakes, unmodified clients, and `kill -9`.
 test('daemon', python, args: [files('interop/daemon_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
+test('settings', python, args: [files('interop/settings_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
+test('settings_etcd', python, args: [files('interop/settings_test.py'), lockstepd_exe, meson.project_source_root() / 'build/etcd-3.7/etcd'], suite: 'long', timeout: 300)
 test('insight', python, args: [files('interop/insight_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('clients', python, args: [files('interop/clients_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('watch_clients', python, args: [files('interop/watch_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
