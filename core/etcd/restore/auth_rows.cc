@@ -1,15 +1,22 @@
 #include "core/etcd/restore/auth_rows.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "core/api/auth_record.pb.h"
+#include "core/base/text.h"
+#include "core/base/utf8.h"
 #include "core/etcd/restore/revision_key.h"
+#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
 namespace {
+
+// A permission can take two bytes in the file and a hundred in memory, here and in each member.
+constexpr std::uint64_t kAuthFieldsMax = 4'000'000;
 
 tl::unexpected<base::Error> no_auth(const std::string& what) { return base::fail(base::Code::damaged, "the backup has " + what); }
 
@@ -20,10 +27,33 @@ base::Status AuthRows::add_setting(std::string_view key, std::string_view value)
   if (key != "authRevision") return {};
   if (value.size() != 8) return no_auth("a revision of its users that is none");
   revision_ = std::max<std::uint64_t>(read_big_endian(value), 1);
+  if (revision_ > std::uint64_t{kCounterMax}) return no_auth("an auth revision that is too high to continue from");
+  return {};
+}
+
+// Runs before protobuf allocates anything for the record.
+base::Status AuthRows::check_record(std::string_view kind, std::string_view name, std::string_view value) {
+  const auto what = [&] { return "a " + std::string(kind) + " \"" + base::escaped(name.substr(0, 100)) + "\""; };
+  // Responses have names as protobuf strings, so no client could list the users or roles.
+  if (!base::is_utf8(name)) {
+    return base::fail(base::Code::invalid,
+                      "the backup has " + what() + " whose name is not UTF-8; delete it with etcd, and save a new backup");
+  }
+  while (!value.empty()) {
+    const std::optional<std::uint64_t> tag = mvcc::wire::take_varint(value);
+    const bool is_field = tag && ((*tag & 7U) == mvcc::wire::kBytes ? mvcc::wire::take_bytes(value).has_value()
+                                                                    : (*tag & 7U) == mvcc::wire::kVarint && mvcc::wire::take_varint(value));
+    if (!is_field) return no_auth(what() + " that cannot be read");
+    if (++field_count_ > kAuthFieldsMax) {
+      return base::fail(base::Code::invalid, "the backup has too many users, roles and permissions: the limit is " +
+                                                 std::to_string(kAuthFieldsMax) + " fields in all");
+    }
+  }
   return {};
 }
 
 base::Status AuthRows::add_role(std::string_view name, std::string_view value) {
+  if (base::Status checked = check_record("role", name, value); !checked) return checked;
   authpb::Role role;
   if (!role.ParseFromArray(value.data(), static_cast<int>(value.size())) || role.name() != name)
     return no_auth("a role that cannot be read");
@@ -32,6 +62,7 @@ base::Status AuthRows::add_role(std::string_view name, std::string_view value) {
 }
 
 base::Status AuthRows::add_user(std::string_view name, std::string_view value) {
+  if (base::Status checked = check_record("user", name, value); !checked) return checked;
   authpb::User user;
   if (!user.ParseFromArray(value.data(), static_cast<int>(value.size())) || user.name() != name)
     return no_auth("a user who cannot be read");

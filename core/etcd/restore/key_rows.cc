@@ -19,7 +19,8 @@ tl::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::str
 
 bool is_of(const mvcc::Record& record, const RevisionKey& at) {
   if (at.is_deletion) return record.mod_revision == 0 && record.version == 0;
-  return record.mod_revision == at.main && record.version > 0 && record.create_revision > 0 && record.create_revision <= at.main;
+  return record.mod_revision == at.main && record.version > 0 && record.version <= kCounterMax && record.create_revision > 0 &&
+         record.create_revision <= at.main;
 }
 
 }  // namespace
@@ -41,7 +42,8 @@ base::Status KeyRows::add(std::string_view key, std::string_view value) {
   } else if (const auto before = without_lease_.find(record->key); before != without_lease_.end()) {
     without_lease_.erase(before);
   }
-  return add_row(at->main, at->sub, at->is_deletion, value);
+  // Rows go into responses as they are, and decode() accepts spellings that protobuf does not. For what etcd writes this changes no byte.
+  return add_row(at->main, at->sub, at->is_deletion, mvcc::encode(*record));
 }
 
 // A store ends with its last row. Where there is none at that revision, the deletion of a key that never was takes its place: it is as good

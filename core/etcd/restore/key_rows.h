@@ -15,6 +15,9 @@
 
 namespace etcd {
 
+// The highest revision, version or auth revision in a backup. It leaves the restored member 2^60 changes before a counter overflows.
+inline constexpr std::int64_t kCounterMax = std::int64_t{7} << 60U;
+
 class RowTaker {
  public:
   // The view lasts until this returns. An error ends the work.

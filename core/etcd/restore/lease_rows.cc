@@ -1,5 +1,6 @@
 #include "core/etcd/restore/lease_rows.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 
@@ -13,6 +14,9 @@ base::Status LeaseRows::add(std::string_view /*key*/, std::string_view value) {
       lease.ParseFromArray(value.data(), static_cast<int>(value.size())) && lease.id() != 0 && ids_.insert(lease.id()).second;
   if (!is_lease) return base::fail(base::Code::damaged, "the bucket `lease` holds what is no lease");
   lease.DiscardUnknownFields();
+  // More would overflow in nanoseconds.
+  lease.set_ttl(std::min(lease.ttl(), kLeaseTtlMax));
+  lease.set_remainingttl(std::min(lease.remainingttl(), kLeaseTtlMax));
   leases_.push_back(std::move(lease));
   return {};
 }

@@ -163,6 +163,15 @@ class Restore {
 
 }  // namespace
 
+base::Status check_restorable(const BackupFile& file) {
+  struct Endless final : RestorePatience {
+    bool is_over() override { return false; }
+  } endless;
+  Sum sum(endless);
+  const base::Result<RestoredRows> seen = visit_rows(file, 0, sum);
+  return seen ? base::Status() : base::fail(seen.error());
+}
+
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
                                           RestorePatience& patience) {
   Sum sum(patience);

@@ -43,6 +43,9 @@ class RestorePatience {
   ~RestorePatience() = default;
 };
 
+// Fails for each backup whose content restore_member() refuses, and writes nothing.
+base::Status check_restorable(const BackupFile& file);
+
 // In a job, or where nothing else runs. `disk` is that of the new member, and empty. `no_space` before anything was written, where it can be
 // known; `unavailable`: patience is over.
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,

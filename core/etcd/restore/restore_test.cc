@@ -5,6 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <functional>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +17,7 @@
 #include "core/etcd/auth/passwords.h"
 #include "core/etcd/restore/test_backup.h"
 #include "core/etcd/server/options.h"
+#include "core/etcd/state/leases.h"
 #include "core/etcd/testing/test_changing.h"
 #include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
@@ -68,6 +72,41 @@ void restore_and_start(TestServer& server, const std::string& bytes, std::uint64
   REQUIRE_MESSAGE(restored.has_value(), restored.error().detail);
   server.start();
 }
+
+base::Status check_backup(const std::string& bytes) {
+  bbolt::MemorySource source(bytes);
+  const base::Result<BackupFile> file = BackupFile::open(source);
+  return file ? check_restorable(*file) : base::fail(file.error());
+}
+
+// A backup of a running member.
+std::string saved_from(TestServer& server) {
+  struct Saving final : rpc::ClientCall {
+    void on_message(std::string_view message) override {
+      etcdserverpb::SnapshotResponse response;
+      REQUIRE(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
+      bytes += response.blob();
+    }
+    void on_status(const rpc::Status& with) override { status = with; }
+    std::string bytes;
+    std::optional<rpc::Status> status;
+  } saving;
+  server.channel->open_stream("/etcdserverpb.Maintenance/Snapshot", {}, saving);
+  server.channel->send(saving, "");
+  server.channel->half_close(saving);
+  REQUIRE(server.sim.run_until([&] { return saving.status.has_value(); }, 30s));
+  REQUIRE_MESSAGE(saving.status->code == rpc::StatusCode::ok, saving.status->message);
+  return saving.bytes;
+}
+
+template <typename Record>
+Record named_record(const std::string& name) {
+  Record record;
+  record.set_name(name);
+  return record;
+}
+
+constexpr std::int64_t kLargestNumber = std::numeric_limits<std::int64_t>::max();
 
 std::vector<std::string> names_in(io::sim::Node& node) { return *node.world().disk.list(""); }
 
@@ -353,6 +392,94 @@ TEST_SUITE("restore") {
     backup.file["key"][testing::revision_key(2)] = "no record";
     CHECK(why(backup.file.bytes()) == "the record of revision 2/0 is none that this version can read");
     CHECK(why(backup.file.bytes().substr(0, 8192)).find("cut short") != std::string::npos);
+  }
+
+  TEST_CASE("content that a member could not continue with is refused, by a check as by a restore") {
+    const std::string latin1 = "z\xfcrich";
+    const std::pair<std::string_view, std::function<void(TestBackup&)>> cases[] = {
+        {"user \"z\\u00fcrich\" whose name is not UTF-8",
+         [&](TestBackup& b) { b.file["authUsers"][latin1] = named_record<authpb::User>(latin1).SerializeAsString(); }},
+        {"role \"z\\u00fcrich\" whose name is not UTF-8",
+         [&](TestBackup& b) { b.file["authRoles"][latin1] = named_record<authpb::Role>(latin1).SerializeAsString(); }},
+        {"that cannot be read", [](TestBackup& b) { b.file["authRoles"]["r"] = "\x0a\x7f"; }},
+        {"too many users, roles and permissions",
+         [](TestBackup& b) {
+           std::string permissions("\x12\0", 2);
+           while (permissions.size() < 8'000'000) permissions += permissions;
+           b.file["authRoles"]["r"] = named_record<authpb::Role>("r").SerializeAsString() + permissions;
+         }},
+        {"auth revision", [](TestBackup& b) { b.file["auth"]["authRevision"] = std::string(8, '\xff'); }},
+        {"too high", [](TestBackup& b) { b.compact(kLargestNumber); }},
+        {"too high", [](TestBackup& b) { b.file["key"][testing::revision_key(kCounterMax + 1)] = ""; }},
+        {"revision 2/0",
+         [](TestBackup& b) {
+           b.file["key"][testing::revision_key(2)] = mvcc::encode({"a", 2, 2, kLargestNumber});
+         }},
+        {"no lease", [](TestBackup& b) { b.lease(0, 5); }},
+    };
+    for (const auto& c : cases) {
+      CAPTURE(c.first);
+      TestServer server;
+      TestBackup backup;
+      c.second(backup);
+      const std::string bytes = backup.file.bytes();
+      const base::Result<RestoredRows> restored = restore(server.member, server.config, bytes);
+      REQUIRE_FALSE(restored.has_value());
+      CHECK_MESSAGE(restored.error().detail.find(c.first) != std::string::npos, restored.error().detail);
+      const base::Status checked = check_backup(bytes);
+      REQUIRE_FALSE(checked.has_value());
+      CHECK(checked.error().detail == restored.error().detail);
+    }
+  }
+
+  TEST_CASE("extreme content that is accepted can be read, changed, compacted and backed up") {
+    TestBackup backup;
+    backup.lease(7, kLargestNumber).lease(-kLargestNumber - 1, -kLargestNumber - 1).put("leased", "1", 7);
+    leasepb::Lease checkpointed;
+    checkpointed.set_id(8);
+    checkpointed.set_remainingttl(kLargestNumber);
+    backup.file["lease"][testing::big_endian(8)] = checkpointed.SerializeAsString();
+    // A tag of seven bytes, which protobuf does not read.
+    backup.file["key"][testing::revision_key(3)] = std::string("\x8a\x80\x80\x80\x80\x80\0", 7) + mvcc::encode({"odd", 3, 3, 1}).substr(1);
+    backup.file["key"][testing::revision_key(4, 0, true)] = mvcc::encode({.key = "never", .lease = 9});
+    backup.file["key"][testing::revision_key(5, kLargestNumber / 2 - 1)] = mvcc::encode({"old", 1, 5, kCounterMax - 1});
+    backup.revision = kCounterMax - 10;
+    backup.put("new", "1");
+    backup.file["auth"]["authRevision"] = testing::big_endian(kCounterMax - 1);
+    // One alarm of an unknown type, with its fields in both orders.
+    backup.file["alarm"]["\x08\x01\x10\x09"] = backup.file["alarm"]["\x10\x09\x08\x01"] = "";
+    backup.file["cluster"]["clusterVersion"] = "0.0.0";
+    TestServer server;
+    restore_and_start(server, backup.file.bytes());
+    server.sim.run_for(1min);
+    CHECK(server.get("a", "z").body.kvs_size() == 4);
+    CHECK(server.put("old", "2", true).ok());
+    CHECK(server.call<etcdserverpb::AuthRoleAddResponse>("/etcdserverpb.Auth/RoleAdd", named_record<etcdserverpb::AuthRoleAddRequest>("r"))
+              .ok());
+    for (const std::int64_t id : {7, 8}) {
+      etcdserverpb::LeaseTimeToLiveRequest request;
+      request.set_id(id);
+      const auto lease = server.call<etcdserverpb::LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", request);
+      CHECK(lease.body.ttl() > kLeaseTtlMax - 100);
+    }
+    etcdserverpb::CompactionRequest compaction;
+    compaction.set_revision(backup.revision);
+    compaction.set_physical(true);
+    CHECK(server.call<etcdserverpb::CompactionResponse>("/etcdserverpb.KV/Compact", compaction).ok());
+    server.stop();
+    server.start();
+    TestServer second;
+    restore_and_start(second, saved_from(server));
+    CHECK(testing::text_of(second.get("a", "z").body) == testing::text_of(server.get("a", "z").body));
+  }
+
+  TEST_CASE("the largest bump leaves a member whose backup can be restored") {
+    TestServer server;
+    const std::string bytes = TestBackup().file.bytes();
+    CHECK_FALSE(restore(server.member, server.config, bytes, std::numeric_limits<std::uint64_t>::max()).has_value());
+    restore_and_start(server, bytes, kLargestNumber / 2 - 1);
+    CHECK(server.put("a", "1").ok());
+    CHECK(check_backup(saved_from(server)).has_value());
   }
 
   TEST_CASE("a disk that is too small is said to be before anything is written") {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "core/api/level.pb.h"
 #include "core/api/maintenance.pb.h"
@@ -41,12 +43,13 @@ base::Status SmallThings::read(const BackupFile& file) {
   if (base::Status read = file.visit("auth", add(auth, &AuthRows::add_setting)); !read) return read;
   if (base::Status read = file.visit("authRoles", add(auth, &AuthRows::add_role)); !read) return read;
   if (base::Status read = file.visit("authUsers", add(auth, &AuthRows::add_user)); !read) return read;
-  const auto add_alarm = [this](std::string_view key, std::string_view /*value*/) -> base::Status {
+  std::set<std::pair<int, std::uint64_t>> seen;  // one alarm has several encodings, and a store refuses to have it twice
+  const auto add_alarm = [this, &seen](std::string_view key, std::string_view /*value*/) -> base::Status {
     etcdserverpb::AlarmMember alarm;
     const bool is_alarm = alarm.ParseFromArray(key.data(), static_cast<int>(key.size()));
     if (!is_alarm) return base::fail(base::Code::damaged, "the backup has an alarm that cannot be read");
     alarm.DiscardUnknownFields();
-    if (alarm.alarm() != etcdserverpb::NONE) alarms.push_back(std::move(alarm));
+    if (alarm.alarm() != etcdserverpb::NONE && seen.emplace(alarm.alarm(), alarm.memberid()).second) alarms.push_back(std::move(alarm));
     return {};
   };
   if (base::Status read = file.visit("alarm", add_alarm); !read) return read;
@@ -95,6 +98,10 @@ base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revi
   RestoredRows restored;
   restored.revision = std::max(keys.newest(), file.compacted());
   restored.compacted = file.compacted();
+  if (restored.revision > kCounterMax) {
+    return base::fail(base::Code::damaged,
+                      "the backup is at revision " + std::to_string(restored.revision) + ", too high to continue from");
+  }
   if (revision_bump > 0) {
     if (restored.revision > kRevisionMax || revision_bump > static_cast<std::uint64_t>(kRevisionMax - restored.revision))
       return base::fail(base::Code::invalid, "--bump-revision " + std::to_string(revision_bump) + " is more than there are revisions");
