@@ -1,11 +1,10 @@
 #include "apps/lockstepd/check.h"
 
-#include <filesystem>
-#include <system_error>
 #include <vector>
 
 #include "apps/lockstepd/data_directory_check.h"
 #include "apps/lockstepd/log_directory.h"
+#include "apps/lockstepd/paths.h"
 #include "io/address.h"
 #include "io/real/tls/credentials.h"
 
@@ -45,25 +44,26 @@ base::Status look_at_certificates(const TlsOptions& tls) {
 }  // namespace
 
 Parsed<std::string> check(const Settings& settings, const Options& options) {
-  const base::Result<std::vector<std::string>> directory = look_at_data_directory(options.data_directory);
+  const base::Result<std::vector<std::string>> directory = look_at_data_directory(settings, options);
   if (!directory) return refuse(ExitCode::failed, directory.error().detail);
   if (const base::Status looked = look_at_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
   if (const base::Status looked = look_at_log(options.log); !looked) return refuse(ExitCode::failed, looked.error().detail);
 
-  const etcd::ServerConfig& config = options.config;
-  std::error_code error;
-  bool has_log = std::filesystem::exists(options.data_directory + "/wal", error);
-  std::string log_text;
-  if (!options.log_directory.empty()) {
-    const base::Result<LogPlace> place = look_at_log_directory(options.data_directory, options.log_directory);
-    if (!place) return refuse(ExitCode::failed, place.error().detail);
-    has_log = place->has_log;
-    log_text = "log in " + place->directory + "\n";
+  const base::Result<LogPlace> place = look_at_log_directory(options.data_directory, options.log_directory);
+  if (!place) return refuse(ExitCode::failed, place.error().detail);
+  if (const base::Status usable = check_writable(options.data_directory); !usable) {
+    return refuse(ExitCode::failed, "data directory " + usable.error().detail + "; name another place with --data-dir");
   }
+  if (const base::Status usable = place->needs_link ? check_writable(place->directory) : base::Status(); !usable) {
+    return refuse(ExitCode::failed, "--wal-dir: " + usable.error().detail + "; name another place, or leave it out");
+  }
+
+  const etcd::ServerConfig& config = options.config;
+  const bool has_log = place->has_log;
   std::string text = "member " + config.name + "\n";
   text += "data in " + options.data_directory +
           (has_log ? ", which is there: the initial cluster does not matter any more\n" : ", which is new\n");
-  text += log_text;
+  if (!options.log_directory.empty()) text += "log in " + place->directory + "\n";
   text += "clients at " + joined_urls(config.listen_client) + ", told " + joined(config.advertise_client_urls) + "\n";
   if (!config.listen_http.empty()) text += "their pages at " + joined_urls(config.listen_http) + "\n";
   if (!config.listen_metrics.empty()) text += "metrics at " + joined_urls(config.listen_metrics) + "\n";

@@ -6,14 +6,17 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstepd/command_line.h"
+#include "apps/lockstepd/options.h"
 #include "core/base/result.h"
 
 namespace lockstepd {
 
-// Creates the parents of `path` where they lack. Refuses, with what to do, a directory that holds something else. Returns warnings for the
-// log: of what is nobody's data and stays where it is (volume_names.h).
-base::Result<std::vector<std::string>> prepare_data_directory(const std::string& path);
+// Creates the parents of the data directory where they lack. Refuses, with what to do, a directory that holds etcd's data, a new one that holds
+// something else, and a WAL directory that cannot be used. Returns warnings for the log: of what is nobody's data and stays where it is
+// (volume_names.h).
+base::Result<std::vector<std::string>> prepare_data_directory(const Settings& settings, const Options& options);
 // Likewise, and creates nothing.
-base::Result<std::vector<std::string>> look_at_data_directory(const std::string& path);
+base::Result<std::vector<std::string>> look_at_data_directory(const Settings& settings, const Options& options);
 
 }  // namespace lockstepd

@@ -8,12 +8,19 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
+#include "apps/flight/shelf.h"
+#include "apps/lockstepd/etcd_files.h"
+#include "apps/lockstepd/paths.h"
 #include "apps/lockstepd/volume_names.h"
+#include "core/etcd/restore/restore.h"
 #include "io/real/data_directory.h"
 #include "io/real/errors.h"
+#include "storage/wal/format.h"
 
 namespace lockstepd {
 namespace {
@@ -38,22 +45,29 @@ base::Result<Content> look_into(const fs::path& path) {
   const fs::file_status status = fs::status(path, error);
   if (!fs::exists(status)) return content;
   content.exists = true;
-  if (!fs::is_directory(status)) return refused("--wal-dir: " + path.string() + " is not a directory; name another place");
-  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename();
-    if (is_of_volume(name)) continue;
-    if (name.ends_with(".log") || name.ends_with(".spare")) content.has_log = true;
-    else if (!name.ends_with(".tmp")) content.stranger = std::max(content.stranger, name);
+  if (!fs::is_directory(status)) return refused("directory of the log " + path.string() + " is not a directory; name another place");
+  const base::Result<std::vector<std::string>> names = list_directory(path);
+  if (!names) return base::fail(names.error().code, "directory of the log " + names.error().detail);
+  for (const std::string& name : *names) {
+    if (const std::optional<wal::FileName> file = wal::parse_file_name(name)) {
+      content.has_log |= file->kind != wal::FileKind::unfinished;
+    } else if (!is_of_volume(name)) {
+      if (base::Status checked = check_no_etcd_data(path / name); !checked) return base::fail(checked.error());
+      content.stranger = name;
+    }
   }
-  if (error) return base::fail(base::Code::io, "--wal-dir: " + path.string() + " cannot be read: " + error.message());
   return content;
 }
 
 bool has_store(const std::string& data_directory) {
+  const std::vector<std::string> names = list_directory(data_directory).value_or(std::vector<std::string>());
+  return std::any_of(names.begin(), names.end(), [](const std::string& name) { return name.starts_with("store-"); });
+}
+
+// Earlier versions made `wal` a link to itself for `--wal-dir DATA/wal`. Such a link holds nothing.
+bool is_link_loop(const fs::path& link) {
   std::error_code error;
-  fs::directory_iterator at(data_directory, error);
-  return !error && std::any_of(fs::begin(at), fs::end(at),
-                               [](const fs::directory_entry& entry) { return entry.path().filename().string().starts_with("store-"); });
+  return !fs::exists(link, error) && error == std::errc::too_many_symbolic_link_levels;
 }
 
 // A log is made before the store. So it stands elsewhere, or its disk is not mounted: a new one in its place would be that of another member.
@@ -78,26 +92,14 @@ base::Result<io::real::Descriptor> lock(const std::string& directory) {
   return descriptor;
 }
 
+tl::unexpected<base::Error> cannot_use(const std::string& what, const std::error_code& error) {
+  return base::fail(base::Code::io, "--wal-dir: " + what + ": " + error.message() + "; name another place, or leave it out");
+}
+
 base::Status make_link(const std::string& data_directory, const LogPlace& place) {
+  if (base::Status made = make_log_directory(place.directory); !made) return made;
   std::error_code error;
-  const auto failed = [&](const std::string& what) {
-    return base::fail(base::Code::io, "--wal-dir: " + what + ": " + error.message() + "; name another place, or leave it out");
-  };
-  fs::create_directories(fs::path(place.directory).parent_path(), error);
-  if (error) return failed(place.directory + " cannot be created");
-  if (::mkdir(place.directory.c_str(), io::real::kDirectoryMode) != 0 && errno != EEXIST) {
-    error = std::error_code(errno, std::generic_category());
-    return failed(place.directory + " cannot be created");
-  }
-  const io::real::Descriptor made(::open(place.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!made.is_open() || ::access(place.directory.c_str(), W_OK) != 0) {
-    error = std::error_code(errno, std::generic_category());
-    return failed(place.directory + " is not writable");
-  }
-  if (const int error_number = io::real::sync_names_above(made); error_number != 0) {
-    error = std::error_code(error_number, std::generic_category());
-    return failed("the name of " + place.directory + " cannot be made durable");
-  }
+  const auto failed = [&](const std::string& what) { return cannot_use(what, error); };
   // By way of another name, so that there is the old one or the new one whatever happens.
   const fs::path link = fs::path(data_directory) / kLogName;
   const fs::path beside = fs::path(data_directory) / ".wal-link";
@@ -113,27 +115,71 @@ base::Status make_link(const std::string& data_directory, const LogPlace& place)
   return failed("the link " + link.string() + " cannot be made durable");
 }
 
+// The log stays where `wal` leads, which is `current`.
+base::Result<LogPlace> look_in_place(const std::string& data_directory, const fs::path& current) {
+  const fs::path link = fs::path(data_directory) / kLogName;
+  const base::Result<Content> here = look_into(link);
+  if (!here) return base::fail(here.error());
+  if (!here->stranger.empty()) return refused((link / here->stranger).string() + ": not a file of a log; move it elsewhere");
+  const bool is_dangling = current != link && !here->exists;
+  if (is_dangling || (!here->has_log && has_store(data_directory))) return missing_in(current, data_directory);
+  return LogPlace{normal_path(current), here->has_log, false};
+}
+
 }  // namespace
+
+bool is_made_by_member(std::string_view name) {
+  return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName || name.starts_with("store-");
+}
+
+base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory) {
+  if (log_directory.empty()) return std::string();
+  const fs::path data = resolved_path(data_directory);
+  const fs::path given = normal_path(log_directory);
+  const fs::path log = resolved_path(given, data / kLogName);
+  if (log == data || is_within(log, data / kLogName)) return std::string();
+  std::error_code error;
+  if (fs::equivalent(log, data / kLogName, error)) return std::string();  // linked already, or a bind mount
+  // Such as etcd's default, member/wal, for a member that began without the flag.
+  if (is_within(log, data / kEtcdDirectory) && is_marker(data / kEtcdDirectory)) return std::string();
+  const std::string advice = "; name a directory of its own, such as " + (normal_path(data_directory) / kLogName).string();
+  if (is_within(data, log)) return refused("--wal-dir: " + given.string() + " contains the data directory" + advice);
+  const std::string name = is_within(log, data) ? log.lexically_relative(data).begin()->string() : "";
+  if (is_made_by_member(name) || name == kSecondMarker || name == etcd::kUnfinishedRestore) {
+    return refused("--wal-dir: the member needs the name " + (data / name).string() + " for another purpose" + advice);
+  }
+  return given.string();
+}
+
+base::Status make_log_directory(const std::string& directory) {
+  std::error_code error;
+  const auto failed = [&](const std::string& what, int error_number) { return cannot_use(what, {error_number, std::generic_category()}); };
+  fs::create_directories(fs::path(directory).parent_path(), error);
+  if (error) return cannot_use(directory + " cannot be created", error);
+  if (::mkdir(directory.c_str(), io::real::kDirectoryMode) != 0 && errno != EEXIST) return failed(directory + " cannot be created", errno);
+  const io::real::Descriptor made(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!made.is_open() || ::access(directory.c_str(), W_OK) != 0) return failed(directory + " is not writable", errno);
+  if (const int error_number = io::real::sync_names_above(made); error_number != 0) {
+    return failed("the name of " + directory + " cannot be made durable", error_number);
+  }
+  return {};
+}
 
 base::Result<LogPlace> look_at_log_directory(const std::string& data_directory, const std::string& log_directory) {
   std::error_code error;
-  LogPlace place{(fs::absolute(log_directory, error) / "").lexically_normal().parent_path(), false, true};
+  const fs::path link = fs::path(data_directory) / kLogName;
+  const bool is_linked = fs::is_symlink(link, error) && !is_link_loop(link);
+  // Where the log stands, if there is one.
+  const fs::path current = is_linked ? (fs::path(data_directory) / fs::read_symlink(link, error)).lexically_normal() : link;
+  const base::Result<std::string> target = log_link_target(data_directory, log_directory);
+  if (!target) return base::fail(target.error());
+  if (target->empty()) return look_in_place(data_directory, current);
+
+  LogPlace place{*target, false, true};
   const base::Result<Content> there = look_into(place.directory);
   if (!there) return base::fail(there.error());
-
-  const fs::path link = fs::path(data_directory) / kLogName;
-  const fs::file_status status = fs::symlink_status(link, error);
-  fs::path current = link;  // where the log stands, if there is one
-  if (fs::is_symlink(status)) current = (fs::path(data_directory) / fs::read_symlink(link, error)).lexically_normal();
-  const base::Result<Content> here = fs::exists(status) ? look_into(current) : base::Result<Content>(Content());
+  const base::Result<Content> here = look_into(link);
   if (!here) return base::fail(here.error());
-
-  if (fs::exists(status) && fs::equivalent(current, place.directory, error)) {
-    place.has_log = there->has_log;
-    place.needs_link = false;
-    if (!place.has_log && has_store(data_directory)) return missing_in(place.directory, data_directory);
-    return place;
-  }
   if (!there->stranger.empty()) {
     return refused("--wal-dir: " + place.directory + " holds \"" + there->stranger +
                    "\", which is no log of lockstepd; name an empty directory");
@@ -156,22 +202,16 @@ base::Result<LogPlace> look_at_log_directory(const std::string& data_directory, 
 }
 
 base::Result<io::real::Descriptor> use_log_directory(const std::string& data_directory, const std::string& log_directory) {
-  const std::string link = data_directory + "/" + std::string(kLogName);
-  if (log_directory.empty()) {
-    std::error_code error;
-    if (!fs::is_symlink(fs::symlink_status(link, error))) return io::real::Descriptor();
-    const std::string place = fs::read_symlink(link, error);
-    const base::Result<Content> there = look_into(link);
-    if (!there) return base::fail(there.error());
-    if (!there->exists || (!there->has_log && has_store(data_directory))) return missing_in(place, data_directory);
-    return lock(link);
-  }
   const base::Result<LogPlace> place = look_at_log_directory(data_directory, log_directory);
   if (!place) return base::fail(place.error());
+  const fs::path link = fs::path(data_directory) / kLogName;
+  std::error_code error;
+  if (is_link_loop(link) && !fs::remove(link, error)) return cannot_use("the link " + link.string() + " cannot be removed", error);
   if (place->needs_link) {
     if (base::Status linked = make_link(data_directory, *place); !linked) return base::fail(linked.error());
   }
-  return lock(place->directory);
+  if (!fs::is_symlink(link, error)) return io::real::Descriptor();  // the lock of the data directory covers it
+  return lock(link);
 }
 
 }  // namespace lockstepd

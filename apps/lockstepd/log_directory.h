@@ -7,11 +7,22 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
 
 namespace lockstepd {
+
+// Whether a member creates this name in its data directory, besides `wal` and the marker (etcd_files.h).
+bool is_made_by_member(std::string_view name);
+
+// The directory that `wal` has to be a link to, absolute. Empty if --wal-dir needs no link: it is empty, names the data directory or its
+// `wal`, or names a place that cannot exist beside the member's files. Refuses a parent of the data directory.
+base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory);
+
+// Creates the directory and its parents where they are missing, and makes their names durable.
+base::Status make_log_directory(const std::string& directory);
 
 // Whether the member can have its log there, and what has to happen for that. Changes nothing.
 struct LogPlace {
@@ -19,7 +30,7 @@ struct LogPlace {
   bool has_log = false;     // of this member
   bool needs_link = false;  // `wal` of the data directory leads there not yet
 };
-// Requires: `log_directory` is not empty. `invalid`, in one line that says what to do.
+// `log_directory` empty: the log is where `wal` leads. `invalid`, in one line that says what to do.
 base::Result<LogPlace> look_at_log_directory(const std::string& data_directory, const std::string& log_directory);
 
 // Before the member opens its files, and while its data directory is locked: makes the directory and the link where they are missing. What is
