@@ -1,16 +1,15 @@
 #include "apps/lockstep/new_data_directory.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
 #include <vector>
 
+#include "apps/lockstepd/etcd_files.h"
+#include "apps/lockstepd/log_directory.h"
+#include "apps/lockstepd/paths.h"
 #include "apps/lockstepd/volume_names.h"
 #include "core/etcd/restore/restore.h"
-#include "io/real/descriptor.h"
 
 namespace lockstep {
 
@@ -26,7 +25,7 @@ bool is_empty(const std::string& path) {
   fs::directory_iterator at(path, error);
   const auto counts = [](const fs::directory_entry& entry) {
     const std::string name = entry.path().filename();
-    return name != io::real::kLockFileName && !lockstepd::is_of_volume(name);
+    return name != io::real::kLockFileName && !lockstepd::is_of_volume(name) && !lockstepd::is_marker(entry.path());
   };
   return !error && std::none_of(fs::begin(at), fs::end(at), counts);
 }
@@ -41,13 +40,6 @@ std::string why_not_empty(const std::string& path) {
   return !held && held.error().code == base::Code::unavailable ? ": a running member uses it" : "";
 }
 
-base::Status sync_parent_of(const std::string& path) {
-  const io::real::Descriptor parent(::open((path + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!parent.is_open() || (::fsync(parent.get()) != 0 && errno != EINVAL))
-    return not_possible("the name of " + path + " cannot be made durable");
-  return {};
-}
-
 }  // namespace
 
 base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path, const std::string& log_path) {
@@ -56,30 +48,32 @@ base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path,
   if (is_there && !is_empty(path)) {
     return base::fail(base::Code::invalid, "data-dir \"" + path + "\" not empty or could not be read" + why_not_empty(path));
   }
-  if (!log_path.empty() && fs::exists(fs::symlink_status(log_path, error)))
+  const base::Result<std::string> log = lockstepd::log_link_target(path, log_path);
+  if (!log) return base::fail(log.error());
+  if (!log->empty() && fs::exists(fs::symlink_status(*log, error)))
     return base::fail(base::Code::invalid, "wal-dir \"" + log_path + "\" exists");
-  error.clear();  // that there is nothing is none
-  const fs::path parent = fs::path(path).lexically_normal().parent_path();
-  if (!parent.empty()) fs::create_directories(parent, error);
+  fs::create_directories(lockstepd::normal_path(path).parent_path(), error);
   if (error) return not_possible("data-dir \"" + path + "\" cannot be created: " + error.message());
   base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
   if (!directory) return base::fail(directory.error());
   NewDataDirectory made(std::move(*directory), !is_there);
-  if (base::Status linked = log_path.empty() ? base::Status() : made.link_log(log_path); !linked) return base::fail(linked.error());
+  if (base::Status prepared = made.prepare(*log); !prepared) return base::fail(prepared.error());
   return made;
 }
 
-base::Status NewDataDirectory::link_log(const std::string& log_path) {
+// From here on neither lockstepd nor etcd starts on what a killed restore leaves.
+base::Status NewDataDirectory::prepare(const std::string& log_path) {
+  const fs::path path = directory_.path();
   std::error_code error;
-  const fs::path log = fs::absolute(log_path, error).lexically_normal();
-  fs::create_directories(log, error);
-  if (!error) fs::permissions(log, fs::perms::owner_all, error);
-  if (error) return not_possible("wal-dir \"" + log_path + "\" cannot be created: " + error.message());
-  log_path_ = log;
-  if (base::Status synced = sync_parent_of(log_path_); !synced) return synced;
-  fs::create_directory(directory_.path() + "/" + std::string(etcd::kUnfinishedRestore), error);
-  if (!error) fs::create_directory_symlink(log, directory_.path() + "/" + std::string(etcd::kUnfinishedLog), error);
-  return error ? not_possible("data-dir \"" + directory_.path() + "\" cannot have a link to the log: " + error.message()) : base::Status();
+  fs::create_directory(path / etcd::kUnfinishedRestore, error);
+  if (error) return not_possible("data-dir \"" + path.string() + "\" is not writable: " + error.message());
+  if (!log_path.empty()) {
+    log_path_ = log_path;
+    if (base::Status made = lockstepd::make_log_directory(log_path); !made) return made;
+    fs::create_directory_symlink(log_path, path / etcd::kUnfinishedLog, error);
+    if (error) return not_possible("data-dir \"" + path.string() + "\" cannot have a link to the log: " + error.message());
+  }
+  return lockstepd::write_marker(directory_);
 }
 
 // restore_member() has cleared away what it made.
@@ -89,7 +83,15 @@ NewDataDirectory::~NewDataDirectory() {
   std::error_code ignored;
   fs::remove(path + "/" + std::string(etcd::kUnfinishedLog), ignored);
   fs::remove(path + "/" + std::string(etcd::kUnfinishedRestore), ignored);
-  if (!log_path_.empty()) fs::remove(log_path_, ignored);
+  if (!log_path_.empty()) {
+    // In the data directory its parents are new, too.
+    const fs::path data = lockstepd::resolved_path(path);
+    fs::path log = lockstepd::resolved_path(log_path_);
+    while (fs::remove(log, ignored) && log.parent_path() != data && lockstepd::is_within(log, data)) log = log.parent_path();
+  }
+  for (const std::string_view name : {lockstepd::kEtcdDirectory, lockstepd::kSecondMarker}) {
+    if (const fs::path marker = fs::path(path) / name; lockstepd::is_marker(marker)) fs::remove(marker, ignored);
+  }
   fs::remove(path + "/" + std::string(io::real::kLockFileName), ignored);
   if (is_made_here_) fs::remove(path, ignored);
 }

@@ -27,7 +27,7 @@ class NewDataDirectory {
 
  private:
   NewDataDirectory(io::real::DataDirectory directory, bool is_made_here) : directory_(std::move(directory)), is_made_here_(is_made_here) {}
-  base::Status link_log(const std::string& log_path);
+  base::Status prepare(const std::string& log_path);
 
   io::real::DataDirectory directory_;
   std::string log_path_;  // elsewhere, and made here

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "apps/lockstep/shell_word.h"
+#include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/volume_names.h"
 #include "core/etcd/restore/restore.h"
 
@@ -31,7 +32,8 @@ base::Result<NamesThere> names_in(const fs::path& path) {
   NamesThere names;
   std::error_code error;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
-    if (std::string name = at->path().filename(); !lockstepd::is_of_volume(name)) names.push_back(std::move(name));
+    std::string name = at->path().filename();
+    if (!lockstepd::is_of_volume(name) && !lockstepd::is_marker(at->path())) names.push_back(std::move(name));
   }
   std::sort(names.begin(), names.end());
   if (!error) return names;
@@ -83,7 +85,12 @@ base::Status check_data_directory(const std::string& given) {
     return is_not("the log of this member is missing: " + log.string() + " leads to " + fs::read_symlink(log, error).string() +
                   ", which is not there; mount the disk of the log, or copy it to where the link leads");
   }
-  if (has(*names, "wal")) return {};
+  if (has(*names, "wal")) {
+    for (const std::string& one : *names) {
+      if (base::Status checked = lockstepd::check_no_etcd_data(path / one); !checked) return checked;
+    }
+    return {};
+  }
   if (has_store(*names))
     return is_not(name + " has a store and no log: " + log.string() + " is missing; bring it back from where it was moved to");
   if (names->empty() || *names == NamesThere{"LOCK"}) return is_not(name + " is empty: no member has begun there");
