@@ -20,10 +20,10 @@ bool parse_positive(std::string_view text, double& out) {
 }
 
 // host:port,host:port
-bool parse_endpoints(std::string_view text, std::vector<io::Address>& out) {
+bool parse_endpoints(std::string_view text, bool wants_tls, std::vector<io::Address>& out) {
   for (;;) {
     const std::size_t comma = text.find(',');
-    const std::optional<io::Address> address = parse_address(text.substr(0, comma));
+    const std::optional<io::Address> address = parse_address(text.substr(0, comma), wants_tls);
     if (!address) return false;
     out.push_back(*address);
     if (comma == std::string_view::npos) return true;
@@ -35,7 +35,6 @@ bool parse_endpoints(std::string_view text, std::vector<io::Address>& out) {
 std::string take_drive_option(const std::string& key, const std::string& value, DriveOptions& out) {
   std::uint64_t number = 0;
   double amount = 0;
-  if (key == "endpoints") return parse_endpoints(value, out.endpoints) ? "" : "--endpoints takes HOST:PORT,HOST:PORT…";
   if (key == "clients" || key == "keys") {
     if (!runs::parse_number(value, number) || number == 0 || number > 10000) return "--" + key + " takes a number from 1 to 10000";
     if (key == "clients") out.clients = static_cast<unsigned>(number);
@@ -112,6 +111,7 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
       "source", "", cxxopts::value<std::string>())("work", "", cxxopts::value<std::string>())(
       "files", "", cxxopts::value<std::vector<std::string>>());
   options.parse_positional({"files"});
+  std::vector<std::string> endpoints;  // read once the TLS flags are known
   try {
     const cxxopts::ParseResult parsed = options.parse(argc - 1, argv + 1);
     for (const cxxopts::KeyValue& argument : parsed.arguments()) {
@@ -134,6 +134,8 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
       } else if (key == "generate") {
         if (!runs::parse_number(value, number) || number == 0 || number > 100'000'000) return refuse("--generate takes a number up to 100000000");
         out.generate = static_cast<std::uint32_t>(number);
+      } else if (key == "endpoints") {
+        endpoints.push_back(value);
       } else if (key == "output") {
         out.output = value;
       } else if (key == "source") {
@@ -155,6 +157,9 @@ base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
     return refuse(error.what());
   }
   if (out.command == "drive") {
+    for (const std::string& list : endpoints) {
+      if (!parse_endpoints(list, has_tls_files(out.drive.tls), out.drive.endpoints)) return refuse("--endpoints takes HOST:PORT,HOST:PORT…");
+    }
     if (out.drive.endpoints.empty()) return refuse("`lockstep drive` needs --endpoints HOST:PORT,…");
     if (out.output.empty()) return refuse("`lockstep drive` needs -o FILE for the history");
     if (out.drive.tls.own.certificate_file.empty() != out.drive.tls.own.key_file.empty()) return refuse("--cert and --key go together");

@@ -37,6 +37,7 @@ struct OptionsReading {
   BenchOptions out;
   int pids[2] = {0, 0};
   std::string_view user, password;
+  std::vector<std::pair<std::size_t, std::string_view>> endpoints;  // the index of a target, and its text
   bool has_kind = false;
   std::vector<const Option*> given;
 
@@ -79,6 +80,7 @@ struct Option {
 constexpr Option kOptions[] = {
     {"endpoint", "HOST:PORT", [](OptionsReading& r, std::string_view v) {
        const std::optional<io::Address> address = parse_address(v);
+       r.endpoints.emplace_back(r.out.targets.size(), v);
        if (address) r.out.targets.push_back({*address, {}, 0});
        return address.has_value();
      }, "a server that runs; given twice, the second is the one to compare with"},
@@ -88,7 +90,7 @@ constexpr Option kOptions[] = {
     {"spawn", "PROGRAM", take_program, "start this server (lockstepd or etcd) with fresh data, and stop it afterwards"},
     {"against", "PROGRAM", take_program, "and this one to compare with"},
     {"cacert", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.trusted_ca_file = v).empty(); },
-     "authorities of servers at https://HOST:PORT; the machine's, unless given"},
+     "CA bundle (PEM) for the servers' certificates; default: the system's. Turns TLS on, except for http://"},
     {"cert", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.own.certificate_file = v).empty(); }, "certificate to show them"},
     {"key", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.own.key_file = v).empty(); }, "its key"},
     {"user", "NAME[:PASSWORD]", [](OptionsReading& r, std::string_view v) { return !(r.user = v).empty(); }, "as whom the clients log in"},
@@ -205,6 +207,7 @@ base::Result<BenchOptions> finish(OptionsReading reading) {
   if (!reading.has_kind) return refuse_bench("what to send is missing: " + kind_list());
   if (out.targets.empty()) return refuse_bench("a server is missing: --endpoint HOST:PORT, or --spawn PROGRAM");
   if (out.tls.own.certificate_file.empty() != out.tls.own.key_file.empty()) return refuse_bench("--cert and --key go together");
+  for (const auto& [target, text] : reading.endpoints) out.targets[target].address = *parse_address(text, has_tls_files(out.tls));
   const std::optional<User> user = parse_user(reading.user, reading.password);
   if (!user) return refuse_bench(std::string(kUserIsNotWhole));
   out.user = *user;
@@ -255,7 +258,7 @@ std::string_view to_text(LoadKind kind) {
   return "?";
 }
 
-std::optional<io::Address> parse_address(std::string_view text) {
+std::optional<io::Address> parse_address(std::string_view text, bool wants_tls) {
   constexpr std::string_view kSecure = "https://";
   constexpr std::string_view kPlain = "http://";
   constexpr std::string_view kSecureSocket = "unixs://";
@@ -264,10 +267,11 @@ std::optional<io::Address> parse_address(std::string_view text) {
     const bool is_secure_socket = text.starts_with(kSecureSocket);
     const std::string path(text.substr(is_secure_socket ? kSecureSocket.size() : kSocket.size()));
     if (path.empty()) return std::nullopt;
-    return io::Address{path.find('/') == std::string::npos ? "./" + path : path, 0, is_secure_socket ? io::Security::clients : io::Security::none};
+    return io::Address{path.find('/') == std::string::npos ? "./" + path : path, 0, is_secure_socket || wants_tls ? io::Security::clients : io::Security::none};
   }
-  const bool is_secure = text.starts_with(kSecure);
-  text.remove_prefix(is_secure ? kSecure.size() : text.starts_with(kPlain) ? kPlain.size() : 0);
+  const bool is_secure = text.starts_with(kSecure) || (wants_tls && !text.starts_with(kPlain));
+  text.remove_prefix(text.starts_with(kSecure) ? kSecure.size() : text.starts_with(kPlain) ? kPlain.size() : 0);
+  if (text.ends_with('/')) text.remove_suffix(1);
   base::Result<io::Address> address = io::parse_address(text);
   if (address && is_secure) address->security = io::Security::clients;
   if (!address || address->host.empty() || address->port == 0) return std::nullopt;

@@ -1,6 +1,9 @@
 #include "apps/lockstep/flags.h"
 
 #include <algorithm>
+#include <optional>
+
+#include "apps/lockstepd/values.h"
 
 namespace lockstep {
 
@@ -36,7 +39,7 @@ base::Result<Flags> Flags::parse(const std::vector<std::string>& arguments, std:
   Flags out;
   bool only_words = false;  // behind a `--`
   for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string_view argument = arguments[i];
+    std::string argument = arguments[i];
     if (only_words || argument.size() < 2 || argument[0] != '-') {
       out.words_.push_back(arguments[i]);
       continue;
@@ -45,15 +48,16 @@ base::Result<Flags> Flags::parse(const std::vector<std::string>& arguments, std:
       only_words = true;
       continue;
     }
+    const bool is_joined = argument.size() > 2 && argument[1] != '-' && argument[2] != '=';  // -wjson
+    if (is_joined && find_flag(argument.substr(0, 2), known) != nullptr) argument.insert(2, 1, '=');
     const std::size_t equals = argument.find('=');
     const Flag* const flag = find_flag(argument.substr(0, equals), known);
     if (flag == nullptr) return base::fail(base::Code::invalid, "unknown flag: " + std::string(argument.substr(0, equals)));
     std::string value = equals == std::string_view::npos ? "" : std::string(argument.substr(equals + 1));
     if (flag->value.empty()) {
-      if (equals == std::string_view::npos) value = "true";
-      if (value != "true" && value != "false") {
-        return base::fail(base::Code::invalid, "--" + std::string(flag->name) + " is true or false, not `" + value + "`");
-      }
+      const std::optional<bool> is_on = equals == std::string_view::npos ? true : lockstepd::parse_boolean(value);
+      if (!is_on) return base::fail(base::Code::invalid, "--" + std::string(flag->name) + " is true or false, not `" + value + "`");
+      value = *is_on ? "true" : "false";
     } else if (equals == std::string_view::npos) {
       if (++i == arguments.size()) return base::fail(base::Code::invalid, "flag needs an argument: --" + std::string(flag->name));
       value = arguments[i];

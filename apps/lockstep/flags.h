@@ -29,6 +29,8 @@ class Flags {
   const std::vector<std::string>& words() const { return words_; }
   // It was given; a switch: and is on.
   bool has(std::string_view name) const;
+  // With whatever value.
+  bool is_given(std::string_view name) const { return values_.count(name) > 0; }
   // The last one counts.
   std::string text(std::string_view name, std::string_view otherwise = {}) const;
 

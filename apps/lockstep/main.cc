@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "apps/lockstep/arguments.h"
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/runs/program.h"
@@ -51,8 +52,11 @@ int main(int argc, char** argv) {
   if (const std::vector<std::string> all(argv + 1, argv + argc); lockstep::is_about_member(all)) return lockstep::run_replay(all);
   if (runs::is_command(first)) return runs::run(program, argc, argv);
   if (first == "bench") return lockstep::run_bench(rest);
-  if (first == "doctor") return lockstep::run_doctor(rest);
-  if (first == "snapshot") return lockstep::run_snapshot(rest);
+  // As in etcdctl, flags may stand in front of these.
+  if (const std::vector<std::string> line = lockstep::command_first({argv + std::min(argc, 1), argv + argc}); !line.empty()) {
+    if (line[0] == "doctor") return lockstep::run_doctor({line.begin() + 1, line.end()});
+    if (line[0] == "snapshot") return lockstep::run_snapshot({line.begin() + 1, line.end()});
+  }
   const base::Result<lockstep::Arguments> arguments = lockstep::parse_arguments(argc, argv);
   if (!arguments) {
     std::fprintf(stderr, "lockstep: %s (see `lockstep --help`)\n", arguments.error().detail.c_str());

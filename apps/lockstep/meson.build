@@ -13,12 +13,12 @@ test('bench', executable('bench_test', 'bench_lease_ledger_test.cc', 'bench_leas
 # The parts of `lockstep snapshot`.
 snapshot_deps = [bench_dep, etcd_dep, flags_dep, json_dep]
 snapshot_lib = static_library('lockstep_snapshot', 'flags.cc', 'part_file.cc', 'snapshot_command.cc', 'snapshot_fetch.cc', 'snapshot_save.cc',
-  'advertised_check.cc', 'backup_source.cc', 'new_data_directory.cc', 'restore_options.cc', 'snapshot_hashkv.cc', 'snapshot_restore.cc',
+  'advertised_check.cc', 'backup_source.cc', 'client_flags.cc', 'new_data_directory.cc', 'restore_options.cc', 'snapshot_hashkv.cc', 'snapshot_restore.cc',
   'snapshot_status.cc', 'value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
 
-test('snapshot', executable('snapshot_test', 'flags_test.cc', 'part_file_test.cc', 'snapshot_fetch_test.cc',
+test('snapshot', executable('snapshot_test', 'client_flags_test.cc', 'flags_test.cc', 'part_file_test.cc', 'snapshot_fetch_test.cc',
   'value_output_test.cc', implicit_include_directories: false,
   dependencies: [snapshot_dep, test_dep]))
 

@@ -3,8 +3,10 @@
 #include <optional>
 #include <vector>
 
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/values.h"
+#include "core/base/utf8.h"
 
 namespace lockstep {
 
@@ -29,7 +31,9 @@ tl::unexpected<base::Error> bad_restore(std::string text) { return base::fail(ba
 
 std::string restore_flags_help() { return help_of(kRestoreFlags); }
 
-base::Result<Flags> parse_restore_flags(const std::vector<std::string>& arguments) { return Flags::parse(arguments, kRestoreFlags); }
+base::Result<Flags> parse_restore_flags(const std::vector<std::string>& arguments) {
+  return parse_with_global_flags(arguments, kRestoreFlags);
+}
 
 // Names and URLs mean what they mean to a server, so its own command line reads them. Its default for the initial cluster follows the name;
 // here it does not, as in etcd: who forgets to say which members there are would get as many clusters.
@@ -44,6 +48,10 @@ base::Result<RestoreOptions> restore_options(const Flags& flags) {
   out.skips_checksum = flags.has("skip-hash-check");
   out.log_directory = flags.text("wal-dir");
 
+  // Members store and list these as protobuf strings.
+  for (const std::string name : {"name", "initial-cluster", "initial-advertise-peer-urls"}) {
+    if (!base::is_utf8(flags.text(name))) return bad_restore("--" + name + " is not valid UTF-8");
+  }
   const std::vector<std::string> arguments = {
       "--name=" + flags.text("name", "default"),
       "--data-dir=" + flags.text("data-dir"),

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/snapshot_commands.h"
 
@@ -39,7 +40,8 @@ int snapshot_error(SnapshotExit code, std::string_view text) {
   return code;
 }
 
-int run_snapshot(const std::vector<std::string>& arguments) {
+int run_snapshot(const std::vector<std::string>& given) {
+  const std::vector<std::string> arguments = command_first(given);
   const std::string_view word = arguments.empty() ? "" : std::string_view(arguments[0]);
   if (word == "--help" || word == "-h" || word == "help") {
     std::printf("%s", snapshot_usage().c_str());
@@ -49,8 +51,9 @@ int run_snapshot(const std::vector<std::string>& arguments) {
                                          [&](const SnapshotCommand& command) { return command.word == word; });
   if (found != std::end(kSnapshotCommands)) return found->run({arguments.begin() + 1, arguments.end()});
   std::fprintf(stderr, "%s\n", snapshot_usage().c_str());
-  return snapshot_error(kSnapshotBadArguments,
-                        word.empty() ? "a command is missing" : "unknown command \"" + std::string(word) + "\" for \"lockstep snapshot\"");
+  return snapshot_error(kSnapshotBadArguments, word.empty() || word[0] == '-'
+                                                   ? "a command is missing"
+                                                   : "unknown command \"" + std::string(word) + "\" for \"lockstep snapshot\"");
 }
 
 }  // namespace lockstep

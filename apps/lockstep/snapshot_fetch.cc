@@ -46,17 +46,34 @@ base::Status SnapshotChecksum::check() const {
   return {};
 }
 
-SnapshotFetch::SnapshotFetch(BenchWorld& world, const io::Address& address, PartFile& file)
-    : address_(address), file_(file), session_(world, address, 0, kSnapshotSilence, *this), channel_(session_.connect()) {}
+SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file)
+    : clock_(world.world().clock),
+      client_(client),
+      address_(client.endpoints.front()),
+      file_(file),
+      session_(world, address_, 0, kSnapshotSilence, *this),
+      channel_(session_.connect()) {}
+
+void SnapshotFetch::set_timeout(std::optional<base::Duration> timeout) {
+  clock_.disarm(*this);
+  if (timeout) clock_.arm(*this, clock_.now() + *timeout);
+}
+
+void SnapshotFetch::on_timer() {
+  session_.fail(base::Code::unavailable,
+                to_text(address_) + (tries_ == 0 ? ": not connected within --dial-timeout" : ": not finished within --command-timeout"));
+}
 
 base::Status SnapshotFetch::perform() {
+  set_timeout(client_.dial_timeout);
   base::Status done = session_.perform();
+  set_timeout(std::nullopt);
   progress_.clear();
   return done;
 }
 
 void SnapshotFetch::ask() {
-  ++tries_;
+  if (++tries_ == 1) set_timeout(client_.command_timeout);
   channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", session_.call_options(), *this);
   channel_.send(*this, etcdserverpb::SnapshotRequest().SerializeAsString());
   channel_.half_close(*this);

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "apps/lockstep/bench_session.h"
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstep/part_file.h"
 #include "apps/runs/progress_line.h"
 #include "core/etcd/backup/sha256.h"
@@ -26,10 +28,10 @@ class SnapshotChecksum {
   std::uint64_t bytes_ = 0;
 };
 
-class SnapshotFetch final : private SessionListener, private rpc::ClientCall {
+class SnapshotFetch final : private SessionListener, private rpc::ClientCall, private io::Timer {
  public:
-  // All references outlive it.
-  SnapshotFetch(BenchWorld& world, const io::Address& address, PartFile& file);
+  // All references outlive it. Requires: `client` has one endpoint.
+  SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file);
 
   // Until everything is in the file, and checked.
   base::Status perform();
@@ -42,8 +44,12 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall {
   void on_stall() override;
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
+  void on_timer() override;
   void ask();
+  void set_timeout(std::optional<base::Duration> timeout);
 
+  io::Clock& clock_;
+  const ClientOptions& client_;
   const io::Address address_;
   PartFile& file_;
   SnapshotChecksum checksum_;

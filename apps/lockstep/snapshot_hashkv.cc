@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "apps/lockstep/backup_source.h"
-#include "apps/lockstep/flags.h"
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstep/snapshot_commands.h"
 #include "apps/lockstep/value_output.h"
 #include "apps/lockstepd/values.h"
@@ -46,14 +46,14 @@ std::vector<NamedValue> hash_values(const etcd::FileHash& hash) {
 }  // namespace
 
 int run_snapshot_hashkv(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = Flags::parse(arguments, kHashFlags);
+  const base::Result<Flags> flags = parse_with_global_flags(arguments, kHashFlags);
   if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
   if (flags->has("help")) {
     std::printf("%s", hash_usage().c_str());
     return kSnapshotGood;
   }
   if (flags->words().size() != 1) return snapshot_error(kSnapshotBadArguments, "hashkv requires exactly one argument");
-  const std::string form = flags->text("write-out", "simple");
+  const std::string form = flag_or_variable(*flags, "write-out", "simple");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
   const std::optional<std::int64_t> revision = lockstepd::parse_number(flags->text("rev", "0"));
   if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags->text("rev") + "`");

@@ -6,15 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/bench_options.h"
+#include "apps/lockstep/client_flags.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/doctor/bundle.h"
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/flags.h"
 #include "apps/lockstep/shell_word.h"
-#include "apps/lockstepd/values.h"
 
 namespace lockstep {
 
@@ -26,11 +24,6 @@ constexpr int kBadUsage = 2;
 
 constexpr Flag kDoctorFlags[] = {
     {"endpoints", "HOST:PORT,...", "any of the members; the others are found. https:// before it for TLS, unix:///PATH for a socket"},
-    {"cacert", "FILE", "authorities whom to believe who the members are; the machine's, unless given"},
-    {"cert", "FILE", "certificate to show them"},
-    {"key", "FILE", "its key"},
-    {"user", "NAME[:PASSWORD]", "as whom to ask, where authentication is on"},
-    {"password", "PASSWORD", "if it does not stand there"},
     {"dial-timeout", "TIME", "for the first word of a member; 2s"},
     {"command-timeout", "TIME", "for its answers; 5s"},
     {"json", "", "for programs"},
@@ -41,7 +34,7 @@ std::string doctor_usage() {
   return "lockstep doctor ENDPOINTS [FLAGS]   what is wrong with a cluster, the worst first, and what to do about it\n\n"
          "  lockstep doctor 127.0.0.1:2379\n\n"
          "Asks any etcd v3 servers, and changes nothing.\n\n" +
-         help_of(kDoctorFlags) +
+         help_of(kDoctorFlags) + client_flags_help() +
          "\nExit codes: 0 nothing is wrong, or there is only advice; 1 something is wrong, or could not be found out; 2 a wrong command line.\n";
 }
 
@@ -54,51 +47,29 @@ struct DoctorOptions {
 
 tl::unexpected<base::Error> bad_doctor(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 
-std::optional<std::string> take_endpoints(std::string_view list, std::vector<io::Address>& out) {
-  while (!list.empty()) {
-    const std::string_view one = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(one.size() + 1, list.size()));
-    if (one.empty()) continue;
-    const std::optional<io::Address> address = parse_address(one);
-    if (!address) return "an endpoint is HOST:PORT, not `" + std::string(one) + "`";
-    out.push_back(*address);
-  }
-  return std::nullopt;
-}
-
-std::optional<std::string> take_time(const Flags& flags, std::string_view name, base::Duration& out) {
-  if (!flags.has(name)) return std::nullopt;
-  const std::optional<base::Duration> time = lockstepd::parse_duration(flags.text(name));
-  if (!time || *time <= base::Duration(0)) return "--" + std::string(name) + " takes a time such as 2s, not `" + flags.text(name) + "`";
-  out = *time;
-  return std::nullopt;
-}
-
 base::Result<DoctorOptions> doctor_options(const Flags& flags) {
+  std::string endpoints;
+  for (const std::string& list : flags.words()) endpoints += list + ",";
+  endpoints += endpoints.empty() ? flag_or_variable(flags, "endpoints") : flags.text("endpoints");
+  const base::Result<ClientOptions> client = client_options(flags, endpoints);
+  if (!client) return base::fail(client.error());
+  if (client->endpoints.empty()) return bad_doctor("name a member: lockstep doctor HOST:PORT");
+  if (flags.has("auth-jwt-token")) return bad_doctor("doctor does not take --auth-jwt-token; log in with --user");
+  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
+  const Patience usual;
   DoctorOptions out;
-  Question& question = out.question;
-  std::vector<std::string> lists = flags.words();
-  if (flags.has("endpoints")) lists.push_back(flags.text("endpoints"));
-  for (const std::string& list : lists) {
-    if (const auto wrong = take_endpoints(list, question.endpoints)) return bad_doctor(*wrong);
-  }
-  if (question.endpoints.empty()) return bad_doctor("name a member: lockstep doctor HOST:PORT");
-  question.tls.trusted_ca_file = flags.text("cacert");
-  question.tls.own.certificate_file = flags.text("cert");
-  question.tls.own.key_file = flags.text("key");
-  if (question.tls.own.certificate_file.empty() != question.tls.own.key_file.empty()) return bad_doctor("--cert and --key go together");
-  const std::optional<User> user = parse_user(flags.text("user"), flags.text("password"));
-  if (!user) return bad_doctor(std::string(kUserIsNotWhole));
-  question.user = *user;
-  if (const auto wrong = take_time(flags, "dial-timeout", question.patience.dial)) return bad_doctor(*wrong);
-  if (const auto wrong = take_time(flags, "command-timeout", question.patience.command)) return bad_doctor(*wrong);
+  out.question = {client->endpoints,
+                  client->tls,
+                  client->user,
+                  {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)}};
+  // Flags only: etcdctl reads the variables itself, and refuses a flag beside its variable.
   for (const std::string_view name : {"cacert", "cert", "key"}) {
     if (flags.has(name)) out.tool.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
   }
-  if (!user->name.empty()) out.tool += " --user=" + shell_word(user->name);
+  if (flags.has("user") && !client->user.name.empty()) out.tool += " --user=" + shell_word(client->user.name);
   out.bundle = flags.text("bundle");
   if (flags.has("bundle") && !out.bundle.ends_with(".tar.gz")) return bad_doctor("--bundle takes a name that ends with .tar.gz");
-  out.is_json = flags.has("json");
+  out.is_json = flags.has("json") || flags.text("write-out") == "json";
   return out;
 }
 
@@ -135,7 +106,7 @@ int examine(const DoctorOptions& options) {
 }  // namespace
 
 int run_doctor(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = Flags::parse(arguments, kDoctorFlags);
+  const base::Result<Flags> flags = parse_with_global_flags(arguments, kDoctorFlags);
   if (!flags) return refuse_doctor(kBadUsage, flags.error().detail);
   if (flags->has("help")) {
     std::printf("%s", doctor_usage().c_str());

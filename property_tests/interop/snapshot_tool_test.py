@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""`lockstep snapshot` and the other clients: what `status` checks, etcdctl's global flags and variables, and when TLS is used.
+
+usage: snapshot_tool_test.py LOCKSTEPD LOCKSTEP
+"""
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from certificates import Authority  # noqa: E402
+from etcdctl import etcdctl  # noqa: E402
+from member import START_SECONDS_MAX, Member, environment, free_port  # noqa: E402
+
+LOCKSTEPD, LOCKSTEP = (os.path.abspath(path) for path in sys.argv[1:3])
+
+
+class Tool(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        authority = Authority(os.path.abspath('tls'))
+        certificate, key = authority.issue('member')
+        self.member = Member(LOCKSTEPD, 'data')
+        self.plain, self.secure = f'127.0.0.1:{self.member.client_port}', f'127.0.0.1:{free_port()}'
+        self.member.flags = ['--listen-client-urls', f'http://{self.plain},https://{self.secure}', '--cert-file', certificate,
+                             '--key-file', key, '--heartbeat-interval', '10', '--election-timeout', '100']
+        self.enterContext(self.member)
+        etcdctl(self.plain, 'put', 'a', 'precious')
+
+    def tool(self, line: str, code: int = 0, **variables: str) -> str:
+        """Returns stdout, or stderr where it is expected to fail."""
+        done = subprocess.run([LOCKSTEP, *line.split()], capture_output=True, text=True, errors='replace', timeout=START_SECONDS_MAX,
+                              check=False, env=environment(**variables))
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout if code == 0 else done.stderr
+
+    def test_status_refuses_what_a_restore_refuses(self) -> None:
+        self.tool(f'snapshot save good --endpoints {self.plain}')
+        good = Path('good').read_bytes()
+        for damaged in (good.replace(b'precious', b'precioux'), good[:-1] + bytes([good[-1] ^ 1]), good[:-1], good + b'\n', good[:-32]):
+            Path('bad').write_bytes(damaged)
+            why = self.tool('snapshot restore bad --data-dir restored', 1).removeprefix('Error: ')
+            self.assertIn(why, self.tool('snapshot status bad', 1))
+        self.assertEqual(self.tool('snapshot status bad --skip-hash-check'), self.tool('snapshot status good'))
+        os.rename('bad', 'db')  # as in a data directory of etcd
+        self.tool('snapshot status db')
+        Path('db').write_bytes(good[:-32].replace(b'\x18\x02\x20\x01\x2a\x08precious', b'\x18\x03\x20\x01\x2a\x08precious'))
+        self.assertIn('revision 2/0', self.tool('snapshot status db', 1))
+
+    def test_global_flags_stand_anywhere(self) -> None:
+        self.tool(f'--endpoints {self.plain} --debug snapshot --dial-timeout=30s save file --command-timeout 1m -w table')
+        expected = self.tool('snapshot status file -w json')
+        for line in ('--write-out=json snapshot status file', 'snapshot -wjson status file', '--cacert no -w json snapshot status file'):
+            self.assertEqual(self.tool(line), expected)
+        self.assertEqual(self.tool('snapshot status file', ETCDCTL_WRITE_OUT='json'), expected)
+        self.assertIn('hashRevision', self.tool('-w json snapshot hashkv file'))
+        self.tool(f'--endpoints {self.plain} snapshot --data-dir restored restore file')
+        for flag in ('--name=z\udcfc', '--initial-cluster=default=http://z\udcfc:1'):
+            self.assertIn('is not valid UTF-8', self.tool(f'snapshot restore file --data-dir other {flag}', 128))
+
+    def test_tls_settings_turn_tls_on(self) -> None:
+        self.tool('snapshot save file', ETCDCTL_ENDPOINTS=self.secure, ETCDCTL_CACERT='tls/ca.crt')
+        self.tool(f'snapshot save file --endpoints {self.secure} --insecure-skip-tls-verify', ETCDCTL_ENDPOINTS=self.plain)
+        self.assertIn('cannot connect', self.tool(f'snapshot save file --endpoints {self.plain} --cacert tls/ca.crt', 5))
+        self.assertIn('cannot connect', self.tool(f'snapshot save file --endpoints {self.secure} --insecure-transport=false', 5))
+        json.loads(self.tool('--json doctor', ETCDCTL_ENDPOINTS=self.secure, ETCDCTL_CACERT='tls/ca.crt'))
+        self.tool(f'bench put --operations 3 --endpoint {self.secure} --cacert tls/ca.crt')
+        self.tool(f'drive --endpoints {self.secure} --cacert tls/ca.crt --clients 1 --seconds 0.1 --timeout 30 -o history')
+
+    def test_logins(self) -> None:
+        etcdctl(self.plain, 'user', 'add', 'root:secret')
+        etcdctl(self.plain, 'user', 'grant-role', 'root', 'root')
+        etcdctl(self.plain, 'auth', 'enable')
+        save = f'snapshot save file --endpoints {self.plain}'
+        self.tool(save, 5)
+        self.tool(save, ETCDCTL_USER='root', ETCDCTL_PASSWORD='secret')
+        self.assertIn('invalid auth token', self.tool(f'{save} --auth-jwt-token wrong', 5))
+
+    def test_a_silent_server_runs_into_the_dial_timeout(self) -> None:
+        with socket.create_server(('127.0.0.1', 0)) as silent:
+            endpoint = f'https://127.0.0.1:{silent.getsockname()[1]}'
+            self.assertIn('--dial-timeout', self.tool(f'snapshot save file --endpoints {endpoint} --dial-timeout 10ms', 5))
+        self.assertIn('--command-timeout', self.tool(f'snapshot save file --endpoints {self.plain} --command-timeout 1ns', 5))
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1], verbosity=1)
