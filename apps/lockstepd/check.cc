@@ -1,5 +1,6 @@
 #include "apps/lockstepd/check.h"
 
+#include <utility>
 #include <vector>
 
 #include "apps/lockstepd/data_directory_check.h"
@@ -44,18 +45,20 @@ base::Status look_at_certificates(const TlsOptions& tls) {
 }  // namespace
 
 Parsed<std::string> check(const Settings& settings, const Options& options) {
-  const base::Result<std::vector<std::string>> directory = look_at_data_directory(settings, options);
+  base::Result<std::vector<std::string>> directory = look_at_data_directory(settings, options);
   if (!directory) return refuse(ExitCode::failed, directory.error().detail);
   if (const base::Status looked = look_at_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
   if (const base::Status looked = look_at_log(options.log); !looked) return refuse(ExitCode::failed, looked.error().detail);
 
   const base::Result<LogPlace> place = look_at_log_directory(options.data_directory, options.log_directory);
   if (!place) return refuse(ExitCode::failed, place.error().detail);
-  if (const base::Status usable = check_writable(options.data_directory); !usable) {
-    return refuse(ExitCode::failed, "data directory " + usable.error().detail + "; name another place with --data-dir");
-  }
-  if (const base::Status usable = place->needs_link ? check_writable(place->directory) : base::Status(); !usable) {
-    return refuse(ExitCode::failed, "--wal-dir: " + usable.error().detail + "; name another place, or leave it out");
+  for (const bool is_log : {false, true}) {
+    const base::Status usable =
+        is_log && !place->needs_link ? base::Status() : check_writable(is_log ? place->directory : options.data_directory);
+    if (usable) continue;
+    const std::string why = (is_log ? "--wal-dir: " : "data directory ") + usable.error().detail;
+    if (usable.error().code != base::Code::unavailable) return refuse(ExitCode::failed, why + "; name another place");
+    directory->push_back(why + "; the member has to run as another user than this check");
   }
 
   const etcd::ServerConfig& config = options.config;
@@ -76,7 +79,7 @@ Parsed<std::string> check(const Settings& settings, const Options& options) {
     text += "  --" + name + "=" + (name.ends_with("password") ? "…" : value) +
             (line == settings.lines.end() ? "" : "  (" + settings.file + ":" + std::to_string(line->second) + ")") + "\n";
   }
-  for (const std::vector<std::string>* const warnings : {&options.warnings, &*directory}) {
+  for (const std::vector<std::string>* const warnings : {&options.warnings, &std::as_const(*directory)}) {
     for (const std::string& warning : *warnings) text += "warning: " + warning + "\n";
   }
   return text;

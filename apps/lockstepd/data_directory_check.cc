@@ -26,7 +26,9 @@ class OwnPaths {
       if (is_path && flag != "data-dir") add(value);
     }
     for (const std::string& output : options.log.outputs) {
-      if (has_log_files({.outputs = {output}})) add(output);
+      LogOptions alone;
+      alone.outputs = {output};
+      if (has_log_files(alone)) add(output);
     }
     if (const base::Result<etcd::TokenOptions> token = etcd::parse_token_options(settings.get("auth-token"))) {
       for (const char* const key : {"priv-key", "pub-key"}) add(token->get(key));

@@ -58,7 +58,8 @@ base::Status check_writable(const fs::path& directory) {
   // The `.` makes the call fail for a file, too.
   if (::faccessat(AT_FDCWD, (existing / ".").c_str(), W_OK, AT_EACCESS) == 0) return {};
   const int error_number = errno;
-  return base::fail(io::real::error_of(error_number, directory.string() + " is not writable: " + existing.string()));
+  return base::fail(error_number == EACCES || error_number == EPERM ? base::Code::unavailable : base::Code::io,
+                    directory.string() + " is not writable: " + existing.string() + ": " + io::real::reason_text(error_number));
 }
 
 }  // namespace lockstepd

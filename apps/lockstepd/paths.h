@@ -21,7 +21,7 @@ bool is_within(const std::filesystem::path& path, const std::filesystem::path& d
 // The names in a directory, sorted.
 base::Result<std::vector<std::string>> list_directory(const std::filesystem::path& directory);
 
-// Whether this process could write into `directory`, after creating it if necessary. Changes nothing.
+// Whether this process could write into `directory`, after creating it if necessary. Changes nothing. `unavailable`: another user may.
 base::Status check_writable(const std::filesystem::path& directory);
 
 }  // namespace lockstepd

@@ -91,7 +91,8 @@ class Marker(Case):
 
     @unittest.skipUnless(ETCDS, 'no etcd')
     def test_etcd_refuses_our_directories(self) -> None:
-        for flags in ([], ['--wal-dir', 'log'], ['--wal-dir', 'data/wal'], ['--wal-dir', 'data/member/wal']):
+        cases: tuple[list[str], ...] = ([], ['--wal-dir', 'log'], ['--wal-dir', 'data/wal'], ['--wal-dir', 'data/member/wal'])
+        for flags in cases:
             for is_restored in (False, True):
                 with self.subTest(flags=flags, is_restored=is_restored):
                     self.begin_anew()
@@ -171,7 +172,8 @@ class WalDirectory(Case):
         self.assert_starts('--wal-dir', 'data/member/wal', has_key=True)
 
     def test_a_link_to_itself_is_repaired(self) -> None:
-        for flags in ([], ['--wal-dir', 'data/wal'], ['--wal-dir', 'log']):
+        cases: tuple[list[str], ...] = ([], ['--wal-dir', 'data/wal'], ['--wal-dir', 'log'])
+        for flags in cases:
             self.begin_anew()
             create('data/LOCK')
             os.symlink(os.path.abspath('data/wal'), 'data/wal')
