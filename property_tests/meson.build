@@ -165,6 +165,10 @@ if etcd_3_7.found()
   test('metrics_etcd_3_7', python, args: [files('interop/metrics_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
 endif
 test('pages', python, args: [files('interop/pages_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
+directories_test = [files('interop/directories_test.py'), lockstepd_exe, lockstep_exe, files('../docs/etcd/vectors/small.snapshot.db')]
+test('directories', python, suite: 'process', timeout: 300,
+  args: directories_test + (etcd.found() ? [etcd.full_path()] : []) + (etcd_3_7.found() ? [etcd_3_7.full_path()] : []))
+test('snapshot_tool', python, args: [files('interop/snapshot_tool_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
 restore_test = [files('interop/restore_test.py'), lockstep_exe, lockstepd_exe, files('../docs/etcd/vectors/hashes.json')]
 test('restore', python, args: restore_test + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 600)
 if etcd_3_7.found()

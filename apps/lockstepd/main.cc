@@ -11,6 +11,7 @@
 #include "apps/lockstepd/config_file.h"
 #include "apps/lockstepd/daemon.h"
 #include "apps/lockstepd/data_directory_check.h"
+#include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/log_directory.h"
 #include "apps/lockstepd/machine.h"
 #include "apps/lockstepd/machine_memory.h"
@@ -73,7 +74,7 @@ int run(const std::vector<std::string>& arguments) {
   base::Result<std::shared_ptr<io::real::LogWriter>> log = open_log(options->log);
   if (!log) return failed(log.error());
   options->log.writer = std::move(*log);
-  const base::Result<std::vector<std::string>> warnings = prepare_data_directory(options->data_directory);
+  const base::Result<std::vector<std::string>> warnings = prepare_data_directory(*settings, *options);
   if (!warnings) return failed(warnings.error());
   options->warnings.insert(options->warnings.end(), warnings->begin(), warnings->end());
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(options->data_directory);
@@ -81,6 +82,7 @@ int run(const std::vector<std::string>& arguments) {
 
   const base::Result<io::real::Descriptor> log_directory = use_log_directory(options->data_directory, options->log_directory);
   if (!log_directory) return failed(log_directory.error());
+  if (const base::Status marked = write_marker(*directory); !marked) return failed(marked.error());
   if (options->locks_memory) {
     if (const base::Status locked = lock_memory(); !locked) return failed(locked.error());
   }

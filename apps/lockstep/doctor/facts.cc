@@ -68,12 +68,12 @@ std::vector<MemberFacts> members_without_list(const std::vector<Answer>& answers
   return is_anybody_there ? members : std::vector<MemberFacts>();
 }
 
-std::optional<StatusFacts> status_in(const Figures& figures) {
+std::optional<StatusFacts> status_in(const Metrics& figures) {
   const auto count = [&figures](std::string_view name) {
     return static_cast<std::uint64_t>(std::max(figures.value(name).value_or(0), 0.0));
   };
   const auto label = [&figures](std::string_view name, std::string_view of) {
-    const std::vector<Figures::Sample>& samples = figures.all(name);
+    const std::vector<Metrics::Sample>& samples = figures.all(name);
     return samples.empty() ? std::string() : std::string(samples[0].label(of));
   };
   const auto number = [](const std::string& text) {
@@ -93,7 +93,7 @@ std::optional<StatusFacts> status_in(const Figures& figures) {
   status.used_bytes = count("etcd_mvcc_db_total_size_in_use_in_bytes");
   status.quota_bytes = static_cast<std::int64_t>(count("etcd_server_quota_backend_bytes"));
   status.is_learner = count("etcd_server_is_learner") > 0;
-  for (const Figures::Sample& alarm : figures.all("etcd_debugging_server_alarms")) {
+  for (const Metrics::Sample& alarm : figures.all("etcd_debugging_server_alarms")) {
     if (alarm.value <= 0) continue;
     status.errors.push_back("memberID:" + std::to_string(number(std::string(alarm.label("server_id")))) +
                             " alarm:" + std::string(alarm.label("alarm_type")));

@@ -56,7 +56,7 @@ struct Answer {
 
   std::string pages_failure;  // why there are no figures; empty: there are
   std::string metrics_page;
-  Figures figures;
+  Metrics figures;
   std::vector<std::string> command_line;
   bool has_profiles = false;           // anybody may look into the process
   std::optional<double> clock_offset;  // of its clock to the one here, in seconds; within one second
@@ -89,7 +89,7 @@ std::vector<MemberFacts> members_of(const std::vector<Answer>& answers);
 std::vector<MemberFacts> members_without_list(const std::vector<Answer>& answers);
 
 // The same as Status tells, as far as a page of metrics has it.
-std::optional<StatusFacts> status_in(const Figures& figures);
+std::optional<StatusFacts> status_in(const Metrics& figures);
 
 // How it is called here: by its name, or by its id where it has none.
 std::string name_of(const ListedMember& member);

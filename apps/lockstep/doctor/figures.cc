@@ -19,7 +19,7 @@ std::optional<double> number_in(std::string_view text) {
 }
 
 // `a="b",c="d"}`, of which the rest stays. False: it makes no sense.
-bool take_labels(std::string_view& text, Figures::Sample& sample) {
+bool take_labels(std::string_view& text, Metrics::Sample& sample) {
   while (!text.starts_with('}')) {
     const std::size_t equals = text.find("=\"");
     if (equals == std::string_view::npos) return false;
@@ -43,12 +43,12 @@ bool take_labels(std::string_view& text, Figures::Sample& sample) {
 
 }  // namespace
 
-std::string_view Figures::Sample::label(std::string_view name) const {
+std::string_view Metrics::Sample::label(std::string_view name) const {
   const auto found = labels.find(name);
   return found == labels.end() ? std::string_view() : std::string_view(found->second);
 }
 
-Figures::Figures(std::string_view page) {
+Metrics::Metrics(std::string_view page) {
   while (!page.empty()) {
     std::string_view line = page.substr(0, page.find('\n'));
     page.remove_prefix(std::min(line.size() + 1, page.size()));
@@ -68,24 +68,24 @@ Figures::Figures(std::string_view page) {
   }
 }
 
-const std::vector<Figures::Sample>& Figures::all(std::string_view name) const {
+const std::vector<Metrics::Sample>& Metrics::all(std::string_view name) const {
   static const std::vector<Sample> kNone;
   const auto found = samples_.find(name);
   return found == samples_.end() ? kNone : found->second;
 }
 
-std::optional<double> Figures::value(std::string_view name) const {
+std::optional<double> Metrics::value(std::string_view name) const {
   const std::vector<Sample>& samples = all(name);
   return samples.empty() || std::isnan(samples[0].value) ? std::nullopt : std::optional(samples[0].value);
 }
 
-double Figures::sum(std::string_view name) const {
+double Metrics::sum(std::string_view name) const {
   double sum = 0;
   for (const Sample& sample : all(name)) sum += sample.value;
   return sum;
 }
 
-Figures::Slow Figures::slower_than(double seconds, std::string_view histogram, std::string_view label, std::string_view value) const {
+Metrics::Slow Metrics::slower_than(double seconds, std::string_view histogram, std::string_view label, std::string_view value) const {
   std::map<double, double> counts;  // of what took no longer
   for (const Sample& sample : all(std::string(histogram) + "_bucket")) {
     if (!label.empty() && sample.label(label) != value) continue;

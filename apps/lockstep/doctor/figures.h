@@ -9,7 +9,7 @@
 
 namespace lockstep {
 
-class Figures {
+class Metrics {
  public:
   struct Sample {
     std::map<std::string, std::string, std::less<>> labels;
@@ -17,9 +17,9 @@ class Figures {
     std::string_view label(std::string_view name) const;  // empty: it has none of that name
   };
 
-  Figures() = default;
+  Metrics() = default;
   // Lines that make no sense are passed over.
-  explicit Figures(std::string_view page);
+  explicit Metrics(std::string_view page);
 
   bool is_empty() const { return samples_.empty(); }
   const std::vector<Sample>& all(std::string_view name) const;

@@ -39,7 +39,7 @@ bool is_heard(const ClusterFacts& facts, const MemberFacts& member) {
   const std::string id = hex(member.listed.id);
   for (const MemberFacts& other : facts.members) {
     if (!other.answer) continue;
-    for (const Figures::Sample& peer : other.answer->figures.all("etcd_network_active_peers")) {
+    for (const Metrics::Sample& peer : other.answer->figures.all("etcd_network_active_peers")) {
       if (peer.label("Remote") == id && peer.value > 0) return true;
     }
   }
@@ -186,7 +186,7 @@ void judge_links(const ClusterFacts& facts, Findings& findings) {
     std::vector<std::string> unheard;
     for (const MemberFacts& other : facts.members) {
       if (!is_led(other) || other.listed.id == member.listed.id) continue;
-      for (const Figures::Sample& peer : member.answer->figures.all("etcd_network_active_peers")) {
+      for (const Metrics::Sample& peer : member.answer->figures.all("etcd_network_active_peers")) {
         if (peer.label("Remote") == hex(other.listed.id) && peer.value == 0) unheard.push_back(name_of(other.listed));
       }
     }

@@ -173,7 +173,7 @@ void Probe::take_pages() {
   answer_.pages_failure = metrics_.is_over() ? metrics_.failure() : "no answer in time";
   if (answer_.pages_failure.empty()) {
     answer_.metrics_page = metrics_.page().body;
-    answer_.figures = Figures(answer_.metrics_page);
+    answer_.figures = Metrics(answer_.metrics_page);
   }
   if (variables_.is_over() && variables_.failure().empty()) answer_.command_line = words_in(variables_.page().body);
   answer_.has_profiles = profiles_.is_over() && profiles_.failure().empty();

@@ -72,7 +72,7 @@ void judge_syncs(const MemberFacts& member, Findings& findings) {
                                    {"etcd_disk_backend_commit_duration_seconds", "commits of its store", kSlowCommit}};
   std::vector<std::string> seen;
   for (const Writing& writing : kWritings) {
-    const Figures::Slow slow = member.answer->figures.slower_than(writing.seconds, writing.histogram);
+    const Metrics::Slow slow = member.answer->figures.slower_than(writing.seconds, writing.histogram);
     if (slow.count < kSamplesMin || slow.share() < 0.01) continue;
     seen.push_back(format("%.0f of %.0f %s took longer than %.0f ms", slow.slower, slow.count, std::string(writing.words).c_str(),
                           1000 * slow.seconds));
@@ -108,7 +108,7 @@ double heartbeat_of(const Answer& answer) {
 void judge_round_trips(const ClusterFacts& facts, const MemberFacts& member, Findings& findings) {
   const double heartbeat = heartbeat_of(*member.answer);
   for (const MemberFacts& other : facts.members) {
-    const Figures::Slow slow =
+    const Metrics::Slow slow =
         member.answer->figures.slower_than(heartbeat, "etcd_network_peer_round_trip_time_seconds", "To", hex(other.listed.id));
     if (slow.count < kPingsMin || slow.share() < 0.5) continue;
     findings.push_back(

@@ -21,7 +21,7 @@ std::string causes_of(const ClusterFacts& facts) {
 
 Answer& answer_of(ClusterFacts& facts, std::size_t index) { return *facts.members[index].answer; }
 
-void have_figures(ClusterFacts& facts, std::size_t index, const std::string& page) { answer_of(facts, index).figures = Figures(page); }
+void have_figures(ClusterFacts& facts, std::size_t index, const std::string& page) { answer_of(facts, index).figures = Metrics(page); }
 
 std::string histogram(const std::string& name, double fast, double all, const std::string& bound, const std::string& labels = "") {
   const std::string before = name + "_bucket{" + labels + (labels.empty() ? "" : ",") + "le=\"";

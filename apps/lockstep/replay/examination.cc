@@ -184,8 +184,8 @@ StateFacts read_state(const std::vector<io::sim::StoredFile>& files, LogEnd end)
   return facts;
 }
 
-MemberFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end) {
-  MemberFacts facts;
+ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end) {
+  ReplayFacts facts;
   const base::Result<std::string> log =
       text_from_child([&] { return json_of(read_log(files)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
   if (log) facts.log = log_facts_of(FactsJson::parse(*log));

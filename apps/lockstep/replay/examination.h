@@ -17,6 +17,6 @@ enum class LogEnd : bool { as_known, as_committed };
 StateFacts read_state(const std::vector<io::sim::StoredFile>& files, LogEnd end);
 
 // Both, each in a process of its own: code that ends its process over these files says so in `failure`.
-MemberFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end);
+ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end);
 
 }  // namespace lockstep

@@ -50,7 +50,7 @@ TEST_CASE("the files of a member alone tell what it has promised, and what it ho
   server.crash(io::sim::CrashKind::process_kill);
   const std::vector<io::sim::StoredFile> files = files_left_on(server.member);
 
-  const MemberFacts facts = examine(files, LogEnd::as_known);
+  const ReplayFacts facts = examine(files, LogEnd::as_known);
   REQUIRE_EQ(facts.log.failure, "");
   REQUIRE_EQ(facts.state.failure, "");
   CHECK_EQ(facts.log.term, 1);
@@ -79,14 +79,14 @@ TEST_CASE("what a log promises is told even if the store cannot be opened") {
   std::vector<io::sim::StoredFile> files = files_left_on(server.member);
   change_byte(*find(files, "store-1/db").bytes, 20);
 
-  const MemberFacts facts = examine(files, LogEnd::as_known);
+  const ReplayFacts facts = examine(files, LogEnd::as_known);
   CHECK_EQ(facts.log.failure, "");
   CHECK_EQ(facts.log.group.size(), 1);
   CHECK_NE(facts.state.failure, "");
 }
 
 TEST_CASE("facts are the same behind their way as JSON") {
-  MemberFacts facts;
+  ReplayFacts facts;
   facts.log.member = "a";
   facts.log.group = {{"a", {"http://a:2380"}, false}, {"b", {}, true}};
   facts.state.names = {{"a", "m1"}};

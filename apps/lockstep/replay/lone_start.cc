@@ -30,12 +30,12 @@ std::uint16_t port_of(const std::vector<std::string>& urls) {
   return url ? url->port : std::uint16_t{0};
 }
 
-std::string name_of(const MemberFacts& facts) {
+std::string name_of(const ReplayFacts& facts) {
   const auto found = facts.state.names.find(facts.log.member);
   return found == facts.state.names.end() ? "default" : found->second;
 }
 
-etcd::ServerConfig config_of(const MemberFacts& facts, LogEnd end) {
+etcd::ServerConfig config_of(const ReplayFacts& facts, LogEnd end) {
   etcd::ServerConfig config;
   config.name = name_of(facts);
   if (!facts.state.client_urls.empty()) config.advertise_client_urls = facts.state.client_urls;
@@ -51,7 +51,7 @@ etcd::ServerConfig config_of(const MemberFacts& facts, LogEnd end) {
   return config;
 }
 
-std::string group_text(const MemberFacts& facts) {
+std::string group_text(const ReplayFacts& facts) {
   std::string out;
   for (const GroupFact& one : facts.log.group) {
     const auto name = facts.state.names.find(one.id);
@@ -62,7 +62,7 @@ std::string group_text(const MemberFacts& facts) {
 
 class LoneStart final : private io::sim::ProgramFactory, private io::sim::ObserverListener, private etcd::ServerListener {
  public:
-  LoneStart(const std::vector<io::sim::StoredFile>& files, const MemberFacts& facts, LogEnd end, const runs::Attempt& attempt)
+  LoneStart(const std::vector<io::sim::StoredFile>& files, const ReplayFacts& facts, LogEnd end, const runs::Attempt& attempt)
       : facts_(facts), config_(config_of(facts, end)), attempt_(attempt), sim_(kStartSeed), node_(sim_.add_node(config_.name)) {
     recorder_ = std::make_unique<sim::Recorder>(sim_, nullptr);
     node_.fill_disk(files);
@@ -149,7 +149,7 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
     return out;
   }
 
-  const MemberFacts& facts_;
+  const ReplayFacts& facts_;
   const etcd::ServerConfig config_;
   const runs::Attempt& attempt_;
   StartEnd end_ = StartEnd::waits;
@@ -177,7 +177,7 @@ std::string_view to_text(StartEnd end) {
   return {};
 }
 
-Start start_alone(const std::vector<io::sim::StoredFile>& files, const MemberFacts& facts, LogEnd end, const runs::Attempt& attempt) {
+Start start_alone(const std::vector<io::sim::StoredFile>& files, const ReplayFacts& facts, LogEnd end, const runs::Attempt& attempt) {
   return LoneStart(files, facts, end, attempt).run();
 }
 

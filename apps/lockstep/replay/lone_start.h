@@ -41,6 +41,6 @@ struct Start {
 };
 
 // Up to a while after it serves, or cannot: a rotten page is found by then. `attempt` as runs::run_up_to_crash() gives it.
-Start start_alone(const std::vector<io::sim::StoredFile>& files, const MemberFacts& facts, LogEnd end, const runs::Attempt& attempt);
+Start start_alone(const std::vector<io::sim::StoredFile>& files, const ReplayFacts& facts, LogEnd end, const runs::Attempt& attempt);
 
 }  // namespace lockstep

@@ -27,7 +27,7 @@ TEST_CASE("a member alone starts and serves, and each start is the same") {
   REQUIRE(server.put("a", "1").ok());
   server.crash(io::sim::CrashKind::process_kill);
   const std::vector<io::sim::StoredFile> files = files_left_on(server.member);
-  const MemberFacts facts = examine(files, LogEnd::as_known);
+  const ReplayFacts facts = examine(files, LogEnd::as_known);
 
   const Start start = start_alone(files, facts, LogEnd::as_known, {});
   CHECK_EQ(start.end, StartEnd::serves);
@@ -47,7 +47,7 @@ TEST_CASE("one of three waits for the others, and decides alone when its log is 
   start_one_of_three(server);
   server.crash(io::sim::CrashKind::process_kill);
   const std::vector<io::sim::StoredFile> files = files_left_on(server.member);
-  const MemberFacts facts = examine(files, LogEnd::as_known);
+  const ReplayFacts facts = examine(files, LogEnd::as_known);
   CHECK_EQ(facts.log.group.size(), 3);
   CHECK_FALSE(is_alone(facts.log));
   CHECK_EQ(start_alone(files, facts, LogEnd::as_known, {}).end, StartEnd::waits);

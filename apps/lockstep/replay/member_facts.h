@@ -57,7 +57,7 @@ struct StateFacts {
 // It alone is all voters: whatever is in its log is committed.
 bool is_alone(const LogFacts& log);
 
-struct MemberFacts {
+struct ReplayFacts {
   LogFacts log;
   StateFacts state;
 };

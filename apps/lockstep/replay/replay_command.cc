@@ -83,7 +83,7 @@ base::Result<ReplayOptions> replay_options(const Flags& flags, bool is_page) {
 }
 
 // In a child. What it prints is all that there is.
-int tell(const ReplayOptions& options, const DirectoryCopy& copy, const MemberFacts& facts, const runs::Attempt& attempt) {
+int tell(const ReplayOptions& options, const DirectoryCopy& copy, const ReplayFacts& facts, const runs::Attempt& attempt) {
   const Start start = start_alone(copy.files, facts, options.end, attempt);
   const Replay replay{options.directory, copy, facts, options.end, start};
   const bool is_well = start.end == StartEnd::serves || start.end == StartEnd::waits || start.end == StartEnd::unfinished;
@@ -112,7 +112,7 @@ int replay_directory(const ReplayOptions& options) {
   const std::uint64_t memory = lockstepd::machine_memory_bytes();
   const base::Result<DirectoryCopy> copy = copy_directory(options.directory, memory == 0 ? UINT64_MAX : memory / 2);
   if (!copy) return refuse_replay(copy.error().detail);
-  const MemberFacts facts = examine(copy->files, options.end);
+  const ReplayFacts facts = examine(copy->files, options.end);
   const std::optional<int> code =
       runs::run_up_to_crash(options.until_turn, [&](const runs::Attempt& attempt) { return tell(options, *copy, facts, attempt); });
   if (code) return *code;

@@ -37,7 +37,7 @@ std::string line(std::string_view title, const std::string& text) {
 }
 
 // `m1 (8e9e05c52164694d)`
-std::string who(const MemberFacts& facts, const std::string& id) {
+std::string who(const ReplayFacts& facts, const std::string& id) {
   if (id.empty()) return "nobody";
   const auto name = facts.state.names.find(id);
   return name == facts.state.names.end() ? id : name->second + " (" + id + ")";
@@ -52,7 +52,7 @@ bool is_learner(const LogFacts& log) {
   return std::any_of(log.group.begin(), log.group.end(), [&](const GroupFact& one) { return one.id == log.member && one.is_learner; });
 }
 
-std::string group_lines(const MemberFacts& facts) {
+std::string group_lines(const ReplayFacts& facts) {
   if (!facts.log.group_failure.empty())
     return line("cluster", facts.log.cluster + "; who belongs to it cannot be read: " + facts.log.group_failure);
   std::string out = line("cluster", facts.log.cluster + ", " + counted(facts.log.group.size(), "member") +
@@ -64,7 +64,7 @@ std::string group_lines(const MemberFacts& facts) {
   return out;
 }
 
-std::string log_lines(const MemberFacts& facts) {
+std::string log_lines(const ReplayFacts& facts) {
   const LogFacts& log = facts.log;
   std::string out = line("promised", "term " + std::to_string(log.term) + ", in which it voted for " + who(facts, log.voted_for));
   const std::string entries = log.first > log.last ? "no entry behind index " + std::to_string(log.last)
@@ -118,7 +118,7 @@ std::string answer_of(const Replay& replay) {
 }
 
 std::string text_of(const Replay& replay) {
-  const MemberFacts& facts = replay.facts;
+  const ReplayFacts& facts = replay.facts;
   std::string out = line("start", answer_of(replay));
   out += line("", "turn " + std::to_string(replay.start.turns) + " was the last, digest " + base::to_text(replay.start.digest));
   out += line("directory",

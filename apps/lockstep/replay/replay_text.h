@@ -12,7 +12,7 @@ namespace lockstep {
 struct Replay {
   const std::string& directory;  // as it was given
   const DirectoryCopy& copy;
-  const MemberFacts& facts;
+  const ReplayFacts& facts;
   LogEnd end;
   const Start& start;
 };
