@@ -5,7 +5,6 @@
 #include <cstdio>
 
 #include "core/api/kv.pb.h"
-#include "core/base/text.h"
 #include "core/etcd/parse.h"
 #include "core/etcd/state/txn.h"
 
@@ -26,7 +25,7 @@ constexpr int kShownDepthMax = 8;  // of transactions in each other
 class Fields {
  public:
   Fields& text(std::string_view name, std::string_view value) {
-    return value.empty() ? *this : add(name, "\"" + base::escaped(value) + "\"");
+    return value.empty() ? *this : add(name, "\"" + base::escaped_utf8(value) + "\"");
   }
   Fields& number(std::string_view name, std::int64_t value) { return value == 0 ? *this : add(name, std::to_string(value)); }
   Fields& flag(std::string_view name, bool value) { return value ? add(name, "true") : *this; }
@@ -183,33 +182,6 @@ RequestFigures describe_request(std::string_view path, std::string_view bytes, s
     else figures.text = "…";
   }
   return figures;
-}
-
-std::string duration_text(base::Duration duration) {
-  constexpr std::int64_t kMicrosecond = 1000;
-  constexpr std::int64_t kMillisecond = 1000 * kMicrosecond;
-  constexpr std::int64_t kSecond = 1000 * kMillisecond;
-  constexpr std::int64_t kMinute = 60 * kSecond;
-  std::int64_t rest = duration.count();
-  if (rest == 0) return "0s";
-  std::string text = rest < 0 ? "-" : "";
-  if (rest < 0) rest = -rest;
-  const auto append = [&text](std::int64_t value, std::int64_t unit, std::string_view name) {
-    text += std::to_string(value / unit);
-    std::string fraction = std::to_string(unit + value % unit).substr(1);  // with its leading zeros
-    fraction.resize(fraction.find_last_not_of('0') + 1);
-    if (!fraction.empty()) text += "." + fraction;
-    text += name;
-  };
-  if (rest < kMicrosecond) append(rest, 1, "ns");
-  else if (rest < kMillisecond) append(rest, kMicrosecond, "us");
-  else if (rest < kSecond) append(rest, kMillisecond, "ms");
-  else {
-    if (rest >= 60 * kMinute) text += std::to_string(rest / (60 * kMinute)) + "h";
-    if (rest >= kMinute) text += std::to_string(rest / kMinute % 60) + "m";
-    append(rest % kMinute, kSecond, "s");
-  }
-  return text;
 }
 
 std::string wall_time_text(base::WallTime time) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/log_text.h"
 #include "core/base/time.h"
 
 namespace etcd {
@@ -25,8 +26,7 @@ struct RequestFigures {
 // `bytes` are the begin of a request with `size` bytes. Of one that is longer there may be less to say. `answer` may be empty, as if unknown.
 RequestFigures describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
 
-// As Go writes them: `4.457ms`, `1m30.5s`; but microseconds are `us`.
-std::string duration_text(base::Duration duration);
+using base::duration_text;
 // `2006-01-02T15:04:05.000000Z`
 std::string wall_time_text(base::WallTime time);
 

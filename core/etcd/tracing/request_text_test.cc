@@ -26,6 +26,9 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   put.set_prev_kv(true);
   CHECK(figures_of("Put", put).text == "key:\"fo%o\\\"\" value_size:6 prev_kv:true ");
   CHECK(figures_of("Put", put).count == 1);
+  etcdserverpb::PutRequest named;
+  named.set_key("zürich\xFF");
+  CHECK(figures_of("Put", named).text.starts_with("key:\"zürich\\u00ff\""));
 
   etcdserverpb::RangeRequest range;
   range.set_key("a");

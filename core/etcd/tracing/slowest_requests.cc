@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/log_text.h"
+
 namespace etcd {
 namespace {
 
@@ -15,11 +17,7 @@ std::vector<SlowRequest>::iterator find_beside(std::vector<SlowRequest>& slowest
   });
 }
 
-void cut(std::string& text) {
-  if (text.size() <= SlowestRequests::kTextBytesMax) return;
-  text.resize(SlowestRequests::kTextBytesMax);
-  text += "…";
-}
+void cut(std::string& text) { text = base::shortened(text, SlowestRequests::kTextBytesMax); }
 
 }  // namespace
 
