@@ -95,7 +95,7 @@ bool LogTextFile::write(Level /*level*/, std::string_view line) {
 void LogTextFile::complain(int error) {
   if (std::exchange(is_failing_, true)) return;
   const std::string text = "log file " + path_ + ": " + reason_text(error) + "; its lines are lost until it can be written again\n";
-  write_whole(2, text);
+  write_to_stderr(text);
 }
 
 void LogTextFile::rotate() {

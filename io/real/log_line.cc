@@ -6,16 +6,19 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 #include "core/base/overloaded.h"
-#include "core/base/text.h"
 
 namespace io::real {
 
 namespace {
 
+// Clients choose some of the values, such as host names and user names.
+constexpr std::size_t kLoggedTextBytesMax = 4096;
+
 void append_quoted(std::string& out, std::string_view text) {
   out.push_back('"');
-  out += base::escaped(text);
+  out += base::escaped_utf8(base::shortened(text, kLoggedTextBytesMax), "\\ufffd");
   out.push_back('"');
 }
 
@@ -66,7 +69,7 @@ void append_console(std::string& out, const LogLine& line) {
   out += '\t';
   out += caller_of(line);
   out += '\t';
-  for (const char c : line.message) out += c == '\n' || c == '\r' ? ' ' : c;
+  for (const char c : base::shortened(line.message, kLoggedTextBytesMax)) out += c == '\n' || c == '\r' ? ' ' : c;
   std::string_view before = "\t{";
   for (const LogField& field : line.fields) {
     if (field.key == "caller") continue;

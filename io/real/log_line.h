@@ -24,7 +24,7 @@ struct LogLine {
   std::span<const LogField> fields;
 };
 
-// With its end.
+// With its end. Texts are cut at 4 KiB. In quoted texts each byte that is not valid UTF-8 becomes \ufffd, as with zap.
 void append_line(std::string& out, LogFormat format, const LogLine& line);
 
 std::string_view level_text(Level level);

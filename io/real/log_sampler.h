@@ -1,7 +1,7 @@
 // io/real/log_sampler.h: a line that comes again and again does not fill the disk.
 //
 // Of lines with one level and message, the first 100 of a second are written, and then every 100th (behaviour reference §11.7). Messages are told
-// apart by a hash, so that two of them may share a count.
+// apart by a hash, so that two of them may share a count. Above level debug, one message also gets at most about 32 KiB per second.
 #pragma once
 
 #include <array>
@@ -18,21 +18,27 @@ class LogSampler {
  public:
   static constexpr std::uint32_t kFirst = 100;
   static constexpr std::uint32_t kThereafter = 100;
+  static constexpr std::size_t kBytesPerSecond = 32U << 10U;
 
-  bool lets_pass(Level level, std::string_view message, base::Instant now) {
+  // `bytes`: of the line's fields.
+  bool lets_pass(Level level, std::string_view message, base::Instant now, std::size_t bytes = 0) {
     constexpr base::Duration kSecond = std::chrono::seconds(1);
     std::uint32_t hash = 2166136261U + static_cast<std::uint32_t>(level);  // FNV-1a
     for (const char c : message) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
     Count& count = counts_[hash % counts_.size()];
-    if (count.seen == 0 || now - count.since >= kSecond) count = {now, 0};
+    if (count.seen == 0 || now - count.since >= kSecond) count = {now, 0, 0};
     ++count.seen;
-    return count.seen <= kFirst || (count.seen - kFirst) % kThereafter == 0;
+    if (count.seen > kFirst && (count.seen - kFirst) % kThereafter != 0) return false;
+    if (level > Level::debug && count.bytes >= kBytesPerSecond) return false;
+    count.bytes += bytes;
+    return true;
   }
 
  private:
   struct Count {
     base::Instant since;
     std::uint32_t seen = 0;
+    std::size_t bytes = 0;
   };
   std::array<Count, 1024> counts_{};
 };

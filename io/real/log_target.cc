@@ -1,8 +1,10 @@
 #include "io/real/log_target.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
 #include <cstddef>
 
 namespace io::real {
@@ -15,6 +17,16 @@ bool write_whole(int descriptor, std::string_view text) {
     text.remove_prefix(static_cast<std::size_t>(count));
   }
   return true;
+}
+
+void write_to_stderr(std::string_view text) {
+  constexpr int kTimeoutMilliseconds = 1000;
+  pollfd out{STDERR_FILENO, POLLOUT, 0};
+  while (!text.empty() && ::poll(&out, 1, kTimeoutMilliseconds) != 0) {
+    const std::string_view part = text.substr(0, PIPE_BUF);  // a writable pipe has space for this much
+    if (!write_whole(STDERR_FILENO, part)) return;
+    text.remove_prefix(part.size());
+  }
 }
 
 }  // namespace io::real

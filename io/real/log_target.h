@@ -19,6 +19,9 @@ class LogTarget {
 // All of it. False: nobody is left to be told, or nothing more fits; errno says so.
 bool write_whole(int descriptor, std::string_view text);
 
+// For messages beside the log, on any thread. Gives up if stderr accepts nothing for a second.
+void write_to_stderr(std::string_view text);
+
 // A descriptor of the process: stderr, or stdout.
 class LogDescriptor final : public LogTarget {
  public:

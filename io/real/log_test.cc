@@ -90,6 +90,18 @@ TEST_CASE("of lines that are the same a second has a hundred, and then each hund
   CHECK_EQ(passed("a", 1, 100), 100);
 }
 
+TEST_CASE("long lines with one message have a byte limit per second, except at level debug") {
+  LogSampler sampler;
+  const auto passed = [&sampler](Level level, std::int64_t second) {
+    int count = 0;
+    for (int i = 0; i < 1000; ++i) count += sampler.lets_pass(level, "a", base::Instant(std::chrono::seconds(second)), 4096) ? 1 : 0;
+    return count;
+  };
+  CHECK_EQ(passed(Level::warn, 0), 8);
+  CHECK_EQ(passed(Level::warn, 1), 8);
+  CHECK_EQ(passed(Level::debug, 1), 109);
+}
+
 TEST_CASE("a file that somebody moved away is made anew, at once when he says so") {
   const TestDirectory directory;
   const std::string path = directory.path("a.log");

@@ -66,7 +66,7 @@ LogWriter::~LogWriter() {
 void LogWriter::write(Level level, std::string_view line) {
   {
     const std::lock_guard lock(shared_->mutex);
-    if (shared_->waiting_bytes + line.size() > options_.waiting_bytes_max) {
+    if (shared_->waiting_bytes + line.size() > options_.waiting_bytes_max && level != Level::fatal) {
       ++shared_->lost;
       return;
     }
@@ -128,6 +128,12 @@ void LogWriter::run(Shared& shared) {
     lock.lock();
     shared.waiting_bytes -= written_bytes;  // those being written count, too
   }
+}
+
+std::shared_ptr<LogWriter> descriptor_writer(int descriptor) {
+  std::vector<std::unique_ptr<LogTarget>> targets;
+  targets.push_back(std::make_unique<LogDescriptor>(descriptor));
+  return std::make_shared<LogWriter>(std::move(targets));
 }
 
 }  // namespace io::real

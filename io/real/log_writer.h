@@ -32,7 +32,7 @@ class LogWriter {
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
 
-  // Never waits for a target.
+  // Never waits for a target. A fatal line may exceed the limit.
   void write(Level level, std::string_view line);
   // Each target opens its file anew before the next line.
   void reopen();
@@ -53,5 +53,7 @@ class LogWriter {
   std::shared_ptr<Shared> shared_;
   Thread thread_;
 };
+
+std::shared_ptr<LogWriter> descriptor_writer(int descriptor);
 
 }  // namespace io::real

@@ -11,6 +11,15 @@ namespace {
 
 std::int64_t number(base::LogIndex index) { return static_cast<std::int64_t>(index.value()); }
 
+std::size_t bytes_of(std::span<const LogField> fields) {
+  std::size_t bytes = 0;
+  for (const LogField& field : fields) {
+    const auto* const text = std::get_if<std::string_view>(&field.value);
+    bytes += field.key.size() + (text == nullptr ? 0 : text->size());
+  }
+  return bytes;
+}
+
 }  // namespace
 
 RealObserver::RealObserver(const io::Clock& clock, ObserverOptions options) : clock_(clock), options_(std::move(options)) {
@@ -20,7 +29,7 @@ RealObserver::RealObserver(const io::Clock& clock, ObserverOptions options) : cl
 void RealObserver::log(Level level, std::string_view message, std::span<const LogField> fields) {
   if (level < least_level_) return;
   if (options_.writer == nullptr) return write(level, message, fields);
-  if (!sampler_.lets_pass(level, message, clock_.now())) return;
+  if (!sampler_.lets_pass(level, message, clock_.now(), bytes_of(fields))) return;
   if (const std::uint64_t lost = options_.writer->take_lost(); lost > 0) {
     const LogField count{"count", static_cast<std::int64_t>(lost)};
     write(Level::warn, "log lines were lost", std::span(&count, 1));

@@ -19,6 +19,7 @@ struct ObserverOptions {
   int descriptor = 2;               // stderr
   LogFormat format = LogFormat::json;
   // Takes the place of the descriptor, which is written to at once and holds the member up while it takes nothing.
+  // RealWorld creates one for the descriptor if none is given.
   std::shared_ptr<LogWriter> writer = nullptr;
 };
 

@@ -68,6 +68,16 @@ TEST_CASE("a log line is one JSON object with etcd's keys in etcd's order") {
   CHECK(std::regex_match(line, expected));
 }
 
+TEST_CASE("a log line keeps UTF-8, replaces invalid bytes, and cuts long values between characters") {
+  const std::string long_text = std::string(4095, 'x') + "ü";
+  const LogField fields[] = {{"name", "zürich"}, {"latin", "z\xFCrich"}, {"long", long_text}};
+  for (const LogFormat format : {LogFormat::json, LogFormat::console}) {
+    std::string line;
+    append_line(line, format, {Level::info, {}, "test", "größer", fields});
+    for (const char* const part : {"größer", "\"zürich\"", "\"z\\ufffdrich\"", "xx…\"}\n"}) CHECK_NE(line.find(part), std::string::npos);
+  }
+}
+
 TEST_CASE("lines below the level are not written, and a line without a caller gets the default one") {
   ObserverFixture fixture;
   {

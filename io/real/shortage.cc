@@ -5,6 +5,8 @@
 #include <string>
 
 #include "io/real/errors.h"
+#include "io/real/log_fatal.h"
+#include "io/real/log_target.h"
 
 namespace io::real {
 
@@ -23,9 +25,9 @@ const char* advice(int error_number) {
 }  // namespace
 
 void cannot_start_without(std::string_view what, int error_number) {
-  const std::string name(what);
-  std::fprintf(stderr, "%s: cannot start, the system has no %s: %s; %s\n", program_invocation_short_name, name.c_str(),
-               reason_text(error_number).c_str(), advice(error_number));
+  const std::string error = "the system has no " + std::string(what) + ": " + reason_text(error_number) + "; " + advice(error_number);
+  log_fatal("cannot start", error);
+  write_to_stderr(std::string(program_invocation_short_name) + ": cannot start, " + error + "\n");
   std::fflush(stdout);
   std::_Exit(EXIT_FAILURE);  // threads that did start may be at work
 }

@@ -6,10 +6,21 @@
 
 namespace io::real {
 
+namespace {
+
+ObserverOptions with_writer(ObserverOptions options) {
+  if (options.writer == nullptr) options.writer = descriptor_writer(options.descriptor);
+  return options;
+}
+
+}  // namespace
+
 RealWorld::RealWorld(const DataDirectory& directory, ObserverOptions options)
-    : loop_(clock_),
+    : log_options_(with_writer(std::move(options))),
+      fatal_log_(log_options_.writer, log_options_.format, log_options_.caller),
+      loop_(clock_),
       disk_(loop_, directory),
-      observer_(clock_, std::move(options)),
+      observer_(clock_, log_options_),
       network_(loop_, clock_, observer_),
       workers_(loop_),
       world_{clock_, loop_, disk_, network_, random_, workers_, observer_} {

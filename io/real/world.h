@@ -13,6 +13,7 @@
 #include "io/real/clock.h"
 #include "io/real/data_directory.h"
 #include "io/real/disk.h"
+#include "io/real/log_fatal.h"
 #include "io/real/loop.h"
 #include "io/real/network.h"
 #include "io/real/observer.h"
@@ -49,6 +50,8 @@ class RealWorld {
   void abandon();
 
  private:
+  const ObserverOptions log_options_;  // with a writer
+  FatalLog fatal_log_;
   RealClock clock_;
   RealLoop loop_;
   RealDisk disk_;

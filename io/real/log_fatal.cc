@@ -1,0 +1,68 @@
+#include "io/real/log_fatal.h"
+
+#include <cxxabi.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdlib>
+#include <exception>
+#include <typeinfo>
+#include <utility>
+
+#include "core/base/failed_assertion.h"
+#include "io/real/log_target.h"
+
+namespace io::real {
+
+namespace {
+
+std::atomic<const FatalLog*> process_log = nullptr;
+std::terminate_handler previous_terminate = nullptr;
+
+// The failing thread may hold the writer's lock. The alarm ends the process in that case.
+void report_crash(std::string_view text) {
+  constexpr unsigned kTimeoutSeconds = 5;
+  ::alarm(kTimeoutSeconds);
+  log_fatal("the process has crashed", text);
+  write_to_stderr(std::string(text) + "\n");
+  ::alarm(0);
+}
+
+[[noreturn]] void on_terminate() {
+  const std::type_info* const type = abi::__cxa_current_exception_type();
+  report_crash(type == nullptr ? "std::terminate() was called" : "uncaught exception " + std::string(type->name()));
+  std::abort();
+}
+
+}  // namespace
+
+FatalLog::FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller)
+    : writer_(std::move(writer)), format_(format), caller_(std::move(caller)) {
+  const FatalLog* none = nullptr;
+  if (!process_log.compare_exchange_strong(none, this)) return;
+  base::set_assertion_reporter(report_crash);
+  previous_terminate = std::set_terminate(on_terminate);
+}
+
+FatalLog::~FatalLog() {
+  if (process_log != this) return;
+  std::set_terminate(previous_terminate);
+  base::set_assertion_reporter(nullptr);
+  process_log = nullptr;
+}
+
+void FatalLog::write(std::string_view message, std::string_view error) const {
+  const base::WallTime now{std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
+  const LogField field{"error", error};
+  std::string line;
+  append_line(line, format_, {Level::fatal, now, caller_, message, std::span(&field, 1)});
+  writer_->write(Level::fatal, line);
+  static_cast<void>(writer_->flush(std::chrono::seconds(1)));
+}
+
+void log_fatal(std::string_view message, std::string_view error) {
+  if (const FatalLog* const log = process_log) log->write(message, error);
+}
+
+}  // namespace io::real

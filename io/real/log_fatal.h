@@ -1,0 +1,34 @@
+// io/real/log_fatal.h: the last lines of a process that fails. Any thread may write them, and a stalled reader delays the exit only briefly.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "io/real/log_line.h"
+#include "io/real/log_writer.h"
+
+namespace io::real {
+
+// While it exists, log_fatal() writes to this log, and so do failed assertions and uncaught exceptions.
+// A second one in the same process has no effect.
+class FatalLog {
+ public:
+  FatalLog(std::shared_ptr<LogWriter> writer, LogFormat format, std::string caller);
+  ~FatalLog();
+  FatalLog(const FatalLog&) = delete;
+  FatalLog& operator=(const FatalLog&) = delete;
+
+  // A line of level fatal. Waits up to a second until it is written.
+  void write(std::string_view message, std::string_view error) const;
+
+ private:
+  const std::shared_ptr<LogWriter> writer_;
+  const LogFormat format_;
+  const std::string caller_;
+};
+
+// Has no effect without a FatalLog.
+void log_fatal(std::string_view message, std::string_view error);
+
+}  // namespace io::real
