@@ -2,11 +2,24 @@
 
 #include <csignal>
 
+#include "apps/lockstepd/allocator_messages.h"
 #include "apps/lockstepd/machine.h"
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"
 
 namespace lockstepd {
+
+namespace {
+
+constinit AllocatorMessages allocator_messages;
+
+}  // namespace
+
+// jemalloc calls this instead of writing to stderr.
+extern "C" {
+extern void (*malloc_message)(void*, const char*);
+void (*malloc_message)(void*, const char*) = [](void* /*opaque*/, const char* text) { allocator_messages.add(text); };
+}
 
 namespace {
 
@@ -78,7 +91,11 @@ base::Result<int> Daemon::run() {
     supervisor_.on_starting();
     recorder_.mark(flight::Mark::start);
     server_.start();
-    world_.run([this](base::Duration length) { recorder_.on_turn_over(length); });
+    world_.run([this](base::Duration length) {
+      recorder_.on_turn_over(length);
+      const std::string text = allocator_messages.take();
+      if (!text.empty()) world_.world().observer.log(io::Level::warn, "the memory allocator reports a problem", {{"error", text}});
+    });
   }
   if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
   else recorder_.end({flight::EndKind::stopped, ""});

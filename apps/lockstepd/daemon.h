@@ -28,6 +28,7 @@ class Daemon final : private etcd::ServerListener, private io::real::SignalHandl
 
   // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
   base::Result<int> run();
+  bool was_ready() const { return was_ready_; }
 
  private:
   void on_ready() override;

@@ -1,10 +1,12 @@
 #include "core/peer/message_codec.h"
 
 #include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/wire_format_lite.h>
 
 #include <limits>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -18,6 +20,13 @@ namespace {
 namespace wire = ::lockstep::peer;
 using google::protobuf::io::CodedOutputStream;
 using google::protobuf::internal::WireFormatLite;
+
+// By default libprotobuf writes to stderr, and may block there, for each string that is not UTF-8. The caller of the parser already reports
+// that failure. Every program with a member links this file; its main() may install another handler.
+void on_protobuf_message(google::protobuf::LogLevel level, const char* file, int line, const std::string& message) {
+  if (level == google::protobuf::LOGLEVEL_FATAL) base::assert_failed(message.c_str(), file, line);
+}
+[[maybe_unused]] google::protobuf::LogHandler* const kDefaultLogHandler = google::protobuf::SetLogHandler(on_protobuf_message);
 
 // Terms and indices go no further, so that nobody who counts on from them leaves 64 bits.
 constexpr std::uint64_t kOrdinalMax = std::uint64_t{1} << 62U;
