@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 #include "core/base/mark.h"
 #include "core/base/overloaded.h"
 #include "core/peer/acceptor.h"
@@ -55,6 +56,10 @@ void SnapshotReceiver::on_announced(const raft::Message& message) {
   stage_ = Stage::taking;
   began_at_ = acceptor_.world().clock.now();
   measures().received_snapshots.begin(began_at_);
+  acceptor_.world().observer.log(io::Level::info, "receiving database snapshot",
+                                 {{"local-member-id", base::to_text(hello_.to)},
+                                  {"remote-snapshot-sender-id", base::to_text(from_)},
+                                  {"incoming-snapshot-index", static_cast<std::int64_t>(announced_.index.value())}});
 }
 
 io::PeerMeasures& SnapshotReceiver::measures() { return acceptor_.world().observer.measures().peer(from_); }
@@ -67,6 +72,13 @@ void SnapshotReceiver::end_transfer(bool is_complete) {
   io::Measures& all = acceptor_.world().observer.measures();
   all.add(io::Timed::snapshot_arrival, now - began_at_);
   all.add(io::Timed::snapshot_sync, now - ended_at_);
+  acceptor_.world().observer.log(io::Level::info, "received and saved database snapshot",
+                                 {{"local-member-id", base::to_text(hello_.to)},
+                                  {"remote-snapshot-sender-id", base::to_text(from_)},
+                                  {"incoming-snapshot-index", static_cast<std::int64_t>(announced_.index.value())},
+                                  {"incoming-snapshot-size-bytes", static_cast<std::int64_t>(arrived_.bytes)},
+                                  {"incoming-snapshot-size", base::size_text(arrived_.bytes)},
+                                  {"download-took", base::duration_text(now - began_at_)}});
 }
 
 void SnapshotReceiver::on_piece(SnapshotPiece piece) {

@@ -72,6 +72,8 @@ base::Status OutgoingSnapshots::begin(base::MemberId to, const raft::Raft& raft)
   const Recipient& recipient = recipients_.try_emplace(to, snapshot.last.index, world_.clock.now()).first->second;
   world_.observer.on_event(io::SnapshotBegun{to, snapshot.last});
   world_.observer.measures().peer(to).sent_snapshots.begin(world_.clock.now());
+  world_.observer.log(io::Level::info, "sending database snapshot",
+                      {{"snapshot-index", static_cast<std::int64_t>(snapshot.last.index.value())}, {"remote-peer-id", base::to_text(to)}});
   transport_->send_snapshot(to, snapshot, std::make_unique<CountedSource>(std::move(*source), open_, recipient.reading()));
   return {};
 }
@@ -80,6 +82,11 @@ base::Result<bool> OutgoingSnapshots::on_over(base::MemberId to, const base::Sta
   sent_.erase(to);
   world_.observer.on_event(io::SnapshotEnded{to, status.has_value()});
   world_.observer.measures().peer(to).sent_snapshots.end(status.has_value(), world_.clock.now());
+  if (status) {
+    world_.observer.log(io::Level::info, "sent database snapshot", {{"remote-peer-id", base::to_text(to)}});
+  } else {
+    world_.observer.log(io::Level::warn, "failed to send database snapshot", {{"remote-peer-id", base::to_text(to)}, {"error", status.error().detail}});
+  }
   const auto recipient = recipients_.find(to);
   if (status && recipient != recipients_.end()) recipient->second.on_arrived(world_.clock.now());
   if (status) {

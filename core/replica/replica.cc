@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 #include "core/base/mark.h"
 #include "core/replica/command.h"
 
@@ -13,6 +14,12 @@ namespace replica {
 namespace {
 // To read a segment takes as long for one as for some.
 constexpr std::uint64_t kRecalledAppends = 4;
+
+void log_install(io::Observer& observer, std::string_view message, base::EntryId last) {
+  observer.log(io::Level::info, message,
+               {{"incoming-leader-snapshot-index", static_cast<std::int64_t>(last.index.value())},
+                {"incoming-leader-snapshot-term", static_cast<std::int64_t>(last.term.value())}});
+}
 }  // namespace
 
 Replica::Replica(const io::World& world, Options options, StateMachine& machine, Transport* transport, ReplicaListener& listener)
@@ -214,6 +221,14 @@ void Replica::watch_heartbeats() {
   const bool has_led = std::exchange(ticked_as_leader_, raft_->role() == raft::Role::leader);
   if (!has_led || !ticked_as_leader_ || ticked_at_ - last <= 2 * options_.tick_interval) return;
   world_.observer.measures().add(io::Count::late_heartbeats, raft_->configuration().members.size() - 1);
+  for (const raft::Member& member : raft_->configuration().members) {
+    if (member.id == identity_.member) continue;
+    world_.observer.log(io::Level::warn, "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
+                        {{"to", base::to_text(member.id)},
+                         {"heartbeat-interval", base::duration_text(options_.tick_interval)},
+                         {"expected-duration", base::duration_text(2 * options_.tick_interval)},
+                         {"exceeded-duration", base::duration_text(ticked_at_ - last - 2 * options_.tick_interval)}});
+  }
 }
 
 void Replica::watch_disk() {
@@ -328,6 +343,9 @@ void Replica::tell_part() {
                                                         : io::Part::follower;
   const io::PartTaken now{raft_->term(), part, identity_.member, raft_->leader(), is_asked_to_lead_};
   if (now.term != part_told_.term || now.part != part_told_.part || now.leader != part_told_.leader) {
+    if (part == io::Part::candidate) {
+      world_.observer.log(io::Level::info, base::to_text(now.self) + " became candidate at term " + base::to_text(now.term));
+    }
     part_told_ = now;
     world_.observer.on_event(now);
   }
@@ -404,6 +422,8 @@ void Replica::ask_again() {
   for (const raft::ReadToken token : reads_.ask_again(options_.read_retry_ticks)) {
     world_.observer.reached(base::Mark::read_asked_again);
     world_.observer.measures().add(io::Count::slow_read_indexes);
+    world_.observer.log(io::Level::warn, "waiting for ReadIndex response took too long, retrying",
+                        {{"retry-timeout", base::duration_text(options_.read_retry_ticks * options_.tick_interval)}});
     step(raft::ReadRequest{token});
   }
 }
@@ -450,6 +470,7 @@ void Replica::begin_install(const raft::Snapshot& snapshot) {
   base::LogStart start{snapshot.last, raft::encode(snapshot.configuration)};
   world_.observer.on_event(io::LogReplaced{snapshot.last, start.configuration});
   commit_observed_ = std::max(commit_observed_, snapshot.last.index);
+  log_install(world_.observer, "applying snapshot", snapshot.last);
   writer_->add_install(std::move(start), store);
 }
 
@@ -460,6 +481,7 @@ void Replica::on_snapshot_installed(const base::Result<base::StoreMark>& store) 
   applied_ = {raft_->log().term_at(durable_.applied), durable_.applied};
   ASSERT(machine_.applied() == applied_.index);
   world_.observer.on_event(io::Installed{applied_, durable_, machine_.state_hash()});
+  log_install(world_.observer, "applied snapshot", applied_);
   wake();
 }
 

@@ -1,8 +1,10 @@
 #include "storage/wal/wal.h"
 
+#include <chrono>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 #include "core/base/mark.h"
 #include "core/base/release.h"
 #include "storage/wal/archive.h"
@@ -232,6 +234,11 @@ void Wal::Impl::on_written(base::Status status) {
     const io::LogFile::Times times = segments_->current().file->last_times().value_or(io::LogFile::Times{{}, world_.clock.now() - written_at_});
     world_.observer.measures().add(io::Timed::log_write, times.write);
     world_.observer.measures().add(io::Timed::log_sync, times.sync);
+    constexpr base::Duration kSlowSync = std::chrono::seconds(1);  // etcd's threshold and text, for alert rules
+    if (times.write + times.sync > kSlowSync) {
+      world_.observer.log(io::Level::warn, "slow fdatasync",
+                          {{"took", base::duration_text(times.write + times.sync)}, {"expected-duration", base::duration_text(kSlowSync)}});
+    }
   }
   if (stage_ == Stage::writing) {
     if (status) on_batch_durable();

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/request/store_size.h"
+#include "core/base/log_text.h"
+#include "core/etcd/state/store_size.h"
 
 namespace etcd {
 
@@ -17,6 +18,7 @@ void DefragmentOperation::start(rpc::UnaryCall& call) {
   call_ = &call;
   call.on_cancel(*this);
   log("starting defragment");
+  log("defragmenting");
   began_at_ = context_.world.clock.now();
   context_.world.observer.measures().come(io::Present::defragmentations);
   context_.world.clock.arm(*this, context_.world.clock.now() + kDefragmentPatience);
@@ -40,8 +42,14 @@ void DefragmentOperation::log(std::string_view message) const {
 }
 
 void DefragmentOperation::answer() {
+  const base::Duration took = context_.world.clock.moment() - began_at_;
+  const sqlite::Backend& backend = context_.machine.backend();
+  context_.world.observer.log(io::Level::info, "finished defragmenting directory",
+                              {{"current-db-size-bytes", store_size(backend)},
+                               {"current-db-size-in-use-bytes", store_size_in_use(backend)},
+                               {"took", base::duration_text(took)}});
   log("finished defragment");
-  context_.world.observer.measures().add(io::Timed::store_defragment, context_.world.clock.moment() - began_at_);
+  context_.world.observer.measures().add(io::Timed::store_defragment, took);
   finish().respond(etcdserverpb::DefragmentResponse().SerializeAsString());
 }
 

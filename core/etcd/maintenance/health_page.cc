@@ -41,7 +41,10 @@ namespace {
 
 void answer(ServiceContext& context, rpc::HttpCall& call, std::string_view reason) {
   context.world.observer.measures().add(reason.empty() ? io::Count::healthy_answers : io::Count::unhealthy_answers);
-  call.respond(health_answer(reason));
+  rpc::HttpResponse response = health_answer(reason);
+  if (!reason.empty())
+    context.world.observer.log(io::Level::warn, "/health error", {{"output", response.body}, {"status-code", std::int64_t{503}}});
+  call.respond(std::move(response));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include "core/etcd/answer.h"
 #include "core/etcd/command.h"
 #include "core/etcd/request/quota.h"
-#include "core/etcd/request/store_size.h"
+#include "core/etcd/state/store_size.h"
 #include "core/etcd/version.h"
 
 namespace etcd {

@@ -1,5 +1,6 @@
 #include "core/etcd/maintenance/move_leader_operation.h"
 
+#include <string>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -18,12 +19,17 @@ void MoveLeaderOperation::start(rpc::UnaryCall& call, base::MemberId target) {
   call.on_cancel(*this);
   context_.timeouts.begin(*this);
   context_.leadership.wait(*this);
+  context_.world.observer.log(io::Level::info, "leadership transfer starting",
+                              {{"local-member-id", to_text(self)}, {"current-leader-member-id", to_text(self)}, {"transferee-member-id", to_text(target)}});
   context_.replica.transfer_leadership(target);
 }
 
 // Somebody else may have won meanwhile, and may hand over in turn.
 void MoveLeaderOperation::on_new_leader(base::MemberId leader) {
   if (leader != target_) return context_.leadership.wait(*this);
+  const std::string self = to_text(context_.replica.identity().member);
+  context_.world.observer.log(io::Level::info, "leadership transfer finished",
+                              {{"local-member-id", self}, {"old-leader-member-id", self}, {"new-leader-member-id", to_text(leader)}});
   finish().respond(etcdserverpb::MoveLeaderResponse().SerializeAsString());
 }
 

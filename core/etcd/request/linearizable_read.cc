@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
 
 namespace etcd {
 
@@ -35,6 +36,8 @@ void ReadIndexWait::on_refused(const base::Error& error) {
 // With or without a leader: the question was never answered (behaviour reference §1.2, §1.4).
 void ReadIndexWait::on_expired() {
   context_.world.observer.measures().add(io::Count::slow_read_indexes);
+  context_.world.observer.log(io::Level::warn, "timed out waiting for read index response (local node might have slow network)",
+                              {{"timeout", base::duration_text(context_.config.request_timeout())}});
   stop_waiting();
   on_read_refused(ErrorId::timeout);
 }

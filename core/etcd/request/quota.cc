@@ -4,7 +4,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/request/store_size.h"
+#include "core/etcd/state/store_size.h"
 
 namespace etcd {
 
@@ -73,6 +73,7 @@ bool Quota::raise_alarm(QuotaWait& wait) {
     request.set_alarm(etcdserverpb::NOSPACE);
     request.set_memberid(context_.replica.identity().member.value());
     if (!context_.replica.propose(encode_command(CommandKind::alarm, request), {}, 0, *this)) return false;
+    context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});
     is_proposed_ = true;
     context_.timeouts.begin(*this);
   }

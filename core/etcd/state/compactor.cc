@@ -1,8 +1,11 @@
 #include "core/etcd/state/compactor.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/log_text.h"
+#include "core/etcd/state/store_size.h"
 
 namespace etcd {
 
@@ -29,6 +32,7 @@ void Compactor::on_compaction() {
   if (newest_ == store_.compacted()) return;
   to_hash_.push_back({*store_.compacted(), newest_});
   newest_ = store_.compacted();
+  world_.observer.log(io::Level::info, "compact tree index", {{"revision", mvcc::to_signed(*newest_)}});
   if (to_hash_.size() > kHashesMax) end_hash();
   if (!is_stopped_) arm(base::Duration(0));
 }
@@ -65,18 +69,37 @@ void Compactor::run_slice() { store_.removed() == hashed_ ? hash_some() : remove
 
 void Compactor::remove_some() {
   io::Measures& measures = world_.observer.measures();
-  const io::Timed what = store_.is_compaction_collecting() ? io::Timed::index_compaction : io::Timed::compaction_pause;
+  const bool was_collecting = store_.is_compaction_collecting();
   const base::Instant began = world_.clock.moment();
   if (!began_at_) began_at_ = began;
+  const std::uint64_t compacted_before = store_.counts.compacted;
   base::Marks marks;
   store_.run_compaction_slice(*hashed_, pace_.slice, marks);
   world_.observer.reached(marks);
   const base::Instant now = world_.clock.moment();
-  measures.add(what, now - began);
+  removed_count_ += store_.counts.compacted - compacted_before;
+  // After a restart, a pass looks for rows that a crash has brought back. If it finds none, it was no compaction.
+  const bool has_hash = !hashes_.empty() && hashes_.back().revision == mvcc::to_signed(*hashed_);
+  const bool is_compaction = has_hash || removed_count_ > 0;
+  if (is_compaction && was_collecting) measures.add(io::Timed::index_compaction, now - began);
+  const bool has_discarded = store_.counts.compacted > compacted_before || store_.removed() == hashed_;
+  if (is_compaction && has_discarded) measures.add(io::Timed::compaction_pause, now - began);
   if (store_.removed() != hashed_) return;
-  measures.add(io::Timed::compaction, now - *began_at_);
+  const base::Duration took = now - *std::exchange(began_at_, std::nullopt);
+  if (!is_compaction) return;
+  measures.add(io::Timed::compaction, took);
   measures.set(io::Present::last_compaction, world_.clock.wall_now().nanoseconds / 1'000'000'000);
-  began_at_.reset();
+  const std::int64_t size = store_size(backend_);
+  const std::int64_t size_in_use = store_size_in_use(backend_);
+  world_.observer.log(io::Level::info, "finished scheduled compaction",
+                      {{"compact-revision", mvcc::to_signed(*hashed_)},
+                       {"took", base::duration_text(took)},
+                       {"number-of-keys-compacted", static_cast<std::int64_t>(std::exchange(removed_count_, 0))},
+                       {"hash", std::int64_t{has_hash ? hashes_.back().hash : 0}},
+                       {"current-db-size-bytes", size},
+                       {"current-db-size", base::size_text(static_cast<std::uint64_t>(size))},
+                       {"current-db-size-in-use-bytes", size_in_use},
+                       {"current-db-size-in-use", base::size_text(static_cast<std::uint64_t>(size_in_use))}});
 }
 
 void Compactor::hash_some() {

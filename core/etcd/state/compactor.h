@@ -94,6 +94,7 @@ class Compactor final : private io::Timer {
   const CompactionPace pace_;
   bool is_stopped_ = false;
   std::optional<base::Instant> began_at_;     // the first slice since nothing was left to remove
+  std::uint64_t removed_count_ = 0;           // rows since then
   std::optional<mvcc::Revision> newest_;      // compaction that was heard of
   std::optional<mvcc::Revision> hashed_;      // what it makes superfluous may go
   std::deque<mvcc::CompactionMark> to_hash_;  // the others, oldest first

@@ -1,9 +1,11 @@
 #include "core/etcd/state/state_machine.h"
 
+#include <optional>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/etcd/state/apply_command.h"
+#include "core/etcd/state/change_log.h"
 
 namespace etcd {
 
@@ -152,7 +154,9 @@ replica::Effect StateMachine::finish_entry(base::EntryId id) {
 }
 
 replica::Effect StateMachine::apply_configuration(base::EntryId id, const raft::Configuration& configuration) {
+  const ChangeLog changes(world_.observer, open_store(), cluster_, member_);
   open_store().members().follow(configuration);
+  changes.log_members();
   const replica::Effect effect = finish_entry(id);
   if (group_listener_ != nullptr) group_listener_->on_group_applied();
   return effect;
@@ -164,9 +168,12 @@ base::Result<replica::Effect> StateMachine::apply(const replica::Command& comman
   applying_ = command.id;
   applying_kind_ = command.bytes.empty() ? 0 : static_cast<std::uint8_t>(command.bytes.front());
   applying_since_ = world_.clock.moment();
+  std::optional<ChangeLog> changes;
+  if (ChangeLog::covers(CommandKind{applying_kind_})) changes.emplace(world_.observer, open_store(), cluster_, member_);
   run_.forget_refusal();
   if (base::Status status = apply_command(open_store(), command, understood_, header, response, run_); !status)
     return base::fail(status.error());
+  if (changes && !run_.refusal()) changes->log_command(*decode_command(command.bytes));
   return run_.is_open() ? go_on(response) : finish_command();
 }
 
