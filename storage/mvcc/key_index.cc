@@ -46,6 +46,7 @@ const KeyVersion& KeyIndex::put(std::string_view key, Revision revision, RowId r
       next.version = last.version + 1;
     }
   }
+  if (next.version == 1) ++live_key_count_;
   versions.push_back(next);
   return versions.back();
 }
@@ -58,6 +59,7 @@ void KeyIndex::erase(std::string_view key, Revision revision, RowId row) {
   ASSERT(versions.back().row < row);
   ASSERT(versions.back().modified <= revision);
   versions.push_back(KeyVersion{revision, Revision(), 0, row});
+  --live_key_count_;
 }
 
 void KeyIndex::undo(std::string_view key, RowId row) {
@@ -65,7 +67,9 @@ void KeyIndex::undo(std::string_view key, RowId row) {
   ASSERT(it != keys_.end());
   auto& versions = it->second.versions_;
   ASSERT(versions.back().row == row);
+  if (!versions.back().is_tombstone()) --live_key_count_;
   versions.pop_back();
+  if (!versions.empty() && !versions.back().is_tombstone()) ++live_key_count_;
   if (versions.empty()) keys_.erase(it);
 }
 
@@ -87,6 +91,8 @@ void KeyIndex::append(std::string_view key, const KeyVersion& version) {
   }
   auto& versions = keys_.rbegin()->second.versions_;
   ASSERT(versions.empty() || versions.back().row < version.row);
+  if (!versions.empty() && !versions.back().is_tombstone()) --live_key_count_;
+  if (!version.is_tombstone()) ++live_key_count_;
   versions.push_back(version);
 }
 

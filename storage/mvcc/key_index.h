@@ -92,6 +92,7 @@ class KeyIndex {
   bool compact(Revision at, CompactionCursor& cursor, CompactionBudget budget, Drop&& drop);
 
   std::size_t key_count() const { return keys_.size(); }  // with those deleted and not yet compacted
+  std::size_t live_key_count() const { return live_key_count_; }  // keys whose newest version is not a tombstone
 
  private:
   using Tree = absl::btree_map<std::string, KeyHistory, std::less<>>;
@@ -99,6 +100,7 @@ class KeyIndex {
   Tree::iterator cut(Tree::iterator at, std::size_t count);
 
   Tree keys_;
+  std::size_t live_key_count_ = 0;
 };
 
 template <typename Drop>

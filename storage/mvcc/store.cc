@@ -14,6 +14,7 @@ void Store::adopt(Loaded loaded) {
   ASSERT(last_row_ == RowId());
   ASSERT(index_.key_count() == 0);
   index_ = std::move(loaded.index);
+  live_key_count_ = index_.live_key_count();
   current_ = loaded.current;
   last_row_ = loaded.last_row;
   if (loaded.compacted) {
@@ -171,6 +172,7 @@ void Store::close_entry() {
   ASSERT(pending_.empty());
   sub_ = SubRevision();
   entry_is_open_ = false;
+  live_key_count_ = index_.live_key_count();
   check_invariants();
 }
 

@@ -157,6 +157,7 @@ class Store {
 
   RowId last_row() const { return last_row_; }  // of the newest change; 0: none was ever made
   std::size_t key_count() const { return index_.key_count(); }
+  std::size_t live_key_count() const { return live_key_count_; }  // keys that exist at current()
 
  private:
   void add_row(RowKind kind, Revision revision, std::string record);
@@ -168,6 +169,7 @@ class Store {
   sqlite::Backend& backend_;
   ChangeListener* listener_ = nullptr;
   KeyIndex index_;
+  std::size_t live_key_count_ = 0;
   Revision current_ = kEmptyStoreRevision;
   Compaction compaction_;  // invariant: compacted() <= current_
   base::Hash128 compacted_row_;  // hash of the row that says compacted(), if there is one

@@ -61,7 +61,9 @@ TEST_CASE("an abandoned entry has not happened") {
   CHECK_EQ(test.store().erase(kAll), 3);
   test.store().put("b", "5", 0);
   CHECK_EQ(test.read(kAll, 0), "1: b=5@3/3v1");
+  CHECK_EQ(test.store().live_key_count(), 2);
   test.store().abandon_entry();
+  CHECK_EQ(test.store().live_key_count(), 2);
   CHECK(test.store().current() == Revision(2));
   CHECK_EQ(test.store().key_count(), 2);
   CHECK_EQ(test.read(kAll, 0), before);

@@ -1,5 +1,6 @@
 #include <google/protobuf/descriptor.h>
 
+#include <numeric>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -50,8 +51,10 @@ void add_call_families(MetricsText& text, const ServiceContext& context, const r
     if (!type || (counts.started == 0 && !is_counted_from_first(service))) return;
     MetricLabels labels = {{"grpc_method", std::string(method)}, {"grpc_service", std::string(service)}, {"grpc_type", std::string(*type)}};
     text.counter("grpc_server_started_total", "Calls that began.", counts.started, labels);
-    text.counter("grpc_server_msg_received_total", "Messages of clients.", counts.received, labels);
-    text.counter("grpc_server_msg_sent_total", "Messages to clients.", counts.sent, labels);
+    // Like etcd, count the end of a client's stream as a received message, and the error of a unary call as a sent one.
+    const std::uint64_t ended = std::accumulate(counts.handled.begin(), counts.handled.end(), std::uint64_t{0});
+    text.counter("grpc_server_msg_received_total", "Messages of clients.", counts.received + (type == "bidi_stream" ? ended : 0), labels);
+    text.counter("grpc_server_msg_sent_total", "Messages to clients.", type == "unary" ? ended : counts.sent, labels);
     if (context.config.times_calls) text.times("grpc_server_handling_seconds", "How long calls take.", counts.times, labels);
     labels.insert(labels.begin(), {"grpc_code", ""});
     for (std::size_t code = 0; code < counts.handled.size(); ++code) {

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/metrics/families.h"
 #include "core/etcd/request/quota.h"
 #include "core/etcd/request/timed_reads.h"
@@ -51,6 +52,13 @@ std::string_view name_of_request(std::uint8_t kind) {
 
 std::string word_of(bool is_so) { return is_so ? "true" : "false"; }
 
+// For two errors, etcd's label differs from the text that the client receives.
+std::string promotion_reason(const std::string& error) {
+  if (error == wire_error(ErrorId::member_not_found).text) return "membership: ID not found";
+  if (error == wire_error(ErrorId::member_not_learner).text) return "membership: can only promote a learner member";
+  return error;
+}
+
 void add_consensus(MetricsText& text, const ServiceContext& context) {
   const replica::Status replica = context.replica.status();
   const base::MemberId self = context.replica.identity().member;
@@ -75,7 +83,8 @@ void add_consensus(MetricsText& text, const ServiceContext& context) {
   text.counter("etcd_server_learner_promote_successes", "Learners that got a vote, while this member led.",
                measures.of(io::Count::promotions));
   for (const auto& [words, count] : measures.of(io::Tallied::refused_promotions).counts()) {
-    text.counter("etcd_server_learner_promote_failures", "Learners that got none, while this member led.", count, {{"Reason", words[0]}});
+    text.counter("etcd_server_learner_promote_failures", "Learners that got none, while this member led.", count,
+                 {{"Reason", promotion_reason(words[0])}});
   }
 }
 

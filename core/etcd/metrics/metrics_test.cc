@@ -7,8 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/cluster.pb.h"
+#include "core/api/lease.pb.h"
+#include "core/api/maintenance.pb.h"
 #include "core/etcd/metrics/metrics_text.h"
 #include "core/etcd/metrics/process_figures.h"
+#include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 #include "io/sim/test_programs.h"
 
@@ -138,6 +142,7 @@ TEST_CASE("the page tells what clients and the log have done") {
           "grpc_server_started_total{grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n",
           "grpc_server_msg_received_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
           "grpc_server_msg_sent_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
+          "grpc_server_msg_sent_total{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 2\n",
           "lockstep_log_unsynced_entries 0\n",
           "lockstep_store_cleared_revision 0\n",
       }) {
@@ -147,6 +152,78 @@ TEST_CASE("the page tells what clients and the log have done") {
   CHECK_NE(page.find("Content-Type: text/plain; version=0.0.4; charset=utf-8; escaping=underscores"), std::string::npos);
   CHECK_FALSE(has_sample(page, "grpc_server_handling_seconds"));
   CHECK_FALSE(has_sample(page, "process_open_fds"));
+}
+
+TEST_CASE("the metrics of the store follow deletes, a compaction and a restart") {
+  TestServer server;
+  server.start();
+  const auto has = [&server](const std::string& sample) { return has_sample(server.server->metrics(), sample + "\n"); };
+  CHECK(has("etcd_debugging_mvcc_compact_revision -1"));
+  for (const char* const key : {"a", "a", "b", "c", "d"}) REQUIRE(server.put(key, "1").ok());
+  REQUIRE(server.erase("a", "d").ok());
+  CHECK(has("etcd_debugging_mvcc_keys_total 1"));
+  REQUIRE(server.put("a", "2").ok());
+  CHECK(has("etcd_debugging_mvcc_keys_total 2"));
+
+  etcdserverpb::CompactionRequest compaction;
+  compaction.set_revision(5);
+  compaction.set_physical(true);
+  REQUIRE(server.call<etcdserverpb::CompactionResponse>("/etcdserverpb.KV/Compact", compaction).ok());
+  CHECK(has("etcd_debugging_mvcc_keys_total 2"));
+  CHECK(has("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count 1"));
+  CHECK(has("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_count 1"));
+
+  server.sim.run_for(10s);
+  server.stop();
+  server.start();
+  server.sim.run_for(10s);
+  CHECK(has("etcd_debugging_mvcc_keys_total 2"));
+  CHECK(has("etcd_debugging_mvcc_compact_revision 5"));
+  CHECK(has("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count 1"));  // the restart adds none
+  const auto status = server.call<etcdserverpb::StatusResponse>("/etcdserverpb.Maintenance/Status", etcdserverpb::StatusRequest()).body;
+  CHECK(has("etcd_mvcc_db_total_size_in_bytes " + std::to_string(status.dbsize())));
+  CHECK(has("etcd_mvcc_db_total_size_in_use_in_bytes " + std::to_string(status.dbsizeinuse())));
+}
+
+TEST_CASE("known peers are all members, and 0 for removed ones") {
+  TestCluster cluster(3);
+  cluster.start();
+  cluster.sim.run_for(10s);
+  const std::size_t leader = cluster.leader();
+  const std::uint64_t self = cluster.id(leader);
+  const std::uint64_t other = cluster.id((leader + 1) % 3);
+  const auto has = [&](const std::string& sample) { return has_sample(cluster[leader].server->metrics(), sample); };
+  const auto labels = [self](std::uint64_t remote) {
+    return "{Local=\"" + to_text(base::MemberId(self)) + "\",Remote=\"" + to_text(base::MemberId(remote)) + "\"}";
+  };
+  CHECK(has("etcd_network_known_peers" + labels(self) + " 1\n"));
+  CHECK(has("etcd_network_known_peers" + labels(other) + " 1\n"));
+  CHECK_FALSE(has("etcd_network_active_peers" + labels(self)));
+
+  etcdserverpb::MemberRemoveRequest removal;
+  removal.set_id(other);
+  REQUIRE(cluster.call<etcdserverpb::MemberRemoveResponse>(leader, "/etcdserverpb.Cluster/MemberRemove", removal).ok());
+  cluster.sim.run_for(1s);
+  CHECK(has("etcd_network_known_peers" + labels(other) + " 0\n"));
+
+  etcdserverpb::MemberPromoteRequest promotion;
+  for (const std::uint64_t id : {self, other}) {
+    promotion.set_id(id);
+    CHECK_FALSE(cluster.call<etcdserverpb::MemberPromoteResponse>(leader, "/etcdserverpb.Cluster/MemberPromote", promotion).ok());
+  }
+  CHECK(has("etcd_server_learner_promote_failures{Reason=\"membership: can only promote a learner member\"} 1\n"));
+  CHECK(has("etcd_server_learner_promote_failures{Reason=\"membership: ID not found\"} 1\n"));
+}
+
+TEST_CASE("the end of a client's stream counts as a received message") {
+  TestServer server;
+  server.start();
+  etcdserverpb::LeaseKeepAliveRequest request;
+  request.set_id(1);
+  REQUIRE(server.call<etcdserverpb::LeaseKeepAliveResponse>("/etcdserverpb.Lease/LeaseKeepAlive", request).ok());
+  CHECK(has_sample(server.server->metrics(),
+                   "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\",grpc_service=\"etcdserverpb.Lease\","
+                   "grpc_type=\"bidi_stream\"} 2\n"));
 }
 
 TEST_CASE("refused entries and slow ones are told apart from others") {

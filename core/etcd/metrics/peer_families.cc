@@ -38,11 +38,16 @@ void add_snapshots_received(MetricsText& text, const io::Transfers& snapshots, c
 void add_peer_families(MetricsText& text, const ServiceContext& context) {
   const base::MemberId self = context.replica.identity().member;
   for (const raft::Member& member : context.replica.configuration().members) {
-    if (member.id == self) continue;
     const MetricLabels both = {{"Local", base::to_text(self)}, {"Remote", base::to_text(member.id)}};
-    const bool is_active = context.links != nullptr && context.links->active_since(member.id).has_value();
     text.gauge("etcd_network_known_peers", "Members that belong to the cluster.", 1, both);
+    if (member.id == self) continue;
+    const bool is_active = context.links != nullptr && context.links->active_since(member.id).has_value();
     text.gauge("etcd_network_active_peers", "Members that answer.", is_active, both);
+  }
+  for (const base::MemberId removed : context.machine.members().removed()) {
+    if (context.replica.configuration().find(removed) != nullptr) continue;
+    text.gauge("etcd_network_known_peers", "Members that belong to the cluster.", 0,
+               {{"Local", base::to_text(self)}, {"Remote", base::to_text(removed)}});
   }
   for (const auto& [member, measures] : context.world.observer.measures().peers()) {
     const MetricLabels to = {{"To", base::to_text(member)}};

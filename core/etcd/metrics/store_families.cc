@@ -1,6 +1,8 @@
 #include <chrono>
+#include <optional>
 
 #include "core/etcd/metrics/families.h"
+#include "core/etcd/state/store_size.h"
 
 namespace etcd {
 
@@ -43,17 +45,18 @@ void add_snapshots(MetricsText& text, const io::Measures& measures) {
 void add_keys(MetricsText& text, const ServiceContext& context) {
   const mvcc::Store& store = context.machine.store();
   const sqlite::Backend& backend = context.machine.backend();
+  const std::optional<mvcc::Revision> compacted = store.compacted();
   text.counter("etcd_mvcc_range_total", "Ranges that were read, alone or in transactions.", store.counts.ranges);
   text.counter("etcd_mvcc_put_total", "Keys put.", store.counts.puts);
   text.counter("etcd_mvcc_delete_total", "Keys and ranges deleted.", store.counts.deletions);
   text.counter("etcd_mvcc_txn_total", "Transactions of more than one of these.", store.counts.transactions);
-  text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's file.", backend.size_bytes());
-  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same without free pages.", backend.size_in_use_bytes());
+  text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's file.", store_size(backend));
+  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same without free pages.", store_size_in_use(backend));
   text.gauge("etcd_mvcc_db_open_read_transactions", "Backups and snapshots that are being read.", backend.open_read_count());
-  text.gauge("etcd_debugging_mvcc_keys_total", "Keys that there are.", store.key_count());
+  text.gauge("etcd_debugging_mvcc_keys_total", "Keys that there are.", store.live_key_count());
   text.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.", store.counts.put_bytes);
   text.gauge("etcd_debugging_mvcc_current_revision", "The newest revision.", mvcc::to_signed(store.current()));
-  text.gauge("etcd_debugging_mvcc_compact_revision", "The last compaction.", mvcc::to_signed(store.compacted().value_or(mvcc::Revision())));
+  text.gauge("etcd_debugging_mvcc_compact_revision", "The last compaction, or -1.", compacted ? mvcc::to_signed(*compacted) : -1);
 }
 
 void add_compaction(MetricsText& text, const ServiceContext& context) {

@@ -163,11 +163,11 @@ std::string MetricsOracle::fault_in_log(const Page& page) const {
   }
   std::int64_t keys = 0;
   log_.model().for_each(std::string_view("\0", 1), std::string_view("\0", 1), made->revision, [&keys](const ModelKeyValue&) { ++keys; });
-  if (page.all.contains("etcd_debugging_mvcc_keys_total") && value("etcd_debugging_mvcc_keys_total") < keys) {
-    return "it has fewer than the " + std::to_string(keys) + " keys that the log has made at entry " + std::to_string(applied);
+  if (page.all.contains("etcd_debugging_mvcc_keys_total") && value("etcd_debugging_mvcc_keys_total") != keys) {
+    return "it does not count the " + std::to_string(keys) + " keys that the log has made at entry " + std::to_string(applied);
   }
   const std::int64_t compacted = value("etcd_debugging_mvcc_compact_revision");
-  if (compacted == std::max<std::int64_t>(made->compacted, 0)) return {};
+  if (compacted == made->compacted) return {};
   return "the last compaction is " + std::to_string(compacted) + ", and the log has made " + std::to_string(made->compacted) +
          " at entry " + std::to_string(applied);
 }

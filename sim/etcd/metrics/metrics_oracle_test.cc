@@ -19,7 +19,7 @@ constexpr std::string_view kTimes =
 
 std::string page_of(std::string_view puts, std::string_view committed = "0", std::string_view applied = "0",
                     std::string_view revision = "1") {
-  std::string page("# TYPE etcd_debugging_mvcc_compact_revision gauge\netcd_debugging_mvcc_compact_revision 0\n");
+  std::string page("# TYPE etcd_debugging_mvcc_compact_revision gauge\netcd_debugging_mvcc_compact_revision -1\n");
   page.append("# TYPE etcd_debugging_mvcc_current_revision gauge\netcd_debugging_mvcc_current_revision ").append(revision).append("\n");
   page.append("# TYPE etcd_mvcc_put_total counter\netcd_mvcc_put_total ").append(puts).append("\n");
   page.append("# TYPE etcd_server_proposals_applied_total gauge\netcd_server_proposals_applied_total ").append(applied).append("\n");
