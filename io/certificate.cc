@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/log_text.h"
 #include "core/base/text.h"
 
 namespace io {
@@ -16,7 +17,7 @@ std::string lower(std::string_view text) {
   return result;
 }
 
-std::string quoted(std::string_view text) { return '"' + base::escaped(text) + '"'; }
+std::string quoted(std::string_view text) { return '"' + base::escaped_utf8(text) + '"'; }
 
 std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
   std::string all;

@@ -164,6 +164,9 @@ test('metrics', python, args: [files('interop/metrics_test.py'), lockstepd_exe],
 if etcd_3_7.found()
   test('metrics_etcd_3_7', python, args: [files('interop/metrics_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
 endif
+test('metric_values', python, suite: 'long', timeout: 900,
+  args: [files('interop/metric_values_test.py'), lockstepd_exe, meson.project_source_root() / 'build/etcd-3.7/etcd'])
+test('log_lines', python, args: [files('interop/log_lines_test.py'), lockstepd_exe], suite: 'process', timeout: 120)
 test('pages', python, args: [files('interop/pages_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
 directories_test = [files('interop/directories_test.py'), lockstepd_exe, lockstep_exe, files('../docs/etcd/vectors/small.snapshot.db')]
 test('directories', python, suite: 'process', timeout: 300,

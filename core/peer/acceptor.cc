@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/peer/connection_log.h"
 #include "core/peer/message_receiver.h"
 #include "core/peer/snapshot_receiver.h"
 
@@ -91,6 +92,7 @@ std::optional<Hello> Acceptor::let_in(rpc::StreamCall& call) {
   }
   if (const auto why = refusal(*hello, identity_, members_.count(hello->from) > 0)) {
     world_.observer.reached(base::Mark::caller_turned_away);
+    log_if_misdirected(world_.observer, *hello, identity_, members_.count(hello->from) > 0);
     turn_away(call, hello->from, rpc::StatusCode::failed_precondition, *why);
     return std::nullopt;
   }

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/base/overloaded.h"
+#include "core/peer/connection_log.h"
 #include "core/peer/dial.h"
 #include "core/peer/peer.pb.h"
 
@@ -127,6 +128,7 @@ void Outgoing::note_loss() {
   if (std::exchange(is_loss_told_, true)) return;
   if (stage_ != Stage::resting) {
     world_.observer.reached(base::Mark::message_lost_for_room);
+    log_send_buffer_full(world_.observer, hello_);
     channel_->want_room(*this);
   }
   owner_.on_lost(hello_.to);
@@ -154,6 +156,7 @@ void Outgoing::on_open() {
   is_failing_ = false;
   arm();
   said_.clear();
+  if (lane_ == Lane::control) log_connected(world_.observer, hello_);
   say(hello_.reverse == Reverse::used ? "connected to a peer, over a connection that it made" : "connected to a peer", {});
   owner_.on_changed(hello_.to);
 }
@@ -169,6 +172,7 @@ void Outgoing::end(std::string_view what, const std::string& why, bool is_refuse
   const base::Instant now = world_.clock.now();
   const bool is_lost = stage_ == Stage::open || sent_packets_ > 0;
   if (stage_ == Stage::open && lane_ == Lane::control) ++measures_.disconnects;
+  if (stage_ == Stage::open && lane_ == Lane::control) log_disconnected(world_.observer, hello_, why);
   // One that ends as soon as it is made is no better than none.
   if (stage_ == Stage::open && now - open_since_ >= options_.redial_last) failures_ = 0;
   if (stage_ == Stage::opening) is_failing_ = true;
@@ -200,6 +204,7 @@ void Outgoing::say(std::string_view what, const std::string& why) {
       {"peer", std::string_view(peer)}, {"lane", to_text(lane_)}, {"address", std::string_view(address)}, {"error", std::string_view(why)}};
   if (why.empty()) return world_.observer.log(io::Level::info, what, std::span(fields).first(3));
   world_.observer.log(io::Level::warn, what, fields);
+  log_if_other_cluster(world_.observer, hello_, why);
 }
 
 // --- time -------------------------------------------------------------------------------------------

@@ -198,6 +198,8 @@ void Server::Impl::on_started() {
   probes_.reset();
   const wal::Identity identity = member_.replica().identity();
   listener_.on_identified(identity.member);
+  world_.observer.log(io::Level::info, had_log_ ? "restarting local member" : "starting local member",
+                      {{"cluster-id", to_text(identity.cluster)}, {"local-member-id", to_text(identity.member)}});
   if (base::Status opened = check_opened(); !opened) return fail(opened.error());
   if (machine_.members().is_removed(identity.member)) return fail_removed();
   stage_ = Stage::publishing;
@@ -208,6 +210,7 @@ void Server::Impl::on_started() {
   peer_service_.begin(running_->context(), running_->cluster_context(), running_->lease_context(), running_->alarm_for_others());
   clients_ = std::make_unique<ClientPort>(*running_, passwords_, door_);
   if (base::Status listening = clients_->listen_for_metrics(); !listening) return fail(listening.error());
+  world_.observer.log(io::Level::info, "now serving peer/client/metrics", {{"local-member-id", to_text(identity.member)}});
   if (!had_log_ || !config_.initial_corrupt_check) return publish();
   InitialCheckListener& check_listener = *this;
   initial_check_ = std::make_unique<InitialCheck>(running_->context(), check_listener);
