@@ -4,7 +4,7 @@ raft_sources = files('configuration.cc', 'election.cc', 'follower.cc', 'leader.c
 raft_lib = static_library('lockstep_raft', raft_sources, kwargs: library_settings, dependencies: raft_deps)
 raft_dep = declare_dependency(link_with: raft_lib, include_directories: root_inc, dependencies: raft_deps)
 
-test('raft', executable('raft_test', 'configuration_test.cc', 'election_test.cc', 'log_test.cc', 'membership_test.cc',
+test('raft', executable('raft_test', 'configuration_test.cc', 'election_test.cc', 'impossible_messages_test.cc', 'log_test.cc', 'membership_test.cc',
   'quorum_test.cc', 'raft_test.cc', 'reads_test.cc', 'replication_test.cc', 'test_group.cc',
   implicit_include_directories: false,
   dependencies: [raft_dep, test_dep]))

@@ -12,6 +12,7 @@ void Output::clear() {
   recalls.clear();
   reads.clear();
   proposal_refused = false;
+  message_ignored = false;
   reads_refused.clear();
   marks.clear();
 }

@@ -92,8 +92,28 @@ void Raft::on_persisted(const Persisted& persisted, Output& output) {
   if (role_ == Role::leader) advance_commit(output);
 }
 
+// False: the message contradicts what Raft guarantees, so its sender is faulty or has lost its disk.
+bool Raft::is_possible(base::MemberId from, const Message& message) const {
+  if (from == options_.self || from == base::MemberId::none) return false;
+  const base::Term term = term_of(message);
+  if (term < term_) return true;
+  if (const auto* reply = std::get_if<HeartbeatReply>(&message)) return term > term_ || role_ != Role::leader || reply->round <= round_;
+  const auto* const append = std::get_if<Append>(&message);
+  const auto* const snapshot = std::get_if<Snapshot>(&message);
+  if (append == nullptr && snapshot == nullptr && !std::holds_alternative<Heartbeat>(message)) return true;
+  if (term == term_ && leader_ != base::MemberId::none && leader_ != from) return false;  // one leader per term (§5.2)
+  // What is committed is in the log of every later leader (§5.4.3).
+  if (snapshot != nullptr) return snapshot->last.index <= committed_ || snapshot->last.term >= log_.term_at(committed_);
+  return append == nullptr || std::none_of(append->entries.begin(), append->entries.end(), [this](const base::Entry& entry) {
+           return entry.id.index >= log_.last_dropped().index && entry.id.index <= committed_ && !log_.contains(entry.id);
+         });
+}
+
 void Raft::on_message(base::MemberId from, const Message& message, Output& output) {
-  ASSERT(from != options_.self);
+  if (!is_possible(from, message)) {
+    output.message_ignored = true;
+    return;
+  }
   const base::Term term = term_of(message);
   if (term < term_) return answer_earlier_term(from, message, output);
   if (term > term_ && !meet_later_term(from, message, output)) return;

@@ -69,7 +69,7 @@ struct ReadRequest {
 };
 
 struct Received {
-  base::MemberId from;  // not this member
+  base::MemberId from;
   Message message;
 };
 
@@ -128,6 +128,7 @@ struct Output {  // the effects of one turn; cleared and reused by the driver, s
   std::vector<ReadReady> reads;               // at any time
   bool proposal_refused = false;              // the proposal is certainly not in the log; so no more than one goes into an output
   std::vector<ReadToken> reads_refused;       // ask again when there is a leader
+  bool message_ignored = false;               // no correct member sends what was received; it had no effect
   base::Marks marks;                          // rare branches that were taken; no effect
 
   void clear();
@@ -216,6 +217,7 @@ class Raft {
   void on_tick(const Tick& tick, Output& output);
   void on_persisted(const Persisted& persisted, Output& output);
   void on_message(base::MemberId from, const Message& message, Output& output);
+  bool is_possible(base::MemberId from, const Message& message) const;
   bool meet_later_term(base::MemberId from, const Message& message, Output& output);
   void answer_earlier_term(base::MemberId from, const Message& message, Output& output) const;
   void become_follower(base::Term term, base::MemberId leader, Output& output);

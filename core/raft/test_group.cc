@@ -58,6 +58,7 @@ void TestGroup::step(base::MemberId id, const Input& input) {
   const Before before{node.raft->role(), node.raft->term(), node.raft->committed(), node.raft->log().last()};
   output_.clear();
   node.raft->step(input, output_);
+  ASSERT(!output_.message_ignored);  // all members here are correct
   if (output_.hard_state || output_.install || !output_.entries.empty() || !output_.after_persist.empty()) {
     node.writes.push_back({output_.hard_state, output_.install, output_.entries, output_.after_persist,
                            {node.raft->term(), node.raft->log().last()}});
