@@ -102,6 +102,13 @@ constexpr std::array<Line, kErrorCount> kLines = {{
     {ErrorId::unknown_method, {Code::unknown, "etcdserver: unknown method"}},
     {ErrorId::password_too_long, {Code::unknown, "bcrypt: password length exceeds 72 bytes"}},
     {ErrorId::password_with_nul, {Code::invalid_argument, "etcdserver: password contains a NUL byte"}},  // ours: etcd takes it
+    // The next four are ours too.
+    {ErrorId::name_too_long, {Code::invalid_argument, "etcdserver: user or role name is longer than 32768 bytes"}},
+    {ErrorId::response_too_large,
+     {Code::resource_exhausted, "etcdserver: response is too large, nothing was changed; read fewer keys per request, or omit prev_kv"}},
+    {ErrorId::response_dropped,
+     {Code::unknown, "etcdserver: request was applied, but its response is too large to send; read fewer keys per request"}},
+    {ErrorId::login_not_applied, {Code::unavailable, "etcdserver: this member has not applied the token's login yet; try again"}},
     {ErrorId::unmarshal_failed,
      {Code::internal, "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"}},
 }};

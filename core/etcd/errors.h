@@ -87,6 +87,10 @@ enum class ErrorId : std::uint8_t {
   unknown_method,
   password_too_long,
   password_with_nul,
+  name_too_long,
+  response_too_large,
+  response_dropped,
+  login_not_applied,
   unmarshal_failed,
 };
 inline constexpr std::size_t kErrorCount = static_cast<std::size_t>(ErrorId::unmarshal_failed) + 1;
