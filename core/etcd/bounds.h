@@ -32,6 +32,8 @@ struct Bounds {
   std::uint64_t large_txns_waiting = 64;              // for the worker. Each has its bytes in memory, and takes half a second at worst
   std::uint64_t large_answer_bytes = 4U << 20U;       // to a write: the connection gets it in parts,
   std::uint64_t large_answer_part_bytes = 1U << 20U;  // of this size
+  // Of a write (state/response_limit.h). It decides what a log entry does, so another value needs another feature level.
+  std::uint64_t write_response_bytes = 64U << 20U;
 
   // --- users ---
   std::uint64_t tokens_per_scan = 1000;        // that are looked at in one turn; a scan comes every second

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <google/protobuf/descriptor.h>
 #include <google/protobuf/message_lite.h>
 
 #include "core/etcd/level.h"
@@ -45,8 +46,13 @@ enum class CommandKind : std::uint8_t {
 // What the cluster must have agreed on before such a command may be proposed.
 Level level_of(CommandKind kind);
 
-// Requires: `message` has no unknown fields (discard them first).
+// Requires: `message` has no unknown fields (discard them first). A publication comes from flags that no parser has checked, so its invalid
+// UTF-8 is replaced.
 std::string encode_command(CommandKind kind, const google::protobuf::MessageLite& message);
+
+// The serialized message of this type, with U+FFFD in place of each invalid byte of its string fields: protobuf writes such fields, but
+// refuses to parse them. Malformed bytes are returned as they are.
+std::string with_valid_utf8(const google::protobuf::Descriptor& type, std::string_view message);
 
 struct CommandView {
   CommandKind kind;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/utf8.h"
 #include "core/etcd/config.h"
 
 namespace etcd {
@@ -9,7 +10,7 @@ namespace etcd {
 raft::Member configuration_member(base::MemberId id, const std::vector<std::string>& peer_urls, bool is_learner) {
   membershippb::Member context;
   context.set_id(id.value());
-  for (const std::string& url : peer_urls) context.mutable_raft_attributes()->add_peer_urls(url);
+  for (const std::string& url : peer_urls) context.mutable_raft_attributes()->add_peer_urls(base::to_valid_utf8(url));
   context.mutable_raft_attributes()->set_is_learner(is_learner);
   return {id, is_learner, context.SerializeAsString()};
 }

@@ -20,8 +20,9 @@ enum class Level : std::uint32_t {
   secure_members = 3,  // members with peer URLs of https, which earlier ones cannot dial
   users = 4,           // users, roles, and who wants a command
   downgrades = 5,      // downgrade, and the cluster version that follows it down
+  response_limit = 6,  // a write that returns or copies too much is refused (state/response_limit.h)
 };
-inline constexpr Level kNewestLevel = Level::downgrades;
+inline constexpr Level kNewestLevel = Level::response_limit;
 constexpr std::uint32_t to_number(Level level) { return static_cast<std::uint32_t>(level); }
 
 // A number in decimal digits. It may be above kNewestLevel: a newer member says it.

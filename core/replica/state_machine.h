@@ -67,6 +67,11 @@ class StateMachine {
   virtual base::LogIndex applied() const = 0;
   virtual base::Hash128 state_hash() const = 0;
 
+  // Asked of each command that another member forwards. False: apply() would fail on it and stop every member, so the replica drops it.
+  virtual bool is_applicable(std::string_view command) const {
+    static_cast<void>(command);
+    return true;
+  }
   // Requires: command.id.index == applied().next(). When `response` is not null somebody here waits, and
   // wants the answer appended to it; effects never depend on that. An error is the disk's, never the command's:
   // nothing was applied, nothing is to be answered, and the member must stop.

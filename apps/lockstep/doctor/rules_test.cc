@@ -98,7 +98,7 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
       {"the same of ours, which does not count free pages", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).status.store_bytes = 1'700'000'000;
-         have_figures(facts, 1, "lockstep_feature_level 5\n");
+         have_figures(facts, 1, "lockstep_feature_level 6\n");
        },
        ""},
       {"a full disk", 3,

@@ -11,15 +11,18 @@
 namespace etcd {
 
 void LargeTxn::run() {
-  if (!parse(txn_.request, bytes_)) {
+  // Parsed, it takes up to fifty times its bytes, and the result is freed only after all that wait behind it have run.
+  etcdserverpb::TxnRequest request;
+  if (!parse(request, bytes_)) {
     txn_.refused = ErrorId::unmarshal_failed;
     return;
   }
-  txn_.refused = validate(txn_.request, txn_ops_max_);
-  if (txn_.refused || is_read_only(txn_.request)) return;
-  txn_.request.DiscardUnknownFields();
-  txn_.command = encode_command(CommandKind::txn, txn_.request);
-  txn_.quota_cost = quota_cost(txn_.request);
+  txn_.refused = validate(request, txn_ops_max_);
+  if (txn_.refused) return;
+  request.DiscardUnknownFields();
+  if (is_read_only(request)) return txn_.request.CopyFrom(request);
+  txn_.command = encode_command(CommandKind::txn, request);
+  txn_.quota_cost = quota_cost(request);
 }
 
 void LargeTxn::finished() {

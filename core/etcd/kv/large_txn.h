@@ -18,7 +18,7 @@ namespace etcd {
 
 struct CheckedTxn {
   std::optional<ErrorId> refused;
-  etcdserverpb::TxnRequest request;  // valid, unless it was refused
+  etcdserverpb::TxnRequest request;  // if it is valid and only reads; empty otherwise
   std::string command;               // for the log; empty: it only reads
   std::uint64_t quota_cost = 0;      // quota_cost.h
 };

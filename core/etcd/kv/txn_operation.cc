@@ -18,6 +18,7 @@ void TxnRead::start(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) {
   begun_count_ = 0;
   asked_at_ = context_.world.clock.now();
   is_answered_ = false;
+  is_large_ = false;
   call.on_cancel(*this);
   queue_.begin(*this);
 }
@@ -30,7 +31,8 @@ void TxnRead::begin() {
   if (rpc::CallSteps* const steps = call_->steps(); steps != nullptr && begun_count_ == 0) steps->read_began = context_.world.clock.now();
   ++begun_count_;
   response_ = ResponseParts();
-  run_.emplace(machine.store(), machine.leases(), request_, machine.header(), &response_, pinned_);
+  run_.emplace(machine.store(), machine.leases(), request_, machine.header(), &response_, pinned_,
+               ResponseLimit{read_response_bytes_max(context_.config), true});
 }
 
 Refusal TxnRead::recognise() {
@@ -73,12 +75,7 @@ bool TxnRead::go_on(const io::Slice& slice) {
     else call_->fail(to_status(**refused));
     return is_overtaken;
   }
-  // Known as soon as it is certain, and not when memory is full of it.
-  if (response_.size() > rpc::kSendBytesMax) {
-    call_->fail(rpc::too_large_to_send(response_.size()));
-    return false;
-  }
-  if (!run_->is_done()) return true;
+  if (!has_first_memory() || !run_->is_done()) return true;
   is_answered_ = true;
   std::vector<std::string> parts = response_.take();
   if (parts.size() == 1) call_->respond(parts.front());
@@ -86,13 +83,26 @@ bool TxnRead::go_on(const io::Slice& slice) {
   return false;
 }
 
+// A large response that has to wait for its first memory holds nothing meanwhile, and begins again.
+bool TxnRead::has_first_memory() {
+  constexpr std::size_t kSmallBytes = 256U << 10U;
+  if (response_.size() <= kSmallBytes || std::exchange(is_large_, true) || call_->may_build(0, *this)) return true;
+  begun_count_ = 0;
+  run_.reset();
+  response_ = ResponseParts();
+  return false;
+}
+
 void TxnRead::run_slice() {
   ASSERT(call_ != nullptr);
+  if (is_large_ && !call_->may_build(response_.size(), *this)) return;
   const io::Slice slice(context_.loop.budget(), context_.config.tuning.slice_steps_max, mvcc::overtaken_shares(std::max(begun_count_, 1U)));
   if (!is_allowed(slice)) return finish();
   if (check_) return queue_.add(*this);
   if (begun_count_ == 0) begin();
-  go_on(slice) ? queue_.add(*this) : finish();
+  if (!go_on(slice)) return finish();
+  // The ledger learns of this slice before other reads get theirs. A read that it refuses goes on with on_memory().
+  if (run_ && (!is_large_ || call_->may_build(response_.size(), *this))) queue_.add(*this);
 }
 
 void TxnRead::finish() {

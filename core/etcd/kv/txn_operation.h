@@ -18,7 +18,7 @@
 namespace etcd {
 
 // One that is being answered.
-class TxnRead final : private Sliced, private rpc::CallCancelled {
+class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::CallCancelled {
  public:
   TxnRead(ServiceContext& context, SliceQueue& queue, Pool<TxnRead>& pool) : context_(context), queue_(queue), pool_(pool) {}
 
@@ -30,7 +30,9 @@ class TxnRead final : private Sliced, private rpc::CallCancelled {
   Refusal recognise();
   bool is_allowed(const io::Slice& slice);  // false: the call has been refused
   bool go_on(const io::Slice& slice);
+  bool has_first_memory();  // false: on_memory() follows
   void run_slice() override;
+  void on_memory() override { queue_.add(*this); }
   std::uint64_t connection() const override { return call_->connection(); }
   void on_cancelled() override { finish(); }
   void finish();
@@ -50,6 +52,7 @@ class TxnRead final : private Sliced, private rpc::CallCancelled {
   std::optional<mvcc::Revision> compacted_;
   base::Instant asked_at_;
   bool is_answered_ = false;
+  bool is_large_ = false;     // it asks for memory before each slice
   unsigned begun_count_ = 0;  // once, and once more for each compaction that made it begin anew
 };
 

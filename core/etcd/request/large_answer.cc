@@ -17,6 +17,11 @@ void LargeAnswer::begin(rpc::UnaryCall& call, std::string answer) {
   call_ = &call;
   answer_ = std::move(answer);
   next_ = 1;
+  // The log does not wait for clients, so responses that nobody reads would pile up. The simulator's smaller bounds do not apply here.
+  if (answer_.size() > Bounds().large_answer_bytes && !call.may_build(answer_.size(), *this)) {
+    call.fail(to_status(ErrorId::response_dropped));
+    return finish();
+  }
   context_.world.observer.reached(base::Mark::answer_given_in_parts);
   call.on_cancel(*this);
   context_.loop.on_next_turn(*this);

@@ -7,6 +7,7 @@
 
 #include "core/etcd/request/service_context.h"
 #include "io/loop.h"
+#include "io/memory_ledger.h"
 
 namespace etcd {
 
@@ -18,7 +19,7 @@ class LargeAnswerListener {
   ~LargeAnswerListener() = default;
 };
 
-class LargeAnswer final : private io::EndOfTurn, private rpc::CallCancelled {
+class LargeAnswer final : private io::EndOfTurn, private io::MemoryWaiter, private rpc::CallCancelled {
  public:
   LargeAnswer(ServiceContext& context, LargeAnswerListener& listener) : context_(context), listener_(listener) {}
   ~LargeAnswer() { context_.loop.forget(*this); }
@@ -27,11 +28,13 @@ class LargeAnswer final : private io::EndOfTurn, private rpc::CallCancelled {
   bool is_large(const std::string& answer) const {
     return answer.size() > context_.config.tuning.bounds.large_answer_bytes && answer.front() == static_cast<char>(rpc::StatusCode::ok);
   }
-  // Responds on a later turn. Requires: the last one is over; is_large(answer), which has answer.h's form.
+  // Responds on a later turn, or fails at once if the member has no memory for the response.
+  // Requires: the last one is over; is_large(answer), which has answer.h's form.
   void begin(rpc::UnaryCall& call, std::string answer);
 
  private:
   void on_end_of_turn() override;
+  void on_memory() override {}  // it never waits
   void on_cancelled() override { finish(); }
   void finish();
 

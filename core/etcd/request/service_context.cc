@@ -1,5 +1,6 @@
 #include "core/etcd/request/service_context.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "core/base/assert.h"
@@ -46,6 +47,11 @@ ErrorId write_timeout(const ServiceContext& context, base::Instant began) {
   const bool is_connected = leader == context.replica.identity().member ? is_connected_to_quorum_since(context, began)
                                                                         : is_connected_since(context, leader, began);
   return is_connected ? ErrorId::timeout : ErrorId::timeout_due_to_connection_lost;
+}
+
+std::uint64_t read_response_bytes_max(const ServerConfig& config) {
+  if (config.memory_limit_bytes == 0) return rpc::kSendBytesMax;
+  return std::min<std::uint64_t>(std::max(config.memory_limit_bytes / 4, config.tuning.bounds.write_response_bytes), rpc::kSendBytesMax);
 }
 
 ErrorId refusal_of(const base::Error& error) {

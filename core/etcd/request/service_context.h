@@ -57,6 +57,10 @@ ErrorId write_timeout(const ServiceContext& context, base::Instant began);
 // that by themselves when they see this.
 inline constexpr ErrorId kStoreReplaced = ErrorId::leader_changed;
 
+// The most that this member builds for one read-only transaction, or for one revision of a watcher with `prev_kv`: a quarter of its memory
+// limit, but no less than a write may return.
+std::uint64_t read_response_bytes_max(const ServerConfig& config);
+
 // What a refusal by the replica is on the wire.
 ErrorId refusal_of(const base::Error& error);
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string_view>
+#include <type_traits>
 
 #include "core/api/level.pb.h"
 #include "core/api/membership.pb.h"
@@ -41,6 +42,10 @@ using Application = base::Result<bool> (*)(OpenStore& store, const Entry& entry)
 
 Access access_of(const OpenStore& store, const Entry& entry) { return {store.users(), store.leases(), entry.author}; }
 
+ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
+  return {entry.run.bounds().write_response_bytes, store.members().level() >= Level::response_limit};
+}
+
 // Of the services KV and Lease: the message is the client's request.
 template <typename Request>
 base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
@@ -61,7 +66,11 @@ base::Result<bool> begin_request(OpenStore& store, const Entry& entry) {
   if (!parse(request, entry.command.message)) return false;
   if (const Refusal refused = refused_by(store.alarms(), request)) return entry.refuse(*refused);
   if (const Refusal refused = refused_by(access_of(store, entry), request)) return entry.refuse(*refused);
-  entry.run.begin(store.store(), make_entry(store.store(), store.leases(), request, entry.header, entry.is_answered()));
+  if constexpr (std::is_same_v<Request, etcdserverpb::DeleteRangeRequest>) {
+    entry.run.begin(store.store(), make_entry(store.store(), request, entry.header, entry.is_answered(), response_limit_of(store, entry)));
+  } else {
+    entry.run.begin(store.store(), make_entry(store.store(), store.leases(), request, entry.header, entry.is_answered()));
+  }
   return true;
 }
 
@@ -69,13 +78,14 @@ base::Result<bool> begin_txn(OpenStore& store, const Entry& entry) {
   const std::string_view message = entry.command.message;
   if (TxnDecoder::is_large(message, entry.run.bounds().large_txn_fields)) {
     entry.run.begin(store.store(), make_large_entry(store, std::string(message), access_of(store, entry), entry.header, entry.is_answered(),
-                                                    entry.run.bounds().large_txn_piece_bytes));
+                                                    response_limit_of(store, entry), entry.run.bounds().large_txn_piece_bytes));
     return true;
   }
   etcdserverpb::TxnRequest request;
   if (!parse(request, message)) return false;
   if (const Refusal refused = refused_by(store.alarms(), request)) return entry.refuse(*refused);
-  entry.run.begin(store.store(), make_entry(store, request, access_of(store, entry), entry.header, entry.is_answered()));
+  entry.run.begin(store.store(),
+                  make_entry(store, request, access_of(store, entry), entry.header, entry.is_answered(), response_limit_of(store, entry)));
   return true;
 }
 
@@ -87,7 +97,8 @@ base::Result<bool> apply_compaction(OpenStore& store, const Entry& entry) {
 
 base::Result<bool> apply_publication(OpenStore& store, const Entry& entry) {
   membershippb::Member member;
-  if (!parse(member, entry.command.message)) return false;
+  // Released versions committed names and URLs that are not UTF-8, and stopped at that entry without applying it.
+  if (!parse(member, with_valid_utf8(*membershippb::Member::descriptor(), entry.command.message))) return false;
   if (member.id() != 0) store.members().publish(member);
   if (entry.answer != nullptr) begin_ok(*entry.answer);
   return true;
@@ -206,7 +217,59 @@ Application application_of(CommandKind kind) {
   return nullptr;
 }
 
+template <typename Message>
+bool is_message(std::string_view bytes) {
+  Message message;
+  return parse(message, bytes);
+}
+
+template <typename Message, typename Test>
+bool is_message(std::string_view bytes, const Test& test) {
+  Message message;
+  return parse(message, bytes) && test(message);
+}
+
 }  // namespace
+
+bool is_applicable(std::string_view command, Level understood, const Bounds& bounds) {
+  const std::optional<CommandView> view = decode_command(command);
+  if (!view || level_of(view->kind) > understood) return false;
+  const std::string_view bytes = view->message;
+  switch (view->kind) {
+    case CommandKind::put: return is_message<etcdserverpb::PutRequest>(bytes);
+    case CommandKind::delete_range: return is_message<etcdserverpb::DeleteRangeRequest>(bytes);
+    case CommandKind::txn: return TxnDecoder::is_large(bytes, bounds.large_txn_fields) || is_message<etcdserverpb::TxnRequest>(bytes);
+    case CommandKind::compact: return is_message<etcdserverpb::CompactionRequest>(bytes);
+    // Not repaired here, since members of released versions would stop. A row without attributes would be loaded as a removed member.
+    case CommandKind::publish_member:
+      return is_message<membershippb::Member>(bytes, [](const auto& member) { return member.has_member_attributes(); });
+    case CommandKind::set_cluster_version:
+      return is_message<membershippb::ClusterVersionSetRequest>(bytes,
+                                                                [](const auto& set) { return parse_version(set.ver()).has_value(); });
+    case CommandKind::lease_grant: return is_message<etcdserverpb::LeaseGrantRequest>(bytes);
+    case CommandKind::lease_revoke: return is_message<etcdserverpb::LeaseRevokeRequest>(bytes);
+    case CommandKind::lease_checkpoint: return is_message<etcdserverpb::LeaseCheckpointRequest>(bytes);
+    case CommandKind::raise_level:
+      return is_message<lockstep::FeatureLevel>(bytes, [understood](const auto& raise) { return Level{raise.level()} <= understood; });
+    case CommandKind::alarm: return is_message<etcdserverpb::AlarmRequest>(bytes);
+    case CommandKind::auth_enable: return is_message<etcdserverpb::AuthEnableRequest>(bytes);
+    case CommandKind::auth_disable: return is_message<etcdserverpb::AuthDisableRequest>(bytes);
+    case CommandKind::user_add: return is_message<etcdserverpb::AuthUserAddRequest>(bytes);
+    case CommandKind::user_delete: return is_message<etcdserverpb::AuthUserDeleteRequest>(bytes);
+    case CommandKind::user_change_password: return is_message<etcdserverpb::AuthUserChangePasswordRequest>(bytes);
+    case CommandKind::user_grant_role: return is_message<etcdserverpb::AuthUserGrantRoleRequest>(bytes);
+    case CommandKind::user_revoke_role: return is_message<etcdserverpb::AuthUserRevokeRoleRequest>(bytes);
+    case CommandKind::role_add: return is_message<etcdserverpb::AuthRoleAddRequest>(bytes);
+    case CommandKind::role_delete: return is_message<etcdserverpb::AuthRoleDeleteRequest>(bytes);
+    case CommandKind::role_grant_permission: return is_message<etcdserverpb::AuthRoleGrantPermissionRequest>(bytes);
+    case CommandKind::role_revoke_permission: return is_message<etcdserverpb::AuthRoleRevokePermissionRequest>(bytes);
+    case CommandKind::login: return is_message<lockstep::records::Login>(bytes);
+    case CommandKind::downgrade:
+      return is_message<membershippb::DowngradeInfoSetRequest>(bytes,
+                                                               [](const auto& set) { return !set.enabled() || parse_version(set.ver()); });
+  }
+  return false;
+}
 
 base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
                            EntryRun& run) {

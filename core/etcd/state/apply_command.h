@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "core/base/result.h"
 #include "core/etcd/answer.h"
@@ -17,5 +18,9 @@ namespace etcd {
 // One that may change any number of keys has only begun when this returns: `run` is open.
 base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
                            EntryRun& run);
+
+// False: apply_command() would stop every member at this command, so a leader must keep it out of the log. A transaction that is too large
+// to parse in one turn passes unchecked.
+bool is_applicable(std::string_view command, Level understood, const Bounds& bounds);
 
 }  // namespace etcd

@@ -33,13 +33,19 @@ base::Result<Refusal> as_entry(mvcc::Store& store, std::string* answer, Change&&
 
 class DeleteEntry final : public KeyEntry {
  public:
-  DeleteEntry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered) : store_(store) {
+  DeleteEntry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered, ResponseLimit limit)
+      : store_(store), limit_(limit) {
     request_.Swap(&request);
-    deletion_.begin(request_, header, is_answered ? &response : nullptr);
+    deletion_.begin(request_, header, is_answered ? &response : nullptr, limit.is_enforced);
   }
   base::Result<Refusal> change(const io::Slice& slice) override {
     const base::Result<bool> deleted = deletion_.run(store_, request_, slice);
     if (!deleted) return base::fail(deleted.error());
+    if (deletion_.previous_bytes() > limit_.bytes_max) {
+      if (limit_.is_enforced) return Refusal(ErrorId::response_too_large);
+      deletion_.forget_response();
+      response.drop();
+    }
     is_deleted_ = *deleted;
     return Refusal();
   }
@@ -47,6 +53,7 @@ class DeleteEntry final : public KeyEntry {
 
  private:
   mvcc::Store& store_;
+  const ResponseLimit limit_;
   etcdserverpb::DeleteRangeRequest request_;
   Deletion deletion_;
   bool is_deleted_ = false;
@@ -56,8 +63,9 @@ class DeleteEntry final : public KeyEntry {
 class AllowedTxn {
  public:
   // All references outlive it.
-  AllowedTxn(OpenStore& store, const etcdserverpb::TxnRequest& request, Access access, const Header& header, ResponseParts* response)
-      : store_(store.store()), access_(std::move(access)), run_(store_, store.leases(), request, header, response, std::nullopt) {
+  AllowedTxn(OpenStore& store, const etcdserverpb::TxnRequest& request, Access access, const Header& header, ResponseParts* response,
+             ResponseLimit limit)
+      : store_(store.store()), access_(std::move(access)), run_(store_, store.leases(), request, header, response, std::nullopt, limit) {
     if (!access_.is_free()) check_.emplace(request);
   }
   base::Result<Refusal> run(const io::Slice& slice) {
@@ -77,8 +85,8 @@ class AllowedTxn {
 
 class TxnEntry final : public KeyEntry {
  public:
-  TxnEntry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header, bool is_answered)
-      : request_(std::move(request)), txn_(store, request_, std::move(access), header, is_answered ? &response : nullptr) {}
+  TxnEntry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header, bool is_answered, ResponseLimit limit)
+      : request_(std::move(request)), txn_(store, request_, std::move(access), header, is_answered ? &response : nullptr, limit) {}
   base::Result<Refusal> change(const io::Slice& slice) override { return txn_.run(slice); }
   bool is_changed() const override { return txn_.is_done(); }
 
@@ -96,12 +104,14 @@ google::protobuf::ArenaOptions arena_options() {
 
 class LargeTxnEntry final : public KeyEntry {
  public:
-  LargeTxnEntry(OpenStore& store, std::string bytes, Access access, const Header& header, bool is_answered, std::uint64_t piece_bytes)
+  LargeTxnEntry(OpenStore& store, std::string bytes, Access access, const Header& header, bool is_answered, ResponseLimit limit,
+                std::uint64_t piece_bytes)
       : store_(store),
         bytes_(std::move(bytes)),
         access_(std::move(access)),
         header_(header),
         is_answered_(is_answered),
+        limit_(limit),
         decoder_(piece_bytes),
         request_(*google::protobuf::Arena::CreateMessage<etcdserverpb::TxnRequest>(&arena_)) {
     decoder_.begin(bytes_, request_);
@@ -114,7 +124,7 @@ class LargeTxnEntry final : public KeyEntry {
       case TxnDecoder::Outcome::whole: break;
     }
     if (const Refusal refused = refused_by(store_.alarms(), request_)) return refused;
-    txn_.emplace(store_, request_, access_, header_, is_answered_ ? &response : nullptr);
+    txn_.emplace(store_, request_, access_, header_, is_answered_ ? &response : nullptr, limit_);
     return Refusal();
   }
   bool is_changed() const override { return txn_ && txn_->is_done(); }
@@ -126,6 +136,7 @@ class LargeTxnEntry final : public KeyEntry {
   const Access access_;
   const Header header_;
   const bool is_answered_;
+  const ResponseLimit limit_;
   TxnDecoder decoder_;
   // Freed one by one, a hundred thousand messages would be put together to free memory by whoever allocates next, in one go.
   google::protobuf::Arena arena_{arena_options()};
@@ -154,19 +165,19 @@ base::Result<Refusal> apply(mvcc::Store& store, const Leases& /*leases*/, const 
   });
 }
 
-std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, const Leases& /*leases*/, etcdserverpb::DeleteRangeRequest& request,
-                                     const Header& header, bool is_answered) {
-  return std::make_unique<DeleteEntry>(store, request, header, is_answered);
+std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered,
+                                     ResponseLimit limit) {
+  return std::make_unique<DeleteEntry>(store, request, header, is_answered, limit);
 }
 
 std::unique_ptr<KeyEntry> make_entry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header,
-                                     bool is_answered) {
-  return std::make_unique<TxnEntry>(store, request, std::move(access), header, is_answered);
+                                     bool is_answered, ResponseLimit limit) {
+  return std::make_unique<TxnEntry>(store, request, std::move(access), header, is_answered, limit);
 }
 
 std::unique_ptr<KeyEntry> make_large_entry(OpenStore& store, std::string request, Access access, const Header& header, bool is_answered,
-                                           std::uint64_t piece_bytes) {
-  return std::make_unique<LargeTxnEntry>(store, std::move(request), std::move(access), header, is_answered, piece_bytes);
+                                           ResponseLimit limit, std::uint64_t piece_bytes) {
+  return std::make_unique<LargeTxnEntry>(store, std::move(request), std::move(access), header, is_answered, limit, piece_bytes);
 }
 
 }  // namespace etcd

@@ -14,6 +14,7 @@
 #include "core/etcd/state/entry_run.h"
 #include "core/etcd/state/leases.h"
 #include "core/etcd/state/open_store.h"
+#include "core/etcd/state/response_limit.h"
 #include "storage/mvcc/store.h"
 
 namespace etcd {
@@ -24,13 +25,13 @@ base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcd
                             std::string* answer);
 
 // Those that may change any number of keys. Takes the request over. `is_answered`: somebody waits.
-std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, const Leases& leases, etcdserverpb::DeleteRangeRequest& request,
-                                     const Header& header, bool is_answered);
+std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered,
+                                     ResponseLimit limit);
 // Refused if `access` allows but one of its operations not.
 std::unique_ptr<KeyEntry> make_entry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header,
-                                     bool is_answered);
+                                     bool is_answered, ResponseLimit limit);
 // The same of a transaction with very many operations: `request` are its bytes, and it is read over as many turns as it takes.
 std::unique_ptr<KeyEntry> make_large_entry(OpenStore& store, std::string request, Access access, const Header& header, bool is_answered,
-                                           std::uint64_t piece_bytes);
+                                           ResponseLimit limit, std::uint64_t piece_bytes);
 
 }  // namespace etcd

@@ -61,6 +61,7 @@ base::Status EntryRun::change(const io::Slice& slice) {
 
 // Part by part: the replica wants all of it in one piece.
 void EntryRun::answer_some(std::string* answer) {
+  if (answer != nullptr && entry_->response.is_dropped()) append_error(*answer, ErrorId::response_dropped);
   if (answer != nullptr && answer->empty()) {
     answer->reserve(entry_->response.size() + 1);
     begin_ok(*answer);

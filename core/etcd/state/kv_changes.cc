@@ -26,6 +26,7 @@ bool keeps_something(const PutRequest& request) { return request.ignore_value() 
 ErrorId refusal_of(mvcc::RevisionError error) { return error == mvcc::RevisionError::future ? ErrorId::future_rev : ErrorId::compacted; }
 
 Refusal check_put(const mvcc::Store& store, const Leases& leases, const PutRequest& request) {
+  if (request.key().empty()) return ErrorId::empty_key;  // only a faulty member proposes this
   if (request.lease() != 0 && leases.find(LeaseId{request.lease()}) == nullptr) return ErrorId::lease_not_found;
   if (keeps_something(request) && store.find(request.key(), store.newest()) == nullptr) return ErrorId::key_not_found;
   return std::nullopt;
@@ -57,11 +58,12 @@ base::Result<Refusal> put(mvcc::Store& store, const PutRequest& request, Header 
   return Refusal();
 }
 
-void Deletion::begin(const DeleteRangeRequest& request, Header header, ResponseParts* response) {
+void Deletion::begin(const DeleteRangeRequest& request, Header header, ResponseParts* response, bool is_counted) {
   response_ = response;
   if (response_ != nullptr) totals_ = response_->leave_gap();
   header_ = header;
-  tells_previous_ = response_ != nullptr && request.prev_kv();
+  reads_previous_ = (response_ != nullptr || is_counted) && request.prev_kv();
+  previous_bytes_ = 0;
   next_key_ = request.key();
   deleted_ = 0;
 }
@@ -98,10 +100,11 @@ base::Result<bool> Deletion::run(mvcc::Store& store, const DeleteRangeRequest& r
 }
 
 base::Status Deletion::erase(mvcc::Store& store, std::string_view key, const mvcc::KeyVersion& version) {
-  if (tells_previous_) {
+  if (reads_previous_) {
     const base::Result<std::string_view> bytes = store.read(version);
     if (!bytes) return base::fail(bytes.error());
-    mvcc::wire::append_message(response_->out(), kDeletePrevKvs, *bytes);
+    if (response_ != nullptr) mvcc::wire::append_message(response_->out(), kDeletePrevKvs, *bytes);
+    previous_bytes_ += bytes->size();
     store.budget().pay(io::Work::kilobyte, bytes->size() / 1024);
   }
   store.erase_key(key);

@@ -27,7 +27,7 @@ using Refusal = std::optional<ErrorId>;
 // Of a revision that a request names.
 ErrorId refusal_of(mvcc::RevisionError error);
 
-// Before anything changes: the lease exists, then the key whose value or lease is to be kept.
+// Before anything changes: the key is not empty, the lease exists, then the key whose value or lease is to be kept.
 Refusal check_put(const mvcc::Store& store, const Leases& leases, const etcdserverpb::PutRequest& request);
 
 // Requires: an entry is open. Refuses what check_put() would, if an earlier operation has made it so.
@@ -37,9 +37,17 @@ base::Result<Refusal> put(mvcc::Store& store, const etcdserverpb::PutRequest& re
 class Deletion {
  public:
   // `header` is that of the response, but for its revision. `response` is null when nobody waits, and outlives this otherwise.
-  void begin(const etcdserverpb::DeleteRangeRequest& request, Header header, ResponseParts* response);
+  // `is_counted`: previous_bytes() is needed even without a response.
+  void begin(const etcdserverpb::DeleteRangeRequest& request, Header header, ResponseParts* response, bool is_counted);
   // One slice; true: it is done. The same request goes to each call. Requires: an entry is open, the same in all of them.
   base::Result<bool> run(mvcc::Store& store, const etcdserverpb::DeleteRangeRequest& request, const io::Slice& slice);
+  // The size of the records for `prev_kv` so far.
+  std::uint64_t previous_bytes() const { return previous_bytes_; }
+  // Goes on without a response.
+  void forget_response() {
+    response_ = nullptr;
+    reads_previous_ = false;
+  }
 
  private:
   base::Status erase(mvcc::Store& store, std::string_view key, const mvcc::KeyVersion& version);
@@ -48,7 +56,8 @@ class Deletion {
   ResponseParts* response_ = nullptr;
   ResponseParts::Gap totals_;  // what the response begins with
   Header header_;
-  bool tells_previous_ = false;
+  bool reads_previous_ = false;
+  std::uint64_t previous_bytes_ = 0;
   std::string next_key_;  // of a range
   std::int64_t deleted_ = 0;
 };

@@ -176,12 +176,15 @@ class RangeScan::Slice {
     Item item{std::string(key), version, {}, 0};
     if (request_.sort_target() == RangeRequest::VALUE && !read_value(item)) return false;
     std::vector<Item>& items = scan_.items_;
+    scan_.held_bytes_ += item.key.size() + item.value.size();
     items.push_back(std::move(item));
     std::push_heap(items.begin(), items.end(), order_);
     if (items.size() > limit_) {
       std::pop_heap(items.begin(), items.end(), order_);
+      scan_.held_bytes_ -= items.back().key.size() + items.back().value.size();
       items.pop_back();
     }
+    scan_.held_bytes_peak_ = std::max(scan_.held_bytes_peak_, scan_.held_bytes_);
     return !is_spent();
   }
 

@@ -51,6 +51,8 @@ class RangeScan {
   mvcc::Revision revision() const { return revision_; }      // of the store when it began: the header's
   std::uint64_t appended() const { return appended_; }       // keys, so far
   std::uint64_t count() const { return count_; }             // keys in the range, likewise
+  // The most bytes of keys and values that it has held for sorting so far. At the end this does not depend on where slices ended.
+  std::uint64_t held_bytes_peak() const { return held_bytes_peak_; }
   // The rest of the response: `more` and `count`. Requires: is_done().
   void append_totals(std::string& response) const;
 
@@ -82,6 +84,8 @@ class RangeScan {
   bool is_waiting_ = false;      // the last slice ended for want of a record
   std::vector<Item> items_;      // collecting: a heap, the last in the answer on top; sorting: the heap's part shrinks
   std::size_t heap_size_ = 0;    // sorting
+  std::uint64_t held_bytes_ = 0;  // collecting: of items_
+  std::uint64_t held_bytes_peak_ = 0;
 };
 
 }  // namespace etcd

@@ -30,10 +30,17 @@ class ResponseParts {
 
   // All of it, in order; nothing is left. Small neighbours become one.
   std::vector<std::string> take();
+  // Frees all of it. Requires: nothing is appended or filled afterwards.
+  void drop() {
+    *this = ResponseParts();
+    is_dropped_ = true;
+  }
+  bool is_dropped() const { return is_dropped_; }
 
  private:
   std::vector<std::string> parts_ = {std::string()};  // the last one grows
   std::size_t before_last_ = 0;                       // bytes in the others
+  bool is_dropped_ = false;
 };
 
 }  // namespace etcd

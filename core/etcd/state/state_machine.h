@@ -14,6 +14,7 @@
 #include "core/base/ids.h"
 #include "core/base/intrusive_list.h"
 #include "core/etcd/answer.h"
+#include "core/etcd/state/apply_command.h"
 #include "core/etcd/state/compactor.h"
 #include "core/etcd/state/entry_run.h"
 #include "core/etcd/state/leases.h"
@@ -142,6 +143,7 @@ class StateMachine final : public replica::StateMachine,
             io::Completion& done) override;
   base::LogIndex applied() const override { return backend().applied(); }
   base::Hash128 state_hash() const override { return backend().state(); }
+  bool is_applicable(std::string_view command) const override { return etcd::is_applicable(command, understood_, bounds_); }
   base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
   bool is_within_entry() const override { return run_.is_open(); }
   base::Result<replica::Effect> go_on(std::string* response) override;

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/etcd/state/range.h"
+#include "core/etcd/validation.h"
 #include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
@@ -38,8 +39,8 @@ bool is_serializable(const TxnRequest& request) {
 // --- the walk through the tree --------------------------------------------------------------------------
 
 TxnRun::TxnRun(mvcc::Store& store, const Leases& leases, const TxnRequest& request, const Header& header, ResponseParts* response,
-               std::optional<mvcc::Revision> pinned)
-    : store_(store), leases_(leases), request_(request), header_(header), response_(response), pinned_(pinned) {
+               std::optional<mvcc::Revision> pinned, ResponseLimit limit)
+    : store_(store), leases_(leases), request_(request), header_(header), response_(response), pinned_(pinned), limit_(limit) {
   begin(Stage::choosing);
 }
 
@@ -129,7 +130,21 @@ base::Result<Refusal> TxnRun::step(const io::Slice& slice) {
   if (!done) return base::fail(done.error());
   if (refused_) return refused_;
   if (*done) ++level.next;
-  return Refusal();
+  return check_limit();
+}
+
+// A step adds no more than a slice reads, so the limit is passed by little.
+Refusal TxnRun::check_limit() {
+  const std::uint64_t built = response_ == nullptr ? 0 : response_->size();
+  const std::uint64_t bytes = std::max(limit_.is_enforced ? counted_bytes_ : built, scan_.held_bytes_peak());
+  if (bytes > limit_.bytes_max) {
+    if (limit_.is_enforced) return ErrorId::response_too_large;
+    std::exchange(response_, nullptr)->drop();
+    deletion_.forget_response();
+    scan_ = RangeScan();
+  }
+  if (scan_.is_done()) scan_ = RangeScan();
+  return std::nullopt;
 }
 
 // --- conditions and checks ------------------------------------------------------------------------------
@@ -151,14 +166,15 @@ base::Status TxnRun::choose(Level& level, const io::Slice& slice) {
 
 Refusal TxnRun::check(const RequestOp& operation) const {
   switch (operation.request_case()) {
-    case RequestOp::kRequestRange: return check_range(store_, operation.request_range(), seen());
+    case RequestOp::kRequestRange:
+      if (const Refusal invalid = validate(operation.request_range())) return invalid;
+      return check_range(store_, operation.request_range(), seen());
     case RequestOp::kRequestPut: return check_put(store_, leases_, operation.request_put());
     case RequestOp::kRequestDeleteRange: return std::nullopt;
     case RequestOp::kRequestTxn:
     case RequestOp::REQUEST_NOT_SET: break;
   }
-  ASSERT(false && "refused before it was proposed");
-  return std::nullopt;
+  return ErrorId::key_not_found;  // as txn_validation.h refuses it; only a faulty member proposes this
 }
 
 // --- operations -----------------------------------------------------------------------------------------
@@ -175,6 +191,7 @@ base::Result<bool> TxnRun::execute(const RequestOp& operation, const io::Slice& 
   switch (operation.request_case()) {
     case RequestOp::kRequestRange: done = execute(operation.request_range(), slice); break;
     case RequestOp::kRequestPut: {
+      if (base::Status counted = count_previous(operation.request_put()); !counted) return base::fail(counted.error());
       std::string* const out = response_ == nullptr ? nullptr : &response_->out();
       const base::Result<Refusal> refused = put(store_, operation.request_put(), Header(), out);
       if (!refused) return base::fail(refused.error());
@@ -182,11 +199,13 @@ base::Result<bool> TxnRun::execute(const RequestOp& operation, const io::Slice& 
       break;
     }
     case RequestOp::kRequestDeleteRange:
-      if (begins) deletion_.begin(operation.request_delete_range(), Header(), response_);
+      if (begins) deletion_.begin(operation.request_delete_range(), Header(), response_, limit_.is_enforced);
+      counted_bytes_ -= deletion_.previous_bytes();
       done = deletion_.run(store_, operation.request_delete_range(), slice);
+      counted_bytes_ += deletion_.previous_bytes();
       break;
     case RequestOp::kRequestTxn:
-    case RequestOp::REQUEST_NOT_SET: ASSERT(false && "refused before it was proposed");
+    case RequestOp::REQUEST_NOT_SET: ASSERT(false && "refused by check()");
   }
   if (!done || !*done || refused_) return done;
   has_begun_ = false;
@@ -195,21 +214,35 @@ base::Result<bool> TxnRun::execute(const RequestOp& operation, const io::Slice& 
 }
 
 base::Result<bool> TxnRun::execute(const etcdserverpb::RangeRequest& request, const io::Slice& slice) {
-  if (response_ == nullptr) return true;
+  if (response_ == nullptr && (!limit_.is_enforced || request.count_only())) return true;
+  std::string unsent;
+  std::string& out = response_ == nullptr ? unsent : response_->out();
   if (scan_.is_done()) {
     refused_ = scan_.begin(store_, request, seen());
     if (refused_) return false;
     Header header;
     header.revision = scan_.revision();
-    append_header(response_->out(), header);
+    append_header(out, header);
   }
-  const base::Result<Refusal> refused = scan_.run(store_, request, scan_budget(slice), response_->out());
+  const std::size_t size_before = out.size();
+  const base::Result<Refusal> refused = scan_.run(store_, request, scan_budget(slice), out);
   if (!refused) return base::fail(refused.error());
   refused_ = *refused;
+  counted_bytes_ += out.size() - size_before;
   if (refused_ || !scan_.is_done()) return false;
-  scan_.append_totals(response_->out());
-  scan_ = RangeScan();
+  scan_.append_totals(out);
   return true;
+}
+
+base::Status TxnRun::count_previous(const etcdserverpb::PutRequest& request) {
+  if (!limit_.is_enforced || (!request.prev_kv() && !request.ignore_value())) return {};
+  const mvcc::KeyVersion* const found = store_.find(request.key(), seen());
+  if (found == nullptr) return {};
+  const base::Result<std::string_view> record = store_.read(*found);
+  if (!record) return base::fail(record.error());
+  store_.budget().pay(io::Work::kilobyte, record->size() / 1024);
+  counted_bytes_ += record->size();
+  return {};
 }
 
 // As ResponseOp, whose fields have the numbers of RequestOp's.

@@ -16,6 +16,7 @@
 #include "core/etcd/state/compare.h"
 #include "core/etcd/state/kv_changes.h"
 #include "core/etcd/state/range_scan.h"
+#include "core/etcd/state/response_limit.h"
 #include "core/etcd/state/response_parts.h"
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
@@ -32,11 +33,11 @@ bool is_serializable(const etcdserverpb::TxnRequest& request);
 
 class TxnRun {
  public:
-  // All references outlive the run. The request is valid (txn_validation.h). `header` is that of the response, but for its revision. The
+  // All references outlive the run. An operation that cannot be executed is refused. `header` is that of the response, but for its revision. The
   // response goes to `response`, null when nobody waits; whether somebody does changes nothing else. One that only reads sees the store as it
   // is at `pinned`. Without that an entry is open, the same until the end.
   TxnRun(mvcc::Store& store, const Leases& leases, const etcdserverpb::TxnRequest& request, const Header& header, ResponseParts* response,
-         std::optional<mvcc::Revision> pinned);
+         std::optional<mvcc::Revision> pinned, ResponseLimit limit);
   TxnRun(const TxnRun&) = delete;
   TxnRun& operator=(const TxnRun&) = delete;
 
@@ -67,6 +68,8 @@ class TxnRun {
   // True: the operation is done.
   base::Result<bool> execute(const etcdserverpb::RequestOp& operation, const io::Slice& slice);
   base::Result<bool> execute(const etcdserverpb::RangeRequest& request, const io::Slice& slice);
+  base::Status count_previous(const etcdserverpb::PutRequest& request);
+  Refusal check_limit();
   void leave_gap();
   void fill_gap(const ResponseParts::Gap& gap, int field);
 
@@ -74,8 +77,9 @@ class TxnRun {
   const Leases& leases_;
   const etcdserverpb::TxnRequest& request_;
   Header header_;
-  ResponseParts* const response_;
+  ResponseParts* response_;  // null also once it is dropped
   const std::optional<mvcc::Revision> pinned_;
+  const ResponseLimit limit_;
 
   Stage stage_ = Stage::choosing;
   std::vector<Level> levels_;
@@ -84,7 +88,8 @@ class TxnRun {
   std::vector<bool> choices_;
   std::size_t next_choice_ = 0;  // checking, executing
   Refusal refused_;
-  std::uint64_t executed_ = 0;  // operations
+  std::uint64_t executed_ = 0;       // operations
+  std::uint64_t counted_bytes_ = 0;  // towards limit_
 
   Comparison comparison_;  // of the condition whose turn it is
   // Of the operation whose turn it is, once it has begun.
