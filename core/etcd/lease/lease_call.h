@@ -23,6 +23,7 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
  private:
   void on_lease_answer(const etcdserverpb::LeaseTimeToLiveResponse& answer, std::vector<std::string> keys) override;
   void on_lease_refused(ErrorId why) override;
+  bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override { return call_->may_build(bytes, builder); }
   void on_cancelled() override;
   Refusal may_see_keys(std::int64_t lease);
   void look_at_keys();

@@ -22,6 +22,7 @@
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/request/slice_queue.h"
 #include "core/etcd/state/response_parts.h"
+#include "io/memory_ledger.h"
 
 namespace etcd {
 
@@ -33,7 +34,7 @@ struct LeaseContext {
   SliceQueue slices{context.loop};
 };
 
-class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, private Sliced, private io::Timer {
+class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, private Sliced, private io::MemoryWaiter, private io::Timer {
  public:
   enum class Kind : std::uint8_t { renew, time_to_live };
   enum class By : std::uint8_t { client, member };  // a member's question is not passed on
@@ -53,6 +54,8 @@ class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, 
   virtual void on_lease_refused(ErrorId why) = 0;
   // A client's token may be newer than what this member has applied.
   virtual bool is_caller_ahead() const { return false; }
+  // For a long list of keys, as rpc::UnaryCall::may_build().
+  virtual bool may_build(std::size_t /*bytes*/, io::MemoryWaiter& /*builder*/) { return true; }
 
   ServiceContext& context_;
 
@@ -76,6 +79,7 @@ class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, 
   void on_expired() override;
   void on_timer() override;
   void run_slice() override;
+  void on_memory() override { lease_context_.slices.add(*this); }
 
   void on_caught_up();
   void on_not_caught_up(ErrorId why);

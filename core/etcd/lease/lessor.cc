@@ -18,7 +18,8 @@ namespace {
 constexpr base::Duration kScanInterval = std::chrono::milliseconds(500);
 constexpr LeaseId kFirstLeaseId{std::numeric_limits<std::int64_t>::min()};
 
-base::Duration seconds(std::int64_t count) { return std::chrono::seconds(count); }
+// A checkpoint or a restored lease may hold any number.
+base::Duration seconds(std::int64_t count) { return std::chrono::seconds(std::min(count, kLeaseTtlMax)); }
 
 }  // namespace
 

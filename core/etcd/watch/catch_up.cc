@@ -156,9 +156,15 @@ bool CatchUp::tell(io::Slice& slice) {
       listener_.on_no_room(*watcher);
       continue;
     }
-    const base::Result<bool> is_read = news_.read_previous(context_.machine.store(), *watcher, slice);
-    if (!is_read) fail(is_read.error());
-    if (!is_read || !*is_read) return false;
+    using Outcome = WatchNews::Previous::Outcome;
+    const auto previous = news_.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
+    if (!previous) fail(previous.error());
+    if (!previous || previous->outcome == Outcome::unfinished) return false;
+    if (previous->outcome == Outcome::too_large) {
+      leave(*watcher);
+      listener_.on_too_large(*watcher, previous->revision);
+      continue;
+    }
     const base::Result<const EventBatch*> events = news_.events_for(context_.machine.store(), *watcher);
     if (!events) {
       fail(events.error());
@@ -168,6 +174,11 @@ bool CatchUp::tell(io::Slice& slice) {
     watcher->next = position_;
     watcher->sink.send_events(*watcher, current, **events);
     WatchNews::forget(*watcher);
+    if (previous->outcome == Outcome::cut) {
+      leave(*watcher);
+      watcher->next = previous->revision;
+      listener_.on_no_room(*watcher);
+    }
   }
   if (!news_.clear(slice)) return false;
   is_telling_ = false;

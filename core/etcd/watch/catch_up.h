@@ -35,6 +35,8 @@ class CatchUpListener {
   virtual void on_no_room(Watcher& watcher) = 0;
   // What it wants next is compacted. Likewise.
   virtual void on_overtaken(Watcher& watcher, mvcc::Revision compacted) = 0;
+  // The events of this revision do not fit into memory. Likewise.
+  virtual void on_too_large(Watcher& watcher, mvcc::Revision revision) = 0;
   // A file of the store cannot be read: the member stops.
   virtual void on_read_failed(const base::Error& error) = 0;
   // All have gone. It is of no further use, and may be destroyed within this.

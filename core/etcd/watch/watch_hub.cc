@@ -169,9 +169,15 @@ void WatchHub::tell_some(io::Slice& slice, std::size_t bytes_max) {
       if (bytes >= bytes_max) return context_.world.observer.reached(base::Mark::watch_told_in_parts);
       if (!slice.take(io::Work::watcher_told)) return;
       if (watcher->sink.has_room()) {
-        const base::Result<bool> is_read = entry.news.read_previous(context_.machine.store(), *watcher, slice);
-        if (!is_read) return on_read_failed(is_read.error());
-        if (!*is_read) return;
+        using Outcome = WatchNews::Previous::Outcome;
+        const auto previous = entry.news.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
+        if (!previous) return on_read_failed(previous.error());
+        if (previous->outcome == Outcome::unfinished) return;
+        if (previous->outcome == Outcome::too_large) {  // never cut: an entry is one revision
+          leave_synced(*watcher);
+          on_too_large(*watcher, entry.revision);
+          continue;
+        }
       }
       bytes += tell(entry, *watcher);
       if (is_broken_) return;
@@ -237,6 +243,14 @@ void WatchHub::on_overtaken(Watcher& watcher, mvcc::Revision compacted) {
   context_.world.observer.reached(base::Mark::watch_overtaken);
   watcher.state = Watcher::State::dead;
   watcher.sink.send_compacted(watcher, compacted);
+}
+
+// Clients recover from a compaction by reading the keys again. After any other error they would ask for the same revision for ever.
+void WatchHub::on_too_large(Watcher& watcher, mvcc::Revision revision) {
+  context_.world.observer.log(io::Level::warn,
+                              "cancelled a watcher as compacted: one revision with prev_kv is too large; see --memory-limit",
+                              {{"revision", to_signed(revision)}});
+  on_overtaken(watcher, revision.next());
 }
 
 // Who catches up goes on where he is: rows have the same numbers on all members. So does who had notes of an entry that was not told yet.

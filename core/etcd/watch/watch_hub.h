@@ -102,6 +102,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void on_over(CatchUp& catch_up) override;
   void on_no_room(Watcher& watcher) override { set_behind(watcher); }
   void on_overtaken(Watcher& watcher, mvcc::Revision compacted) override;
+  void on_too_large(Watcher& watcher, mvcc::Revision revision) override;
   void on_read_failed(const base::Error& error) override;
 
   void on_end_of_turn() override;

@@ -30,18 +30,35 @@ void WatchNews::forget(Watcher& watcher) {
   watcher.WatchTouch::unlink();
 }
 
-base::Result<bool> WatchNews::read_previous(mvcc::Store& store, const Watcher& watcher, const io::Slice& slice) {
-  if (!watcher.wants_previous) return true;
-  if (std::exchange(previous_of_, &watcher) != &watcher) previous_read_ = 0;
+base::Result<WatchNews::Previous> WatchNews::read_previous(mvcc::Store& store, Watcher& watcher, const io::Slice& slice,
+                                                           std::uint64_t revision_bytes_max) {
+  constexpr std::uint64_t kResponseBytes = 8U << 20U;  // a thousand small tombstones may have a gigabyte of previous values
+  Previous previous;
+  if (!watcher.wants_previous) return previous;
+  if (std::exchange(previous_of_, &watcher) != &watcher) previous_read_ = previous_bytes_ = revision_bytes_ = 0;
   bool has_read = false;
   for (; previous_read_ < watcher.news.size(); ++previous_read_) {
     Change& change = changes_[watcher.news[previous_read_]];
-    if (change.events[1]) continue;
-    if (std::exchange(has_read, true) && slice.is_over()) return false;
-    if (const base::Result<const EventBatch*> event = encode(store, change, true); !event) return base::fail(event.error());
+    if (previous_read_ > 0 && change.revision != changes_[watcher.news[previous_read_ - 1]].revision) {
+      revision_bytes_ = 0;
+      if (previous_bytes_ >= kResponseBytes) {
+        watcher.news.resize(previous_read_);
+        previous = {Previous::Outcome::cut, change.revision};
+        break;
+      }
+    }
+    if (!change.events[1] && std::exchange(has_read, true) && slice.is_over()) return Previous{Previous::Outcome::unfinished};
+    const base::Result<const EventBatch*> event = encode(store, change, true);
+    if (!event) return base::fail(event.error());
+    previous_bytes_ += (*event)->bytes().size();
+    revision_bytes_ += (*event)->bytes().size();
+    if (revision_bytes_ > revision_bytes_max) {
+      previous = {Previous::Outcome::too_large, change.revision};
+      break;
+    }
   }
   previous_of_ = nullptr;
-  return true;
+  return previous;
 }
 
 base::Result<const EventBatch*> WatchNews::events_for(mvcc::Store& store, const Watcher& watcher) {
@@ -72,6 +89,7 @@ base::Result<const EventBatch*> WatchNews::encode(mvcc::Store& store, Change& ch
   const base::Result<std::string> previous =
       with_previous ? value_before(store, change.key(), change.revision, change.is_creation) : base::Result<std::string>(std::string());
   if (!previous) return base::fail(previous.error());
+  store.budget().pay(io::Work::kilobyte, previous->size() / 1024);
   event.emplace();
   event->append(change.kind, change.record, change.revision, *previous);
   return &*event;
@@ -87,6 +105,7 @@ bool WatchNews::clear(io::Slice& slice) {
   size_ = 0;
   noted_size_ = 0;
   found_ = 0;
+  previous_of_ = nullptr;
   joined_of_.clear();
   joined_.clear();
   return true;

@@ -55,9 +55,19 @@ class WatchNews {
 
   // Somebody for whom something was noted, the first to be found first. Null: nobody is left.
   Watcher* next() { return untold_.is_empty() ? nullptr : &static_cast<Watcher&>(untold_.front()); }
+  struct Previous {
+    enum class Outcome : std::uint8_t {
+      unfinished,  // the slice is over, and there is more
+      read,
+      cut,        // enough for one response: the watcher's notes from `revision` on were dropped
+      too_large,  // the events of `revision` alone are above the limit
+    };
+    Outcome outcome = Outcome::read;
+    mvcc::Revision revision = {};
+  };
   // What was there before the changes that were noted for him, if he wants that: each is a row to be read, and one revision may have a
-  // million. False: the slice is over, and there is more. An error is the disk's.
-  base::Result<bool> read_previous(mvcc::Store& store, const Watcher& watcher, const io::Slice& slice);
+  // million. An error is the disk's.
+  base::Result<Previous> read_previous(mvcc::Store& store, Watcher& watcher, const io::Slice& slice, std::uint64_t revision_bytes_max);
   // Everything that was noted for him, until the next call. An error is the disk's.
   base::Result<const EventBatch*> events_for(mvcc::Store& store, const Watcher& watcher);
   // The first revision of that. Requires: there is something.
@@ -92,6 +102,8 @@ class WatchNews {
   base::IntrusiveList<WatchTouch> untold_;
   const Watcher* previous_of_ = nullptr;             // for whom the last call has read: perhaps he is gone
   std::size_t previous_read_ = 0;                    // so many of what was noted for him
+  std::uint64_t previous_bytes_ = 0;                 // of their events,
+  std::uint64_t revision_bytes_ = 0;                 // and of those of the last revision
   EventBatch joined_;                                // the events of several changes, for those who want just
   absl::InlinedVector<std::uint32_t, 2> joined_of_;  // these,
   bool is_joined_with_previous_ = false;             // and want this
