@@ -48,10 +48,17 @@ void Callers::on_all_tokens_void() {
   tokens_.forget_all();
 }
 
-bool Callers::is_ahead(const rpc::CallContext& call) const {
-  if (!machine_.users().is_enabled() || config_.tokens != nullptr) return false;
+// Also while authentication is off here: the entry that enables it may be among those that this member lacks.
+bool Callers::is_ahead(const rpc::CallContext& call) {
   const std::optional<std::string_view> token = token_of(call);
-  const std::optional<base::LogIndex> index = token ? index_in(*token) : std::nullopt;
+  if (!token) return false;
+  if (config_.tokens != nullptr) {
+    const Users& users = machine_.users();
+    const std::optional<Credential> claimed = find_signed(*token);
+    // Disabling raises the revision, and enabling does not.
+    return claimed && (claimed->auth_revision > users.revision() || (claimed->auth_revision == users.revision() && !users.is_enabled()));
+  }
+  const std::optional<base::LogIndex> index = index_in(*token);
   return world_.random.witness().verdict(index && *index > machine_.applied());
 }
 
@@ -101,6 +108,11 @@ tl::expected<Access, ErrorId> Callers::access_of(const rpc::CallContext& call) {
   tl::expected<Credential, ErrorId> credential = identify(call);
   if (!credential) return tl::unexpected(credential.error());
   return access_of(*credential);
+}
+
+tl::expected<Access, ErrorId> Callers::access_without_waiting(const rpc::CallContext& call) {
+  if (machine_.users().is_enabled() && is_ahead(call)) return tl::unexpected(ErrorId::login_not_applied);
+  return access_of(call);
 }
 
 bool Callers::hold(std::size_t bytes) {

@@ -29,14 +29,17 @@ class Callers final : private LoginListener {
   Callers& operator=(const Callers&) = delete;
   ~Callers() { machine_.set_login_listener(nullptr); }
 
-  // His token is of an entry that this member has not applied yet: only a read index tells whether there is such a token.
-  bool is_ahead(const rpc::CallContext& call) const;
+  // The token is newer than what this member has applied: only after a read index can the member judge it. A simple token names the log
+  // index of its login, and a JWT the revision of users and roles.
+  bool is_ahead(const rpc::CallContext& call);
 
   // Who he is. The error: what he says of himself is not true.
   tl::expected<Credential, ErrorId> identify(const rpc::CallContext& call);
   // What he may, as users and roles stand at this instant: not to be kept beyond the turn.
   Access access_of(const Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
   tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
+  // The same for a call that does not wait for a read index: `login_not_applied` while its token is ahead.
+  tl::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
   std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call);
   std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call);
 

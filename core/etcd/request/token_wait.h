@@ -1,5 +1,5 @@
 // core/etcd/request/token_wait.h: a stream whose client has a token of an entry that this member has not applied yet (callers.h). It waits for a read
-// index, once: what is not known then is no token.
+// index, once: what is not known then is no token. Without a read index the token cannot be judged, and the stream ends as unavailable.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,8 @@ namespace etcd {
 
 class TokenWaitListener {
  public:
-  virtual void on_token_settled() = 0;  // on a later turn, or at the end of this one
+  virtual void on_token_settled() = 0;               // on a later turn, or at the end of this one
+  virtual void on_token_undecided(ErrorId why) = 0;  // likewise
 
  protected:
   ~TokenWaitListener() = default;
@@ -21,20 +22,19 @@ class TokenWait final : private ReadIndexWait {
  public:
   TokenWait(ServiceContext& context, TokenWaitListener& listener) : ReadIndexWait(context), listener_(listener) {}
 
-  // True: the stream goes on with on_token_settled().
+  // True: the stream goes on with one of the two.
   bool must_wait(const rpc::CallContext& call) {
     if (stage_ == Stage::fresh && context_.callers.is_ahead(call)) {
       stage_ = Stage::waiting;
-      begin_waiting();
+      if (!context_.is_stopped) begin_waiting();  // otherwise the stream ends with the member
     }
     return stage_ == Stage::waiting;
   }
   void stop() { stop_waiting(); }
 
  private:
-  void on_read_allowed() override { settle(); }
-  void on_read_refused(ErrorId /*why*/) override { settle(); }
-  void settle() {
+  void on_read_refused(ErrorId why) override { listener_.on_token_undecided(why); }
+  void on_read_allowed() override {
     stage_ = Stage::settled;
     listener_.on_token_settled();
   }

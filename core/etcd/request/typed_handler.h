@@ -23,7 +23,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
   explicit TypedHandler(ServiceContext& context) : context_(context) {}
 
   void handle(rpc::UnaryCall& call, std::string_view bytes) final {
-    if (!context_.callers.is_ahead(call)) return go_on(call, bytes);
+    if (context_.is_stopped || !context_.callers.is_ahead(call)) return go_on(call, bytes);
     HeldCallHandler& handler = *this;
     held_.take(context_, handler, held_).start(call, bytes);
   }

@@ -63,7 +63,7 @@ void LoadPage::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
   GatewayCaller caller;
   caller.begin(call, std::nullopt);
-  const tl::expected<Access, ErrorId> asker = context_.callers.access_of(caller);
+  const tl::expected<Access, ErrorId> asker = context_.callers.access_without_waiting(caller);
   if (const Refusal refused = asker ? asker->as_any_user() : asker.error()) return call.respond(gateway_error(to_status(*refused)));
   const bool is_root = !asker->as_admin();
   const io::Measures& measures = context_.world.observer.measures();

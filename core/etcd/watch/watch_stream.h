@@ -67,6 +67,7 @@ class WatchStream final : public rpc::StreamReceiver,
   void on_no_leader() override;
   void on_timer() override;
   void on_token_settled() override { want_slice(); }
+  void on_token_undecided(ErrorId why) override { finish(why); }
   void run_slice() override;
   void want_slice();
   void arm();
