@@ -1,6 +1,9 @@
 #include "core/etcd/auth/auth_service.h"
 
+#include <type_traits>
+
 #include "core/etcd/command.h"
+#include "storage/bbolt/page.h"
 
 namespace etcd {
 
@@ -9,6 +12,15 @@ namespace {
 // etcd hashes an empty password of a new user like any other. An empty new one of a user who is there means: take the hash that I send.
 bool is_hashed_here(const etcdserverpb::AuthUserAddRequest& request) { return !request.options().no_password(); }
 bool is_hashed_here(const etcdserverpb::AuthUserChangePasswordRequest& request) { return !request.password().empty(); }
+
+// The name of a user or role is a key in a backup, so a longer one would make every backup fail.
+template <typename Request>
+bool adds_long_name(const Request& request) {
+  if constexpr (std::is_same_v<Request, etcdserverpb::AuthUserAddRequest> || std::is_same_v<Request, etcdserverpb::AuthRoleAddRequest>) {
+    return request.name().size() > bbolt::kKeyBytesMax;
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -58,12 +70,14 @@ void AuthService::Authenticate::serve(rpc::UnaryCall& call, etcdserverpb::Authen
 
 template <typename Request>
 void AuthService::Change<Request>::serve(rpc::UnaryCall& call, Request& request) {
+  if (adds_long_name(request)) return call.fail(to_status(ErrorId::name_too_long));
   request.DiscardUnknownFields();
   auth_.writes.take(auth_.context, auth_.writes).start(call, encode_command(kind_, request));
 }
 
 template <typename Request>
 void AuthService::WithPassword<Request>::serve(rpc::UnaryCall& call, Request& request) {
+  if (adds_long_name(request)) return call.fail(to_status(ErrorId::name_too_long));
   request.DiscardUnknownFields();
   if (is_hashed_here(request)) return changes_.take(auth_, changes_).start(call, kind_, request, ++count_);
   const Secret unused(*request.mutable_password());

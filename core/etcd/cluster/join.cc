@@ -76,6 +76,7 @@ base::Result<Joined> join(const ServerConfig& config, const etcdserverpb::Member
   std::uint64_t learners = 0;
   for (const etcdserverpb::Member& member : cluster.members()) {
     const base::MemberId id(member.id());
+    if (id == base::MemberId::none) return base::fail(mismatch(cluster, "a member has no id"));
     const InitialMember* const named = named_by(config, member, addresses);
     if (named == nullptr) {
       return base::fail(mismatch(cluster, "PeerURLs: no match found for existing member (" + base::to_text(id) + ", " + to_text(urls_of(member)) +

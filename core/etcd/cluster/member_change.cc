@@ -123,6 +123,11 @@ std::optional<MemberChange> decode_change(std::string_view bytes) {
 
 // A URL that leads where this version does not go, such as a unix socket, is refused as well: nobody would ever reach that member.
 std::optional<ErrorId> validate(const MemberChange& change) {
+  // Every member parses, compares and dials these URLs whenever it looks at the configuration.
+  constexpr std::size_t kUrlsMax = 256;
+  constexpr std::size_t kUrlBytesMax = 4096;
+  const auto is_long = [](const std::string& url) { return url.size() > kUrlBytesMax; };
+  if (change.peer_urls.size() > kUrlsMax || std::any_of(change.peer_urls.begin(), change.peer_urls.end(), is_long)) return ErrorId::member_bad_urls;
   if (change.kind != ChangeKind::add) return std::nullopt;
   const bool is_good = !change.peer_urls.empty() && std::all_of(change.peer_urls.begin(), change.peer_urls.end(), [](const std::string& url) {
     return peer_address(url).has_value();

@@ -31,7 +31,8 @@ struct MemberChange {
 std::string encode_change(const MemberChange& change);
 std::optional<MemberChange> decode_change(std::string_view bytes);
 
-// What the request alone decides: MemberAdd wants URLs that can be read, and the others take any.
+// What the request alone decides: MemberAdd wants URLs that can be read, and the others take any. All take at most 256 URLs, of
+// 4096 bytes each.
 std::optional<ErrorId> validate(const MemberChange& change);
 
 // The id of a member that is added at that time (§7.1).

@@ -130,6 +130,8 @@ TEST_CASE("only MemberAdd wants URLs that can be read, and reached") {
   CHECK_EQ(text_of(validate(with(Kind::add, {"unix://a:1"}))), kBad);
   CHECK_EQ(text_of(validate(with(Kind::add, {"https://a:1"}))), "-");
   CHECK_EQ(text_of(validate(with(Kind::update, {"what?"}))), "-");
+  CHECK_EQ(text_of(validate(with(Kind::update, {std::string(4097, 'a')}))), kBad);
+  CHECK_EQ(text_of(validate(with(Kind::update, std::vector<std::string>(257)))), kBad);
   CHECK_EQ(text_of(validate(with(Kind::remove, {}))), "-");
 }
 
