@@ -191,6 +191,20 @@ void fill(const raft::TimeoutNow& from, wire::Message& out) { out.mutable_timeou
 
 // --- decoding -------------------------------------------------------------------------------------
 
+// An empty entry takes two bytes on the wire and about a hundred in memory, so a long message is counted before it is parsed.
+bool has_too_many_entries(std::string_view bytes) {
+  constexpr std::size_t kFieldsMax = 1U << 20U;  // five times what a log keeps
+  if (bytes.size() <= 2 * kFieldsMax) return false;
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
+  std::size_t fields = 0;
+  for (std::uint32_t length = 0; fields <= kFieldsMax && in.ReadTag() != 0 && in.ReadVarint32(&length); ++fields) {
+    const auto limit = in.PushLimit(static_cast<int>(length));
+    while (fields <= kFieldsMax && in.BytesUntilLimit() > 0 && WireFormatLite::SkipField(&in, in.ReadTag())) ++fields;
+    in.PopLimit(limit);
+  }
+  return fields > kFieldsMax;
+}
+
 // Collects what is wrong: the first complaint counts.
 class Check {
  public:
@@ -353,7 +367,8 @@ void encode(const raft::Message& message, std::string& out) {
 
 base::Result<raft::Message> decode(std::string_view bytes) {
   wire::Message in;
-  if (bytes.size() > std::numeric_limits<int>::max() || !in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+  if (bytes.size() > std::numeric_limits<int>::max() || has_too_many_entries(bytes) ||
+      !in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return base::fail(base::Code::invalid, "a message that cannot be read");
   }
   Check check;

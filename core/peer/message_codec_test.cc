@@ -247,4 +247,15 @@ TEST_CASE("what raft must not be given is refused with the reason") {
   CHECK(decode(fine.SerializeAsString()).has_value());
 }
 
+TEST_CASE("a message with more entries than any log keeps is refused before it is parsed") {
+  const auto first = std::make_shared<const std::string>(3U << 20U, 'x');
+  for (const std::size_t count : {std::size_t{2}, std::size_t{1} << 20U}) {
+    raft::ForwardedProposal proposal{base::Term(1), std::vector<raft::ProposalItem>(count)};
+    proposal.items[0].data = first;
+    std::string bytes;
+    encode(proposal, bytes);
+    CHECK_EQ(decode(bytes).has_value(), count == 2);
+  }
+}
+
 }  // namespace peer::testing

@@ -281,10 +281,25 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
     world_.observer.reached(base::Mark::append_without_room);
     return machine_.want_durable();  // it may not know that the log waits for it
   }
+  if (auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) {
+    const auto is_harmful = [this](const raft::ProposalItem& item) {
+      if (item.kind != base::EntryKind::command || item.data == nullptr) return true;
+      const base::Result<DecodedCommand> command = decode_command(*item.data);
+      return !command || !machine_.is_applicable(command->bytes);
+    };
+    if (std::erase_if(proposal->items, is_harmful) > 0) {
+      world_.observer.log(io::Level::warn, "dropped a forwarded proposal that members could not apply",
+                          {{"remote-peer-id", std::string_view(base::to_text(from))}});
+    }
+  }
   if (pass_on(message) || slow_down(message)) return wake();
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
   step(raft::Received{from, std::move(message)});
   is_asked_to_lead_ = false;
+  if (output_.message_ignored) {
+    world_.observer.log(io::Level::warn, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?",
+                        {{"remote-peer-id", std::string_view(base::to_text(from))}});
+  }
   wake();
 }
 

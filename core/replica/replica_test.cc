@@ -1,4 +1,5 @@
 // The replica with the plainest of tenants, on the simulated world.
+#include "core/replica/command.h"
 #include "core/replica/replica.h"
 
 #include <doctest/doctest.h>
@@ -56,6 +57,7 @@ class PatientMachine final : public StateMachine {
   }
   base::LogIndex applied() const override { return machine_.applied(); }
   base::Hash128 state_hash() const override { return machine_.state_hash(); }
+  bool is_applicable(std::string_view command) const override { return command != "harmful"; }
   base::Result<Effect> apply(const Command& command, std::string* response) override {
     REQUIRE_EQ(left_, 0);
     command_ = {command.id, {}, {}};
@@ -87,9 +89,19 @@ class PatientMachine final : public StateMachine {
   std::uint64_t left_ = 0;
 };
 
+// Lets a test deliver messages.
+struct IdleTransport final : Transport {
+  void start(TransportListener& to) override { listener = &to; }
+  void send(base::MemberId, raft::Message) override {}
+  void send_snapshot(base::MemberId, const raft::Snapshot&, std::unique_ptr<SnapshotSource>) override {}
+  void cancel_snapshot(base::MemberId) override {}
+  void stop() override {}
+  TransportListener* listener = nullptr;
+};
+
 // One incarnation of a member.
 struct Member final : ReplicaListener {
-  Member(const io::World& world, const Options& options) : machine(world), replica(world, options, patient, nullptr, *this) { replica.start(); }
+  Member(const io::World& world, const Options& options) : machine(world), replica(world, options, patient, &transport, *this) { replica.start(); }
   void on_started() override { is_started = true; }
   void on_leader(base::MemberId leader) override { leads = leader == base::MemberId(1); }
   void on_stopped(const base::Error& why) override { stopped = why; }
@@ -99,6 +111,7 @@ struct Member final : ReplicaListener {
   std::optional<base::Error> stopped;
   testing::CounterMachine machine;
   PatientMachine patient{machine};
+  IdleTransport transport;
   Replica replica;
 };
 
@@ -156,6 +169,20 @@ TEST_CASE("a proposal is answered with what the state machine said") {
   REQUIRE(f.propose(waiting, "four"));
   REQUIRE(f.sim.run_until([&] { return waiting.response.has_value(); }, 10s));
   CHECK_EQ(*waiting.response, "5");
+}
+
+TEST_CASE("a leader drops the forwarded proposals that would stop every member") {
+  ReplicaFixture f;
+  raft::ForwardedProposal proposal{f.member->replica.status().term, {{base::EntryKind::command, nullptr}, {base::EntryKind::empty, nullptr}}};
+  for (const std::string& record : {std::string("no record"), encode_command({}, "harmful"), encode_command({}, "four")}) {
+    proposal.items.push_back({base::EntryKind::command, std::make_shared<const std::string>(record)});
+  }
+  const base::LogIndex before = f.member->machine.applied();
+  f.member->transport.listener->on_message(base::MemberId(2), proposal);
+  f.sim.run_for(1s);
+  CHECK_FALSE(f.member->stopped.has_value());
+  CHECK_EQ(f.member->machine.applied(), before.next());
+  CHECK_EQ(f.member->machine.sum(), 4);
 }
 
 TEST_CASE("a command that takes many turns is applied before the next one, and reads are answered meanwhile") {

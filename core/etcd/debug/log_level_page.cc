@@ -58,8 +58,9 @@ void LogLevelPage::handle(rpc::HttpCall& call) {
     return call.respond(
         rpc::http_error(403, "only root may do this, and authentication is off: send the process SIGUSR1 or SIGUSR2 instead"));
   }
-  if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(PageCaller(call))) {
-    return call.respond(rpc::http_error(403, wire_error(*refused).text));
+  const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(PageCaller(call));
+  if (const std::optional<ErrorId> refused = access ? access->as_admin() : access.error()) {
+    return call.respond(rpc::http_error(refused == ErrorId::login_not_applied ? 503 : 403, wire_error(*refused).text));
   }
   ProcessTools& tools = *context_.config.tools;
   if (request.method == "PUT") {

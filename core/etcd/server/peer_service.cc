@@ -16,7 +16,7 @@ namespace etcd {
 void PeerService::add_to(rpc::Server& server) {
   server.add_unary(kPeerVersionPath, version_);
   if (level_.understood() > Level::first) server.add_unary(kPeerLevelPath, level_);
-  if (level_.understood() == kNewestLevel) {  // no earlier version knows these
+  if (level_.understood() >= Level::downgrades) {  // no earlier version knows these
     server.add_unary(kPeerDamagedPath, damaged_);
     server.add_unary(kPeerHashPath, hash_);
     server.add_unary(kPeerStatePath, state_);
