@@ -29,9 +29,9 @@ void Agreement::on_group() {
   pause();
   others_ = std::move(others);
   questions_.clear();
-  PeerQuestionListener& listener = *this;
+  peer::PeerQuestionListener& listener = *this;
   for (const auto& other : others_) {
-    if (!other.second.empty()) questions_.push_back(std::make_unique<PeerQuestion>(world_, other.second, listener));
+    if (!other.second.empty()) questions_.push_back(std::make_unique<peer::PeerQuestion>(world_, other.second, listener));
   }
   if (is_leading_) world_.clock.arm(*this, world_.clock.now());
 }
@@ -44,7 +44,7 @@ void Agreement::stop() {
 
 void Agreement::pause() {
   world_.clock.disarm(*this);
-  for (const std::unique_ptr<PeerQuestion>& question : questions_) question->stop();
+  for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->stop();
   if (std::exchange(is_proposed_, false)) replica_.abandon(*this);
 }
 
@@ -53,11 +53,11 @@ void Agreement::on_timer() {
   if (is_reached()) return world_.clock.arm(*this, world_.clock.now() + interval_);
   answers_.assign(others_.size() - questions_.size(), std::nullopt);
   open_count_ = questions_.size();
-  for (const std::unique_ptr<PeerQuestion>& question : questions_) question->ask(path_, kAnswerTimeout);
+  for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->ask(path_, kAnswerTimeout);
   if (open_count_ == 0) decide();
 }
 
-void Agreement::on_peer_answer(PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void Agreement::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   ASSERT(open_count_ > 0);
   answers_.push_back(std::move(answer));
   if (--open_count_ == 0) decide();

@@ -10,16 +10,16 @@
 #include <string_view>
 #include <vector>
 
-#include "core/etcd/forwarding/peer_question.h"
 #include "core/etcd/group.h"
 #include "core/etcd/request/background_task.h"
 #include "core/etcd/request/service_context.h"
+#include "core/peer/peer_question.h"
 #include "core/replica/replica.h"
 #include "io/world.h"
 
 namespace etcd {
 
-class Agreement : public BackgroundTask, private io::Timer, private PeerQuestionListener, private replica::Proposal {
+class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQuestionListener, private replica::Proposal {
  public:
   ~Agreement() override;
 
@@ -42,7 +42,7 @@ class Agreement : public BackgroundTask, private io::Timer, private PeerQuestion
 
  private:
   void on_timer() override;
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   void pause();
@@ -52,7 +52,7 @@ class Agreement : public BackgroundTask, private io::Timer, private PeerQuestion
   const base::Duration interval_;
   replica::Replica& replica_;
   PeerAddresses others_;
-  std::vector<std::unique_ptr<PeerQuestion>> questions_;  // to those that have an address
+  std::vector<std::unique_ptr<peer::PeerQuestion>> questions_;  // to those that have an address
   bool is_stopped_ = false;
   bool is_leading_ = false;
   bool is_proposed_ = false;

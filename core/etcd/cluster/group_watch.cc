@@ -69,12 +69,12 @@ void GroupWatch::ask_next() {
 }
 
 void GroupWatch::ask(std::string_view path) {
-  PeerQuestionListener& listener = *this;
-  question_ = std::make_unique<PeerQuestion>(world_, to_ask_.back(), listener);
+  peer::PeerQuestionListener& listener = *this;
+  question_ = std::make_unique<peer::PeerQuestion>(world_, to_ask_.back(), listener);
   question_->ask(path, kWatchTimeout);
 }
 
-void GroupWatch::on_peer_answer(PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void GroupWatch::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   etcdserverpb::MemberListResponse list;
   const wal::Identity& self = replica_.identity();
   const bool is_ours = answer && list.ParseFromString(*answer) && list.header().cluster_id() == self.cluster.value();

@@ -12,9 +12,9 @@
 
 #include "core/api/cluster.pb.h"
 #include "core/etcd/cluster/peer_group.h"
-#include "core/etcd/forwarding/peer_question.h"
 #include "core/etcd/group.h"
 #include "core/etcd/request/leadership.h"
+#include "core/peer/peer_question.h"
 #include "core/replica/replica.h"
 #include "io/world.h"
 
@@ -29,7 +29,7 @@ class GroupWatchListener {
   ~GroupWatchListener() = default;
 };
 
-class GroupWatch final : private io::Timer, private PeerQuestionListener {
+class GroupWatch final : private io::Timer, private peer::PeerQuestionListener {
  public:
   GroupWatch(const io::World& world, base::Duration interval, const replica::Replica& replica, const Leadership& leadership,
                const PeerGroup& group, GroupWatchListener& listener);
@@ -42,7 +42,7 @@ class GroupWatch final : private io::Timer, private PeerQuestionListener {
 
  private:
   void on_timer() override;
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void ask_next();
   void ask(std::string_view path);
   bool is_in_group() const;
@@ -58,7 +58,7 @@ class GroupWatch final : private io::Timer, private PeerQuestionListener {
   bool was_in_group_ = false;
   std::vector<std::vector<io::Address>> to_ask_;  // from the last
   bool asks_members_ = false;                     // after who was removed
-  std::unique_ptr<PeerQuestion> question_;
+  std::unique_ptr<peer::PeerQuestion> question_;
 };
 
 }  // namespace etcd

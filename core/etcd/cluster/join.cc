@@ -134,14 +134,14 @@ void JoinQuestion::ask_next() {
     }
   }
   if (addresses.empty()) return end();
-  PeerQuestionListener& answers = *this;
-  question_ = std::make_unique<PeerQuestion>(world_, std::move(addresses), answers);
+  peer::PeerQuestionListener& answers = *this;
+  question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), answers);
   asks_removed_ = false;
   const bool has_joined = std::any_of(lists_.begin(), lists_.end(), [this](const auto& list) { return join(config_, list).has_value(); });
   question_->ask(kPeerMembersPath, has_joined ? kObjectionTimeout : kJoinTimeout);
 }
 
-void JoinQuestion::on_peer_answer(PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void JoinQuestion::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   etcdserverpb::MemberListResponse list;
   const bool is_answer = answer && list.ParseFromString(*answer);
   if (asks_removed_) {

@@ -21,7 +21,7 @@
 #include "core/base/result.h"
 #include "core/etcd/cluster/url_addresses.h"
 #include "core/etcd/config.h"
-#include "core/etcd/forwarding/peer_question.h"
+#include "core/peer/peer_question.h"
 #include "core/raft/configuration.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
@@ -52,14 +52,14 @@ class JoinListener {
   ~JoinListener() = default;
 };
 
-class JoinQuestion final : private PeerQuestionListener, private AddressSearchListener {
+class JoinQuestion final : private peer::PeerQuestionListener, private AddressSearchListener {
  public:
   // Without `names` URLs are the same by their text alone. Requires: validate_bootstrap(config) succeeded.
   JoinQuestion(const io::World& world, const ServerConfig& config, HostNames* names, JoinListener& listener);
   void start();
 
  private:
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_addresses_learnt(bool is_over) override;
   void ask_next();
   void end();
@@ -74,7 +74,7 @@ class JoinQuestion final : private PeerQuestionListener, private AddressSearchLi
   bool asks_removed_ = false;  // after who belongs
   std::vector<etcdserverpb::MemberListResponse> lists_;
   std::set<base::MemberId> removed_;
-  std::unique_ptr<PeerQuestion> question_;
+  std::unique_ptr<peer::PeerQuestion> question_;
   UrlAddresses addresses_;
   std::unique_ptr<AddressSearch> search_;
 };

@@ -5,10 +5,10 @@
 #include "core/base/assert.h"
 #include "core/etcd/cluster/member_list.h"
 #include "core/etcd/forwarding/paths.h"
-#include "core/etcd/forwarding/sealed.h"
 #include "core/etcd/group.h"
 #include "core/etcd/parse.h"
 #include "core/etcd/state/response_header.h"
+#include "core/peer/sealed.h"
 
 namespace etcd {
 
@@ -49,7 +49,7 @@ void MemberOperation::look_for_leader() {
   const auto found = peers.find(leader);
   if (found == peers.end()) return look_again();
   // This member's own limit comes first, and has the better words.
-  question_.ask(kPeerChangeMemberPath, seal(encode_change(change), kPeerChangeMemberPath), found->second, expires_at + kLookForLeaderEvery);
+  question_.ask(kPeerChangeMemberPath, peer::seal(encode_change(change), kPeerChangeMemberPath), found->second, expires_at + kLookForLeaderEvery);
 }
 
 void MemberOperation::look_again() {
@@ -95,7 +95,7 @@ void MemberOperation::on_refused(const base::Error& /*error*/) { context_.is_sto
 
 void MemberOperation::on_leader_answer(const rpc::Status& status, std::string answer) {
   etcdserverpb::MemberAddResponse response;
-  const std::optional<std::string_view> bytes = unseal(answer, kPeerChangeMemberPath);
+  const std::optional<std::string_view> bytes = peer::unseal(answer, kPeerChangeMemberPath);
   if (status.code == rpc::StatusCode::ok && bytes && parse(response, *bytes)) return respond(response);
   if (status == to_status(ErrorId::not_leader)) return look_again();
   // Transport errors have no words of etcd's: it was asked, and nobody knows what came of it.
@@ -128,7 +128,7 @@ void MemberOperation::respond(const etcdserverpb::MemberAddResponse& answer) {
   const bool has_member = asked_by_ == AskedBy::member || change.kind == ChangeKind::add;
   const std::string bytes = has_member ? response.SerializeAsString() : list.SerializeAsString();
   const AskedBy asked_by = asked_by_;
-  finish().respond(asked_by == AskedBy::member ? seal(bytes, kPeerChangeMemberPath) : bytes);
+  finish().respond(asked_by == AskedBy::member ? peer::seal(bytes, kPeerChangeMemberPath) : bytes);
 }
 
 void MemberOperation::fail(const rpc::Status& status) { finish().fail(status); }

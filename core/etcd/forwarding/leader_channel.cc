@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/etcd/forwarding/sealed.h"
 #include "core/etcd/group.h"
+#include "core/peer/sealed.h"
 
 namespace etcd {
 
@@ -23,7 +23,7 @@ rpc::ClientCall& LeaderAsk::begin_call(std::string_view path) {
 void LeaderAsk::Call::on_status(const rpc::Status& status) {
   ask_.unlink();
   const std::string sealed = std::exchange(answer, {});
-  const std::optional<std::string_view> bytes = unseal(sealed, path);
+  const std::optional<std::string_view> bytes = peer::unseal(sealed, path);
   if (status.code != rpc::StatusCode::ok || !bytes) return ask_.on_leader_silent();
   ask_.on_leader_said(*bytes);
 }
@@ -39,7 +39,7 @@ bool LeaderChannel::ask(LeaderAsk& question, std::string_view path, std::string_
   asked_.push_back(question);
   rpc::CallOptions options;
   options.deadline = deadline;
-  channel_->unary(path, seal(request, path), options, question.begin_call(path));
+  channel_->unary(path, peer::seal(request, path), options, question.begin_call(path));
   return true;
 }
 

@@ -11,9 +11,10 @@ void PeerRound::follow(PeerAddresses others) {
   if (others == others_) return;
   others_ = std::move(others);
   asked_.clear();
-  PeerQuestionListener& listener = *this;
+  peer::PeerQuestionListener& listener = *this;
   for (const auto& [member, addresses] : others_) {
-    asked_.push_back({member, addresses.empty() ? nullptr : std::make_unique<PeerQuestion>(world_, addresses, listener), std::nullopt});
+    asked_.push_back(
+        {member, addresses.empty() ? nullptr : std::make_unique<peer::PeerQuestion>(world_, addresses, listener), std::nullopt});
   }
 }
 
@@ -36,7 +37,7 @@ void PeerRound::stop() {
   }
 }
 
-void PeerRound::on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) {
+void PeerRound::on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) {
   ASSERT(open_count_ > 0);
   for (Asked& one : asked_) {
     if (one.question.get() != &question) continue;

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/etcd/forwarding/peer_question.h"
 #include "core/etcd/group.h"
+#include "core/peer/peer_question.h"
 #include "io/world.h"
 
 namespace etcd {
@@ -30,7 +30,7 @@ class PeerRoundListener {
   ~PeerRoundListener() = default;
 };
 
-class PeerRound final : private PeerQuestionListener, private io::EndOfTurn {
+class PeerRound final : private peer::PeerQuestionListener, private io::EndOfTurn {
  public:
   PeerRound(const io::World& world, PeerRoundListener& listener) : world_(world), listener_(listener) {}
   ~PeerRound() { stop(); }
@@ -46,10 +46,10 @@ class PeerRound final : private PeerQuestionListener, private io::EndOfTurn {
  private:
   struct Asked {
     base::MemberId member;
-    std::unique_ptr<PeerQuestion> question;  // null: it has no address
+    std::unique_ptr<peer::PeerQuestion> question;  // null: it has no address
     std::optional<std::string> answer;
   };
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_end_of_turn() override;
 
   const io::World& world_;

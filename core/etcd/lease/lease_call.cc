@@ -4,8 +4,8 @@
 
 #include "core/base/assert.h"
 #include "core/etcd/forwarding/paths.h"
-#include "core/etcd/forwarding/sealed.h"
 #include "core/etcd/state/response_header.h"
+#include "core/peer/sealed.h"
 #include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
@@ -61,7 +61,7 @@ void LeaseCall::on_lease_answer(const etcdserverpb::LeaseTimeToLiveResponse& ans
     const std::string_view path = kind_ == Kind::renew ? kPeerRenewPath : kPeerTimeToLivePath;
     std::string whole = answer.SerializeAsString();
     for (const std::string& part : keys) whole.append(part);
-    return finish().respond(seal(whole, path));
+    return finish().respond(peer::seal(whole, path));
   }
   answer_ = answer;
   keys_ = std::move(keys);

@@ -26,8 +26,8 @@ void DamageNotice::begin(const wal::Identity& self, const PeerAddresses& others,
   message.set_member_id(self.member.value());
   message_ = message.SerializeAsString();
   until_ = world_.clock.now() + within;
-  PeerQuestionListener& listener = *this;
-  if (!addresses.empty()) question_ = std::make_unique<PeerQuestion>(world_, std::move(addresses), listener);
+  peer::PeerQuestionListener& listener = *this;
+  if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
   ask();
 }
 
@@ -41,7 +41,7 @@ void DamageNotice::ask() {
   if (question_ != nullptr) question_->ask(kPeerDamagedPath, kDamageHeardWithin, message_);
 }
 
-void DamageNotice::on_peer_answer(PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   if (answer) return end(true);
   world_.clock.arm(*this, std::min(until_, world_.clock.now() + kAskAgainAfter));
 }

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "core/etcd/forwarding/peer_question.h"
 #include "core/etcd/group.h"
+#include "core/peer/peer_question.h"
 #include "io/clock.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
@@ -25,7 +25,7 @@ class DamageNoticeListener {
   ~DamageNoticeListener() = default;
 };
 
-class DamageNotice final : private PeerQuestionListener, private io::Timer {
+class DamageNotice final : private peer::PeerQuestionListener, private io::Timer {
  public:
   DamageNotice(const io::World& world, DamageNoticeListener& listener) : world_(world), listener_(listener) {}
   ~DamageNotice() { stop(); }
@@ -35,7 +35,7 @@ class DamageNotice final : private PeerQuestionListener, private io::Timer {
   void stop();  // the listener hears nothing; no effect when idle
 
  private:
-  void on_peer_answer(PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_timer() override;
   void ask();
   void end(bool is_told);
@@ -44,7 +44,7 @@ class DamageNotice final : private PeerQuestionListener, private io::Timer {
   DamageNoticeListener& listener_;
   std::string message_;
   base::Instant until_;
-  std::unique_ptr<PeerQuestion> question_;
+  std::unique_ptr<peer::PeerQuestion> question_;
 };
 
 }  // namespace etcd

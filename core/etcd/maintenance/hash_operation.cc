@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/forwarding/paths.h"
-#include "core/etcd/forwarding/sealed.h"
+#include "core/peer/sealed.h"
 #include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
@@ -34,7 +34,7 @@ void HashOperation::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   mvcc::wire::append_int64(response, kCompactRevision, compact_revision_of(*hash));
   mvcc::wire::append_int64(response, kHashRevision, hash->revision);
   const bool is_sealed = asked_by_ == HashAskedBy::member;
-  finish().respond(is_sealed ? seal(response, kPeerHashPath) : response);
+  finish().respond(is_sealed ? peer::seal(response, kPeerHashPath) : response);
 }
 
 void HashOperation::on_cancelled() {

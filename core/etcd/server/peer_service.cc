@@ -5,11 +5,11 @@
 #include "core/api/checks.pb.h"
 #include "core/etcd/cluster/member_list.h"
 #include "core/etcd/forwarding/paths.h"
-#include "core/etcd/forwarding/sealed.h"
 #include "core/etcd/maintenance/state_check.h"
 #include "core/etcd/parse.h"
 #include "core/etcd/state/response_header.h"
 #include "core/etcd/version.h"
+#include "core/peer/sealed.h"
 
 namespace etcd {
 
@@ -30,10 +30,12 @@ void PeerService::add_to(rpc::Server& server) {
   server.add_http("/members", members_page_);
 }
 
-void PeerService::VersionHandler::handle(rpc::UnaryCall& call, std::string_view /*request*/) { call.respond(seal(kEtcdVersion, kPeerVersionPath)); }
+void PeerService::VersionHandler::handle(rpc::UnaryCall& call, std::string_view /*request*/) {
+  call.respond(peer::seal(kEtcdVersion, kPeerVersionPath));
+}
 
 void PeerService::LevelHandler::handle(rpc::UnaryCall& call, std::string_view /*request*/) {
-  call.respond(seal(std::to_string(to_number(understood_)), kPeerLevelPath));
+  call.respond(peer::seal(std::to_string(to_number(understood_)), kPeerLevelPath));
 }
 
 void PeerService::Door::handle(rpc::UnaryCall& call, std::string_view request) {
@@ -42,23 +44,24 @@ void PeerService::Door::handle(rpc::UnaryCall& call, std::string_view request) {
 }
 
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {
-  call.respond(seal(member_list(context_->machine, context_->replica.settled_configuration()), kPeerMembersPath));
+  call.respond(peer::seal(member_list(context_->machine, context_->replica.settled_configuration()), kPeerMembersPath));
 }
 
 void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) {
-  const std::optional<std::string_view> bytes = unseal(request, kPeerDamagedPath);
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerDamagedPath);
   lockstep::records::DamagedMember damaged;
   if (!bytes || !parse(damaged, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
   const base::MemberId member(damaged.member_id());
-  const bool is_ours = damaged.cluster_id() == context_->replica.identity().cluster.value() && context_->replica.configuration().find(member) != nullptr;
+  const bool is_ours =
+      damaged.cluster_id() == context_->replica.identity().cluster.value() && context_->replica.configuration().find(member) != nullptr;
   if (!is_ours) return call.fail(to_status(ErrorId::member_not_found));
-  if (has_corrupt_alarm(context_->machine, member)) return call.respond(seal({}, kPeerDamagedPath));
+  if (has_corrupt_alarm(context_->machine, member)) return call.respond(peer::seal({}, kPeerDamagedPath));
   alarm_->raise(member);
   call.fail({rpc::StatusCode::unavailable, "the alarm is on its way"});
 }
 
 void PeerService::hash_keys(rpc::UnaryCall& call, std::string_view request) {
-  const std::optional<std::string_view> bytes = unseal(request, kPeerHashPath);
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerHashPath);
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
   etcdserverpb::HashKVRequest question;
   if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
@@ -66,18 +69,18 @@ void PeerService::hash_keys(rpc::UnaryCall& call, std::string_view request) {
 }
 
 void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {
-  call.respond(seal(state_marks_message(context_->machine), kPeerStatePath));
+  call.respond(peer::seal(state_marks_message(context_->machine), kPeerStatePath));
 }
 
 void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*/) {
   etcdserverpb::MemberListResponse response;
   fill_header(context_->machine, *response.mutable_header());
   for (const base::MemberId member : context_->machine.members().removed()) response.add_members()->set_id(member.value());
-  call.respond(seal(response.SerializeAsString(), kPeerRemovedPath));
+  call.respond(peer::seal(response.SerializeAsString(), kPeerRemovedPath));
 }
 
 void PeerService::change_member(rpc::UnaryCall& call, std::string_view request) {
-  const std::optional<std::string_view> bytes = unseal(request, kPeerChangeMemberPath);
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerChangeMemberPath);
   // Of no effect, but who asked cannot tell whether it was this or the answer that changed.
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
   std::optional<MemberChange> change = decode_change(*bytes);
@@ -94,7 +97,7 @@ void PeerService::look_up_lease(rpc::UnaryCall& call, std::string_view request) 
 }
 
 void PeerService::ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request) {
-  const std::optional<std::string_view> bytes = unseal(request, path);
+  const std::optional<std::string_view> bytes = peer::unseal(request, path);
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
   etcdserverpb::LeaseTimeToLiveRequest question;
   if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));

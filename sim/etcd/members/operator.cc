@@ -176,12 +176,12 @@ void Operator::ask_peers() {
   }
   asking_ = Asking::peers;
   asked_at_ = roster_.moment();
-  ::etcd::PeerQuestionListener& listener = *this;
-  peers_ = std::make_unique<::etcd::PeerQuestion>(world_, std::move(addresses), listener);
+  ::peer::PeerQuestionListener& listener = *this;
+  peers_ = std::make_unique<::peer::PeerQuestion>(world_, std::move(addresses), listener);
   peers_->ask(::etcd::kPeerMembersPath, kPeerTimeout);
 }
 
-void Operator::on_peer_answer(::etcd::PeerQuestion& /*question*/, std::optional<std::string> answer) {
+void Operator::on_peer_answer(::peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
   asking_ = Asking::nothing;
   etcdserverpb::MemberListResponse list;
   if (answer && list.ParseFromString(*answer)) roster_.note(list, Roster::ListKind::stale, asked_at_);

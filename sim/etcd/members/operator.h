@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "core/api/cluster.pb.h"
-#include "core/etcd/forwarding/peer_question.h"
+#include "core/peer/peer_question.h"
 #include "core/rpc/client.h"
 #include "io/world.h"
 #include "sim/etcd/members/change.h"
@@ -58,7 +58,7 @@ struct OperatorOptions {
   std::set<std::uint32_t> broken; // those perhaps
 };
 
-class Operator final : private io::Timer, private rpc::ClientCall, private io::EndOfTurn, private ::etcd::PeerQuestionListener {
+class Operator final : private io::Timer, private rpc::ClientCall, private io::EndOfTurn, private ::peer::PeerQuestionListener {
  public:
   // `is_finished` is true while nothing is left to do: every change is over, and everybody whom the last list named has served and shows
   // the same group.
@@ -85,7 +85,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   void on_end_of_turn() override;
   void on_message(std::string_view message) override { answer_ = message; }
   void on_status(const rpc::Status& status) override;
-  void on_peer_answer(::etcd::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_peer_answer(::peer::PeerQuestion& question, std::optional<std::string> answer) override;
 
   void go_on();
   void take_next();
@@ -148,7 +148,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   std::uint32_t asks_blindly_ = 0;  // for what was refused, so many times more before it looks again
   std::unique_ptr<rpc::Channel> channel_;
   std::string answer_;
-  std::unique_ptr<::etcd::PeerQuestion> peers_;
+  std::unique_ptr<::peer::PeerQuestion> peers_;
 };
 
 }  // namespace sim::etcd
