@@ -164,6 +164,12 @@ struct Forwarding {
   std::string_view command;  // the first of the message, as the log would have it
 };
 
+// A peer sent what no correct member sends, and this member ignored it. In a simulation, which forges nothing, that is a bug.
+struct InvalidMessage {
+  base::MemberId from;
+  std::string_view why;
+};
+
 // The member cannot go on; the process ends with this message.
 struct Stopped {
   std::string_view reason;
@@ -171,7 +177,7 @@ struct Stopped {
 
 using Event = std::variant<Appended, WroteEntries, WroteVote, WroteStart, LogSynced, Committed, PartTaken, VoteGiven, Applied, StoreDurable,
                            Recovered, LogTruncated, LogReplaced, Installed, AppendAnswered, SnapshotRefused, SnapshotBegun, SnapshotEnded, Stopped,
-                           Forwarding>;
+                           Forwarding, InvalidMessage>;
 
 enum class Level : std::uint8_t { debug, info, warn, error, fatal };
 

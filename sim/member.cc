@@ -101,6 +101,9 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
                             Subject{{}, name(), {}});
     return;
   }
+  if (const auto* const invalid = std::get_if<io::InvalidMessage>(&event)) {
+    course_.findings.safety("process", "member " + name() + " " + std::string(invalid->why), Subject{{}, name(), {}});
+  }
   if (std::holds_alternative<io::WroteEntries>(event)) is_syncing_ = true;
   if (std::holds_alternative<io::LogSynced>(event)) is_syncing_ = false;
   if (course_.recorder != nullptr) course_.recorder->on_event(number_, event);

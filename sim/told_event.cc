@@ -61,6 +61,7 @@ std::vector<ToldEvent> told_events(const io::Event& event) {
           [&](const io::Installed& e) { add(StoryKind::installed, e.last); },
           [&](const io::AppendAnswered&) {},  // a message of its own
           [&](const io::Forwarding&) {},      // likewise
+          [&](const io::InvalidMessage&) {},  // a log line of its own
           [&](const io::SnapshotRefused& e) { add(StoryKind::log_line, e.last, e.from, "refuses a snapshot: " + std::string(e.why)); },
           [&](const io::SnapshotBegun& e) { add(StoryKind::snapshot_begun, e.last, e.to); },
           [&](const io::SnapshotEnded& e) { add(StoryKind::snapshot_ended, {}, e.to, e.is_complete ? "complete" : "broken off"); },

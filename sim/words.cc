@@ -159,7 +159,7 @@ constexpr Promise kPromises[] = {
     {"progress", "once all faults have ended the group serves again, and every client gets its answers"},
     {"calm", "when nothing is wrong and nobody asks for anything, members are at rest, and hold nothing for clients that have gone"},
     {"turns", "nobody waits long for somebody else: a member's work comes in short turns"},
-    {"process", "the code under test does not end itself"},
+    {"process", "the code under test does not end itself, and sends no message that Raft rules out"},
 };
 
 }  // namespace

@@ -15,6 +15,11 @@ namespace {
 // To read a segment takes as long for one as for some.
 constexpr std::uint64_t kRecalledAppends = 4;
 
+void report_invalid(const io::World& world, base::MemberId from, std::string_view why) {
+  world.observer.log(io::Level::warn, why, {{"remote-peer-id", std::string_view(base::to_text(from))}});
+  world.observer.on_event(io::InvalidMessage{from, why});
+}
+
 void log_install(io::Observer& observer, std::string_view message, base::EntryId last) {
   observer.log(io::Level::info, message,
                {{"incoming-leader-snapshot-index", static_cast<std::int64_t>(last.index.value())},
@@ -287,18 +292,14 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
       const base::Result<DecodedCommand> command = decode_command(*item.data);
       return !command || !machine_.is_applicable(command->bytes);
     };
-    if (std::erase_if(proposal->items, is_harmful) > 0) {
-      world_.observer.log(io::Level::warn, "dropped a forwarded proposal that members could not apply",
-                          {{"remote-peer-id", std::string_view(base::to_text(from))}});
-    }
+    if (std::erase_if(proposal->items, is_harmful) > 0) report_invalid(world_, from, "dropped a forwarded proposal that members could not apply");
   }
   if (pass_on(message) || slow_down(message)) return wake();
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
   step(raft::Received{from, std::move(message)});
   is_asked_to_lead_ = false;
   if (output_.message_ignored) {
-    world_.observer.log(io::Level::warn, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?",
-                        {{"remote-peer-id", std::string_view(base::to_text(from))}});
+    report_invalid(world_, from, "ignored a raft message that contradicts this member's log or leader; has its sender lost data?");
   }
   wake();
 }

@@ -92,7 +92,8 @@ void RealObserver::count(const Event& event) {
                               },
                               [](const AppendAnswered&) {}, [](const SnapshotRefused&) {},
                               [this](const SnapshotBegun&) { ++counters_.snapshot_count; },
-                              [](const SnapshotEnded&) {}, [](const Stopped&) {}, [](const Forwarding&) {}},
+                              [](const SnapshotEnded&) {}, [](const Stopped&) {}, [](const Forwarding&) {},
+                              [](const InvalidMessage&) {}},
              event);
 }
 
@@ -157,6 +158,7 @@ void RealObserver::describe(const Event& event) {
                  {"state", base::to_text(installed.state)}});
           },
           [](const Forwarding&) {},
+          [](const InvalidMessage&) {},  // the replica logs a warning
           [this](const AppendAnswered& answer) {
             log(Level::debug, answer.is_accepted ? "acknowledged log entries" : "declined log entries",
                 {{"to", base::to_text(answer.to)}, {"term", base::to_text(answer.term)}, {"index", number(answer.index)}});

@@ -14,7 +14,7 @@ namespace etcd {
 
 enum class HashAskedBy : std::uint8_t {
   client,
-  member,  // the answer is sealed (forwarding/sealed.h)
+  member,  // the answer is sealed (core/peer/sealed.h)
 };
 
 class HashOperation final : private HashRunListener, private rpc::CallCancelled {

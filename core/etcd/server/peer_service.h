@@ -11,7 +11,7 @@
 //   /lockstep.etcd.Peers/RenewLease        etcdserverpb.LeaseTimeToLiveRequest -> ...Response with ID and TTL, 0 when there is none; likewise
 //   /lockstep.etcd.Peers/LeaseTimeToLive   the same messages, of a TTL lookup; likewise
 //
-// Questions, where they say anything, and answers are sealed (sealed.h). All but Version and Level are unavailable until the member has opened its files. Likewise for a plain GET, as etcd's members have it:
+// Questions, where they say anything, and answers are sealed (core/peer/sealed.h). All but Version and Level are unavailable until the member has opened its files. Likewise for a plain GET, as etcd's members have it:
 // /version and /members (http_pages.h).
 #pragma once
 

@@ -72,5 +72,16 @@ TEST_CASE("committed operations that validation would have refused are refused w
   CHECK_EQ(test.machine().store().key_count(), 0);
 }
 
+TEST_CASE("a malformed transaction that is too large for a leader to check is refused when it is applied") {
+  const google::protobuf::LogSilencer silencer;
+  etcdserverpb::TxnRequest txn;
+  for (int i = 0; i < 1000; ++i) *txn.add_success()->mutable_request_put() = testing::put_of(std::to_string(i), "v");
+  const std::string command = encode_command(CommandKind::txn, txn) + "\x12\x01\xff";
+  REQUIRE(is_applicable(command, kNewestLevel, {}));
+  testing::MachineFixture test;
+  CHECK(test.apply_bytes(command, nullptr).has_value());
+  CHECK_EQ(test.machine().store().key_count(), 0);
+}
+
 }  // namespace
 }  // namespace etcd

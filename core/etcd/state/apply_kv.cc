@@ -120,7 +120,7 @@ class LargeTxnEntry final : public KeyEntry {
     if (txn_) return txn_->run(slice);
     switch (decoder_.run(slice, store_.store().budget())) {
       case TxnDecoder::Outcome::more: return Refusal();
-      case TxnDecoder::Outcome::malformed: return base::fail(base::Code::damaged, "the log holds a transaction that cannot be read");
+      case TxnDecoder::Outcome::malformed: return Refusal(ErrorId::unmarshal_failed);  // only a faulty member proposes this
       case TxnDecoder::Outcome::whole: break;
     }
     if (const Refusal refused = refused_by(store_.alarms(), request_)) return refused;
