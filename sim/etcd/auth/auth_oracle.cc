@@ -330,10 +330,6 @@ bool AuthOracle::was_void_there(const AuthQuestion& question) const {
   if (question.token->claims) return false;
   const base::LogIndex login = question.token->login;
   const base::LogIndex end = std::min(members_.furthest(question.machine), last());
-  // Who comes while authentication is off there does not wait for the login that his token names, and may be looked at again when it is on.
-  for (base::LogIndex at = members_.least(question.machine, question.member); end < login && at <= end; at = at.next()) {
-    if (!log_.users().at(at).is_enabled()) return true;
-  }
   for (base::LogIndex at = std::max(login, members_.least(question.machine, question.member)); at <= end; at = at.next()) {
     if (log_.users().at(at).is_enabled() && !log_.users().is_good(question.token->user, login, at)) return true;
   }
