@@ -64,6 +64,8 @@ base::Status write_marker(const io::real::DataDirectory& directory) {
   if (fs::exists(fs::symlink_status(path, error)) && !is_marker(path)) path.replace_filename(kSecondMarker);
   const auto failed = [&](int error_number) { return base::fail(io::real::error_of(error_number, path.string() + " cannot be created")); };
   const io::real::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, io::real::kFileMode));
+  // A member must start on a full disk, since only a running one can free space. The next start tries again.
+  if (!file.is_open() && (errno == ENOSPC || errno == EDQUOT)) return {};
   if (!file.is_open() && errno != EEXIST) return failed(errno);
   if (file.is_open()) {
     // The name alone stops etcd, so a full disk may leave the file empty.
