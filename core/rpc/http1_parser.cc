@@ -140,7 +140,7 @@ void Http1Parser::on_request_line() {
   request_.method = method;
   request_.is_1_1 = version == "HTTP/1.1";
   stage_ = Stage::headers;
-  const std::string_view wrong = read_target(line.substr(first + 1, last - first - 1), request_);
+  const std::string_view wrong = read_target(line.substr(first + 1, last - first - 1), request_, target_host_);
   if (!wrong.empty()) refuse(400, wrong);
 }
 
@@ -158,6 +158,10 @@ void Http1Parser::on_head() {
   if (host_count == 0 && request_.is_1_1) return refuse(400, "missing required Host header");
   if (host_count > 1) return refuse(400, "too many Host headers");
   if (!is_host(request_.header("host").value_or(""))) return refuse(400, "malformed Host header");
+  if (!target_host_.empty()) {  // it replaces the header (RFC 9112 §3.2.2)
+    std::erase_if(request_.headers, [](const HttpHeader& one) { return one.name == "host"; });
+    request_.headers.push_back({"host", std::exchange(target_host_, {})});
+  }
   bool closes = false;
   bool stays = request_.is_1_1;
   for (const HttpHeader& one : request_.headers) {

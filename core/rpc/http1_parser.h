@@ -60,6 +60,7 @@ class Http1Parser {
   std::string line_;        // the one that is being read, without its end
   bool has_cr_ = false;     // of its end
   bool has_empty_line_ = false;  // before the request line
+  std::string target_host_;     // of an absolute request target
   std::size_t head_bytes_ = 0;  // trailers included
   std::size_t header_count_ = 0;
   std::uint64_t body_left_ = 0;  // of the body, or of the chunk

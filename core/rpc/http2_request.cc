@@ -64,7 +64,8 @@ void Http2Request::on_host(std::string_view value) {
 void Http2Request::on_headers_end() {
   if (is_for_grpc_ || refusal_) return;
   if (!is_token(request_.method)) return refuse(400, "no method");
-  if (const std::string_view wrong = read_target(target_, request_); !wrong.empty()) return refuse(400, wrong);
+  std::string target_host;  // ignored: in HTTP/2 only :authority and Host name the host
+  if (const std::string_view wrong = read_target(target_, request_, target_host); !wrong.empty()) return refuse(400, wrong);
   if (!is_host(host_)) return refuse(400, "malformed Host header");
   if (!host_.empty()) request_.headers.push_back({"host", host_});
   if (const std::optional<std::string_view> expected = request_.header("expect")) {

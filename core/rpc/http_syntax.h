@@ -22,7 +22,8 @@ std::string lower(std::string_view text);
 // All of it, without a sign or a space; nullopt beyond 64 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text, int base);
 
-// Gives `request` its path and query. Returns what is wrong with the target; empty: nothing is.
-std::string_view read_target(std::string_view target, HttpRequest& request);
+// Gives `request` its path and query, and `host` the host and port of an absolute target. Returns what is wrong with the target; empty:
+// nothing is.
+std::string_view read_target(std::string_view target, HttpRequest& request, std::string& host);
 
 }  // namespace rpc

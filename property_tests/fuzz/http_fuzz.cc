@@ -15,7 +15,7 @@ void check(const rpc::HttpRequest& request, const rpc::HttpLimits& limits) {
   ASSERT(!request.method.empty());
   ASSERT(request.path == "*" || request.path.starts_with('/'));
   ASSERT(request.path.size() + request.query.size() <= limits.head_bytes_max);
-  ASSERT(request.headers.size() <= limits.header_count_max);
+  ASSERT(request.headers.size() <= limits.header_count_max + 1);  // an absolute target may add `host`
   ASSERT(request.body.size() <= limits.body_bytes_max);
   for (const rpc::HttpHeader& one : request.headers) {
     ASSERT(!one.name.empty());

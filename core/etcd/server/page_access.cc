@@ -28,7 +28,8 @@ std::string_view host_without_port(std::string_view host) {
   const std::size_t colon = host.rfind(':');
   if (colon == std::string_view::npos) return host;
   const std::string_view name = host.substr(0, colon);
-  if (name.size() > 2 && name.front() == '[' && name.back() == ']') return name.substr(1, name.size() - 2);
+  if (host.find_first_of("[]", colon) != std::string_view::npos) return host;
+  if (name.starts_with('[') && name.find_first_of("[]", 1) == name.size() - 1 && name.back() == ']') return name.substr(1, name.size() - 2);
   return name.find_first_of(":[]") == std::string_view::npos ? name : host;
 }
 

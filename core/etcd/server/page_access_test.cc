@@ -44,6 +44,8 @@ TEST_CASE("a host is what stands before the port") {
                             {"a:b:1", "a:b:1"},
                             {"", ""},
                             {":1", ""},
+                            {"a:1]", "a:1]"},
+                            {"[a]]:1", "[a]]:1"},
                             {"[a]b:1", "[a]b:1"}};
   for (const Case& c : cases) {
     CAPTURE(c.header);
@@ -93,6 +95,20 @@ TEST_CASE("a request in the clear is for a host of the whitelist, or refused bef
   CHECK(ask_door(server, 2379, "OPTIONS / HTTP/1.1\r\nHost: b\r\n").starts_with("HTTP/1.1 421 "));
   CHECK(server.has_logged("refused an HTTP request for a host that is not in --host-whitelist"));
   CHECK(server.put("a", "calls have no host").ok());
+}
+
+TEST_CASE("the whitelist judges the host of an absolute target instead of the Host header") {
+  TestServer server;
+  server.config.host_whitelist = {"good"};
+  server.start();
+  CHECK(get_page(server, 2379, "http://good:1/version", "Host: bad\r\n").starts_with("HTTP/1.1 200 "));
+  for (const char* const target : {"http://bad/version", "http://good@bad/version", "HTTPS://good:1@bad/v3/watch"}) {
+    CAPTURE(target);
+    CHECK(get_page(server, 2379, target, "Host: good\r\n").starts_with("HTTP/1.1 421 "));
+  }
+  CHECK(get_page(server, 2379, "http://bad/v3/watch", "Host: good\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n")
+            .starts_with("HTTP/1.1 421 "));
+  CHECK(ask_door(server, 2379, "GET /version HTTP/1.0\r\n").starts_with("HTTP/1.0 421 "));
 }
 
 TEST_CASE("with ports for HTTP the others have calls alone, and metrics have a port of their own") {
