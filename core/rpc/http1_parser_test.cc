@@ -98,6 +98,7 @@ TEST_CASE("what could be read in two ways, or not at all, is refused with a reas
       {"GET http HTTP/1.1\r\n", "400 Bad Request: the target is no path\n"},
       {"GET http://a:b/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
       {"GET http://[a]:1/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
+      {"GET http://b\\@a/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
       {"GET http://%61/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
       {"GET http://a/ HTTP/1.1\r\n\r\n", "400 Bad Request: missing required Host header\n"},
       {"GET / HTTP/1.1\r\nHost: a:<\r\n\r\n", "400 Bad Request: malformed Host header\n"},

@@ -65,7 +65,7 @@ std::string_view read_target(std::string_view target, HttpRequest& request, std:
     const std::string_view authority = target.substr(0, target.find_first_of("/?"));
     target.remove_prefix(authority.size());
     host = authority.substr(authority.rfind('@') + 1);  // without a user name and password; npos + 1 is 0
-    if (!is_target_host(host)) return "a malformed host in the target";
+    if (!is_target_host(host) || authority.find_first_of("\"<>\\^`{|}") != std::string_view::npos) return "a malformed host in the target";
   } else if (target.front() != '/') {
     return "the target is no path";
   }
