@@ -12,6 +12,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/gateway/json_number.h"
 #include "core/etcd/gateway/json_syntax.h"
+#include "core/etcd/parse.h"
 #include "core/etcd/validation.h"
 #include "core/rpc/base64.h"
 
@@ -25,9 +26,11 @@ using google::protobuf::Message;
 using google::protobuf::OneofDescriptor;
 using google::protobuf::Reflection;
 
-constexpr int kDepthMax = 100;  // protobuf's own, of messages within messages
-
+// Line ends are ignored. Like etcd, this counts them when it decides by the length whether the text is padded.
 std::optional<std::string> bytes_in(std::string text) {
+  const bool is_padded = text.size() % 4 == 0;
+  std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
+  if (is_padded ? text.size() % 4 != 0 : text.ends_with('=')) return std::nullopt;
   const bool is_for_urls = text.find_first_of("-_") != std::string::npos;
   if (is_for_urls && text.find_first_of("+/") != std::string::npos) return std::nullopt;
   if (is_for_urls) {
@@ -65,7 +68,7 @@ class Reader {
 
   // Each of these has read a value, or says no and has a fault to tell.
   bool read(Message& message, int depth) {
-    if (depth > kDepthMax) return fail("exceeded max recursion depth");
+    if (depth > kTxnDepthMax) return fail("exceeded max recursion depth");
     if (next() != '{') return unexpected();
     Seen fields, groups;
     for (++at_; next() != '}';) {
@@ -190,11 +193,15 @@ class Reader {
     return false;
   }
 
-  // Also in quotes.
+  // Also in quotes. Like etcd, this ignores what follows the number there, from a character that cannot continue a word.
   template <typename Int, typename Set, typename Add>
   bool put_integer(std::string_view value, const FieldDescriptor& field, Message& message, Set set, Add add) {
+    std::string text;
     if (value.starts_with('"')) {
-      value = value.substr(1, value.size() - 2);
+      if (!take_text(value, text) || text.empty() || std::string_view(" \t\n\v\f\r").find(text.back()) != std::string_view::npos)
+        return false;
+      constexpr std::string_view kWord = "-+._0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+      value = std::string_view(text).substr(0, text.find_first_not_of(kWord));
       const base::Result<std::string_view> whole = well_formed_json(value);
       if (!whole || whole->size() != value.size()) return false;
     }
@@ -289,7 +296,7 @@ class Reader {
 
 std::string read_json(std::string_view json, Message& message) {
   Reader reader(json);
-  return reader.read(message, 1) ? std::string() : reader.fault();
+  return reader.read(message, 0) ? std::string() : reader.fault();
 }
 
 }  // namespace etcd

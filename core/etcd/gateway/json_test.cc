@@ -10,6 +10,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/etcd/parse.h"
 
 namespace etcd {
 
@@ -38,6 +39,15 @@ TEST_CASE("requests in JSON, good and bad") {
       {R"({"key":"Zm8"})", R"(key: "fo")"},
       {R"({"key":"_-8="})", R"(key: "\377\357")"},
       {R"({"key":"/+8="})", R"(key: "\377\357")"},
+      {R"({"key":"Zm9v\n"})", R"(key: "foo")"},
+      {R"({"key":"Zm9v\r\nYQ=\r\n="})", R"(key: "fooa")"},
+      {R"({"key":"_-\n\n8"})", R"(key: "\377\357")"},
+      {R"({"key":"YQ==\n"})", R"(!proto: (line 1:8): invalid value for bytes field key: "YQ==\n")"},
+      {R"({"key":"Zm8\n"})", R"(!proto: (line 1:8): invalid value for bytes field key: "Zm8\n")"},
+      {R"({"key":"Zm 9v"})", R"(!proto: (line 1:8): invalid value for bytes field key: "Zm 9v")"},
+      {R"({"limit":"\u00317","revision":"3, 4"})", "limit: 17 revision: 3"},
+      {R"({"limit":"1 "})", R"(!proto: (line 1:10): invalid value for int64 field limit: "1 ")"},
+      {R"({"limit":"1x"})", R"(!proto: (line 1:10): invalid value for int64 field limit: "1x")"},
       {R"({"key":""})", ""},
       {R"({"key":null})", ""},
       {R"({"limit":"1e3"})", "limit: 1000"},
@@ -101,8 +111,14 @@ TEST_CASE("messages within messages, and one of several") {
   CHECK_EQ(read<etcdserverpb::Compare>(R"({"mod_revision":"2","version":"3"})"),
            "!proto: (line 1:21): error parsing \"version\", oneof etcdserverpb.Compare.target_union is already set");
   CHECK_EQ(read<etcdserverpb::LeaseGrantRequest>(R"({"ID":"7","TTL":20})"), "TTL: 20 ID: 7");
+  // JSON and gRPC have the same limit.
   std::string deep = "{}";
-  for (int i = 0; i < 200; ++i) deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
+  for (int i = 0; i < kTxnDepthMax / 2; ++i) deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
+  const base::Result<std::string> deepest = from_json(*etcdserverpb::TxnRequest::descriptor(), deep);
+  etcdserverpb::TxnRequest parsed;
+  REQUIRE(deepest);
+  CHECK(parse(parsed, *deepest));
+  deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
   CHECK_EQ(read<etcdserverpb::TxnRequest>(deep), "!proto: exceeded max recursion depth");
   CHECK(read<etcdserverpb::TxnRequest>(std::string(1'000'000, '[')).starts_with("!"));
 }
