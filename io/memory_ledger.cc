@@ -13,6 +13,7 @@ constexpr std::uint64_t kStreamBytesMax = 64U << 10U;  // untaken, once a half i
 constexpr std::uint64_t kStreamsMany = 1024;           // so many together can have half of what is left, whatever each of them does
 constexpr std::uint64_t kConnectionBytesMin = 64U << 10U;
 constexpr std::uint64_t kConnectionsMany = 8;  // likewise, of connections
+constexpr std::size_t kSmallRequestBytes = 16U << 10U;
 constexpr int kStreamsPerTurn = 64;
 
 }  // namespace
@@ -42,6 +43,11 @@ std::uint64_t MemoryLedger::counted() const { return std::min(large(), bound_ / 
 bool MemoryLedger::has_room_for_answers() const {
   const std::uint64_t half = bound_ / 2;
   return large() < std::max(half - std::min(half, others()), bound_ / 8);
+}
+
+bool MemoryLedger::has_room_for_request(std::size_t own, std::size_t bytes) const {
+  ASSERT(own <= held(MemoryUse::requests));
+  return !is_full_beside(own) && (bytes <= kSmallRequestBytes || held(MemoryUse::requests) - own < bound_ / 2);
 }
 
 void MemoryLedger::take(MemoryUse use, std::size_t bytes) {
@@ -96,6 +102,12 @@ std::size_t MemoryLedger::stream_bytes_max() const {
   if (!is_tight()) return SIZE_MAX;
   const std::uint64_t end = bound_ - bound_ / 4;
   return counts < end ? static_cast<std::size_t>(std::min(kStreamBytesMax, (end - counts) / kStreamsMany + 1)) : 0;
+}
+
+bool MemoryLedger::admits_to_stream(std::size_t untaken_bytes) {
+  if (untaken_bytes < stream_bytes_max()) return true;
+  note_given_way();
+  return false;
 }
 
 std::size_t MemoryLedger::connection_bytes_max() const {

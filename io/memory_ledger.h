@@ -7,6 +7,8 @@
 //   from three quarters on 3. Requests that do not go on end sooner.
 //   when it is lent        4. New calls are refused.
 //
+// Requests alone do not get that far: once they hold a half, large ones are refused and stalled ones end sooner.
+//
 // Large answers count for a half at most in steps 2 to 4: they hold up each other, and nobody else. Because one goes on whatever is lent, the
 // bound can be exceeded by one message. So it can be by a request that has begun: what it holds itself does not stand in its way.
 //
@@ -77,7 +79,9 @@ class MemoryLedger final : private EndOfTurn {
 
   // What a stream may have untaken and still get more. None: not even who has taken everything gets more.
   std::size_t stream_bytes_max() const;
-  // on_memory() follows once that is not none.
+  // Whether a stream with so much untaken gets more. If not, that counts as giving way.
+  bool admits_to_stream(std::size_t untaken_bytes);
+  // on_memory() follows once stream_bytes_max() is not none.
   void wait_for_stream(MemoryWaiter& stream) { waiting_streams_.push_back(stream); }
 
   // What one connection may have untaken before its next requests wait, and what its unfinished requests may hold.
@@ -89,6 +93,12 @@ class MemoryLedger final : private EndOfTurn {
   bool is_full() const { return is_full_beside(0); }
   // The same for somebody who holds `own` of it: what is large for the bound comes through when it is alone.
   bool is_full_beside(std::size_t own) const { return counted() - std::min<std::uint64_t>(own, counted()) >= bound_; }
+  // Whether a request that holds `own` may grow to `bytes`.
+  bool has_room_for_request(std::size_t own, std::size_t bytes) const;
+  // Whether a connection may open one more of very many calls, or one with large headers.
+  bool has_room_for_costly_call() const { return !is_full() && held(MemoryUse::requests) < bound_ - bound_ / 3; }
+  // Stalled requests should end sooner than usual.
+  bool is_short_for_requests() const { return is_short() || held(MemoryUse::requests) >= bound_ / 2; }
   // With large answers in full.
   bool is_exceeded() const { return held() > bound_; }
 

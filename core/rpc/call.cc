@@ -71,6 +71,7 @@ void Call::end() {
   half_closed_ = false;
   paused_ = false;
   unconsumed_ = 0;
+  reader_.reset(0);  // the client may have reset the stream in the middle of a large message
   base::release(parked_input_);
   parked_unconsumed_ = 0;
   ASSERT(parked_counted_ == 0);
@@ -80,7 +81,7 @@ void Call::end() {
   wants_room_ = false;
   headers_sent_ = false;
   status_.code = StatusCode::ok;
-  status_.message.clear();
+  clear_header(status_.message);
 }
 
 void Call::retire() { connection_->core().calls.give_back(std::unique_ptr<Call>(this)); }
@@ -120,6 +121,10 @@ std::optional<Status> Call::refusal(std::string_view& http_status) const {
   if (metadata_too_large_) {
     return Status{StatusCode::resource_exhausted, "grpc: received metadata larger than max (" + std::to_string(kMetadataBytesMax) + ")"};
   }
+  if (lacks_memory) {
+    connection_->note_refused_for_memory();
+    return Status{StatusCode::resource_exhausted, connection_->core().options.no_memory_text};
+  }
   if (!timeout_.empty() && !parse_timeout(timeout_)) return Status{StatusCode::internal, "malformed grpc-timeout: \"" + timeout_ + "\""};
   if (route_ == nullptr) return connection_->core().routes.why_missing(path_);
   if (!is_encoding_known()) {
@@ -140,6 +145,9 @@ void Call::on_headers_end() {
   if (const std::optional<Status> status = refusal(http_status)) {
     stage_ = Stage::answered;
     status_ = *status;
+    metadata_.clear();  // thousands of refused calls may wait for the end of the turn
+    clear_header(path_);
+    clear_header(content_type_);
     return submit_only_trailers(http_status);
   }
   stage_ = Stage::open;
@@ -162,7 +170,7 @@ void Call::on_headers_end() {
 bool Call::is_awaited() const { return stage_ == Stage::open && route_->unary != nullptr && !has_request_ && !is_unpacking(); }
 
 void Call::on_data(std::string_view bytes) {
-  if (is_awaited() && connection_->core().memory.is_full_beside(noted_bytes())) {
+  if (is_awaited() && connection_->memory().is_full_beside(noted_bytes())) {
     consume(bytes.size());
     return refuse_for_memory();
   }
@@ -171,6 +179,11 @@ void Call::on_data(std::string_view bytes) {
     stage_ = Stage::parked;
   }
   if (stage_ == Stage::parked || is_unpacking()) {
+    const std::size_t own = noted_bytes() + parked_counted_;
+    if (!connection_->memory().has_room_for_request(own, own + bytes.size())) {
+      consume(bytes.size());
+      return refuse_for_memory();
+    }
     parked_input_.append(bytes);  // and its window stays closed, which bounds what can be parked
     parked_unconsumed_ += bytes.size();
     count_parked(parked_counted_ + bytes.size());
@@ -232,7 +245,7 @@ void Call::note_unfinished() {
 }
 
 bool Call::keep_unfinished(std::size_t bytes) {
-  if (connection_->core().memory.is_full_beside(noted_bytes())) {
+  if (!connection_->memory().has_room_for_request(noted_bytes(), bytes)) {
     refuse_for_memory();
     return false;
   }
@@ -244,12 +257,11 @@ bool Call::keep_unfinished(std::size_t bytes) {
 }
 
 void Call::refuse_for_memory() {
-  connection_->core().memory.note_given_way();
-  connection_->core().world.observer.reached(base::Mark::call_refused_for_memory);
+  connection_->note_refused_for_memory();
   abort({StatusCode::resource_exhausted, connection_->core().options.no_memory_text});
 }
 
-void Call::count_parked(std::size_t bytes) { connection_->core().memory.change(io::MemoryUse::requests, parked_counted_, bytes); }
+void Call::count_parked(std::size_t bytes) { connection_->memory().change(io::MemoryUse::requests, parked_counted_, bytes); }
 
 void Call::on_overdue(base::Duration patience) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(patience);
@@ -447,21 +459,17 @@ bool Call::may_build(std::size_t bytes, io::MemoryWaiter& builder) {
   ASSERT(stage_ == Stage::open);
   ASSERT(builder_ == nullptr || builder_ == &builder);
   builder_ = &builder;
-  if (connection_->core().memory.may_build(builder, bytes)) return true;
+  if (connection_->memory().may_build(builder, bytes)) return true;
   connection_->core().world.observer.reached(base::Mark::answer_waits_for_memory);
   return false;
 }
 
 void Call::stop_building() {
-  if (builder_ != nullptr) connection_->core().memory.end_building(*std::exchange(builder_, nullptr));
+  if (builder_ != nullptr) connection_->memory().end_building(*std::exchange(builder_, nullptr));
 }
 
 bool Call::has_room(std::size_t queued_bytes_max) const {
-  if (queue_.size() >= queued_bytes_max) return false;
-  io::MemoryLedger& memory = connection_->core().memory;
-  if (queue_.size() < memory.stream_bytes_max()) return true;
-  memory.note_given_way();
-  return false;
+  return queue_.size() < queued_bytes_max && connection_->memory().admits_to_stream(queue_.size());
 }
 
 void Call::send(std::initializer_list<std::string_view> parts) {
@@ -590,7 +598,7 @@ void Call::give_room() {
   if (stage_ != Stage::open || !queue_.empty()) return;
   release_window();
   if (!wants_room_ || MemoryWaiter::is_linked()) return;
-  io::MemoryLedger& memory = connection_->core().memory;
+  io::MemoryLedger& memory = connection_->memory();
   if (memory.stream_bytes_max() == 0) {
     connection_->core().world.observer.reached(base::Mark::stream_waits_for_memory);
     return memory.wait_for_stream(*this);

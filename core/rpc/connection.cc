@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/mark.h"
+#include "core/base/release.h"
 #include "core/rpc/http2_page.h"
 #include "core/rpc/protocol.h"
 #include "core/rpc/server_core.h"
@@ -16,6 +17,12 @@ namespace {
 
 // Frames that a blocked connection may have waiting inside the session: answers without a body, resets, acks.
 constexpr std::size_t kWaitingFramesMax = 10'000;
+constexpr std::size_t kWaitingFramesMin = 256;  // the same when memory is short
+// What the ledger counts for an open stream, and for its headers. The first streams and usual headers are free.
+constexpr std::size_t kExchangeBytes = 2U << 10U;
+constexpr std::size_t kFreeExchanges = 64;
+constexpr std::size_t kFreeHeaderBytes = 2U << 10U;
+constexpr std::size_t kKeptHeaderBytesMax = 6 * kMetadataBytesMax;  // metadata, and five headers that a call keeps apart
 constexpr std::size_t kWriteBytesMin = 16U << 10U;  // about one frame
 constexpr std::size_t kFeedBytes = 4U << 10U;       // of small requests a hundred
 constexpr base::Duration kLingerTime = std::chrono::seconds(1);
@@ -36,6 +43,7 @@ std::uint32_t fault_told_by(const nghttp2_frame& frame) {
 Connection::Connection(ServerCore& core, std::uint64_t number_, std::unique_ptr<io::Stream> stream, Traffic traffic)
     : number(number_),
       core_(core),
+      memory_(&core.memory),
       traffic_(traffic),
       stream_(std::move(stream)),
       unfinished_(core.world, core.memory, core.options),
@@ -59,9 +67,10 @@ void Connection::die() {
   stage_ = Stage::dead;
   core_.world.clock.disarm(*this);
   for (Exchange* call = first_call_; call != nullptr; call = call->next) call->on_gone();
+  for (Exchange* call = first_call_; call != nullptr; call = call->next) memory_->change(io::MemoryUse::requests, call->counted_bytes, 0);
   if (http1_ != nullptr) http1_->on_gone();
   core_.untaken.remove(*this);
-  core_.memory.change(io::MemoryUse::output, kept_bytes_, 0);
+  memory_->change(io::MemoryUse::output, kept_bytes_, 0);
   keep_unfed({});
   ASSERT(queued_bytes_ == 0);
   wake();
@@ -71,9 +80,15 @@ void Connection::wake() { core_.attention.flush_at_end_of_turn(*this); }
 
 // --- input ---
 
+// An HTTP/1 client may send requests far ahead of the responses. They stay in its socket.
+std::size_t Connection::read_bytes_max() const {
+  if (stage_ == Stage::opening) return kFreeHttpBytes;
+  return stage_ == Stage::http1 ? std::min(http1_->read_bytes_max(), core_.input.size()) : core_.input.size();
+}
+
 void Connection::on_readable() {
   if (stage_ == Stage::dead) return;
-  const io::ReadResult result = stream_->read(base::as_writable_bytes(core_.input));
+  const io::ReadResult result = stream_->read(base::as_writable_bytes(core_.input).first(read_bytes_max()));
   if (result.count > 0) {
     note_alive();
     receive(std::string_view(core_.input).substr(0, result.count));
@@ -128,7 +143,18 @@ void Connection::start_http2() {
 void Connection::start_http1() {
   ASSERT(stage_ == Stage::opening);
   stage_ = Stage::http1;
+  count_as_http();
   http1_ = std::make_unique<Http1Session>(core_, *this, *stream_);
+}
+
+// Requires: no request was served yet.
+void Connection::count_as_http() {
+  ASSERT(queued_bytes_ == 0);
+  ASSERT(unfed_counted_ == 0);
+  memory_->give_back(io::MemoryUse::output, kept_bytes_);
+  memory_ = &core_.http_memory;
+  memory_->take(io::MemoryUse::output, kept_bytes_);
+  unfinished_.count_in(*memory_);
 }
 
 // A read may bring thousands of requests. What the turn has no time for waits for the next one, and nothing more is read until then.
@@ -151,7 +177,7 @@ void Connection::feed(std::string_view bytes) {
       return die();
     }
     if (stage_ != Stage::http2) return;
-  } while (!bytes.empty() && !slice.is_over());
+  } while (!bytes.empty() && !slice.is_over() && !has_too_many_frames());
   if (!bytes.empty()) {
     keep_unfed(bytes);
     core_.attention.call_next_turn(*this);
@@ -164,8 +190,8 @@ void Connection::feed(std::string_view bytes) {
 }
 
 void Connection::keep_unfed(std::string_view bytes) {
-  core_.memory.change(io::MemoryUse::requests, unfed_counted_, bytes.size());
-  unfed_ = std::string(bytes);
+  memory_->change(io::MemoryUse::requests, unfed_counted_, bytes.size());
+  std::string(bytes).swap(unfed_);  // an assignment would keep the old buffer
 }
 
 void Connection::on_writable() {
@@ -191,10 +217,10 @@ void Connection::flush() {
 void Connection::flush_http2() {
   ASSERT(!in_session_);
   in_session_ = true;
-  const std::size_t write_bytes = std::min(SessionOutput::kWriteBytes, std::max(core_.memory.stream_bytes_max(), kWriteBytesMin));
+  const std::size_t write_bytes = std::min(SessionOutput::kWriteBytes, std::max(memory_->stream_bytes_max(), kWriteBytesMin));
   const SessionOutput::Flushed flushed = output_.flush(*session_, *stream_, core_.scratch, write_bytes);
   in_session_ = false;
-  count_kept();
+  count_kept(output_.unsent_bytes(), output_.written_bytes());
   switch (flushed) {
     case SessionOutput::Flushed::failed: return die();
     case SessionOutput::Flushed::more:
@@ -209,15 +235,21 @@ void Connection::flush_http2() {
   if (stage_ == Stage::http2 && is_session_over()) begin_closing();
   // A client that does not take its answers is not asked for more requests. One that takes bytes, but opens
   // no window for the streams, has to be read for the window's sake; its new calls are parked instead.
-  const bool is_stuck = output_.is_blocked() && (has_too_much_output() || nghttp2_session_get_outbound_queue_size(session_.get()) > kWaitingFramesMax);
+  const bool is_stuck = output_.is_blocked() && (has_too_much_output() || has_too_many_frames());
   is_reading_paused_ = is_stuck;
   stream_->pause_reading(is_stuck || !unfed_.empty());
   if (!wanting_room_.empty() || (!parked_.empty() && !has_too_much_output())) core_.attention.call_next_turn(*this);
+  if (!output_.is_blocked() && std::exchange(waits_to_feed_, false)) core_.attention.call_next_turn(*this);
+}
+
+bool Connection::has_too_many_frames() const {
+  const std::size_t frames_max = std::clamp(memory_->connection_bytes_max() / kExchangeBytes, kWaitingFramesMin, kWaitingFramesMax);
+  return nghttp2_session_get_outbound_queue_size(session_.get()) > frames_max;
 }
 
 void Connection::flush_http1() {
   const Http1Session::Flushed flushed = http1_->flush();
-  core_.memory.change(io::MemoryUse::output, kept_bytes_, http1_->kept_bytes());
+  count_kept(http1_->unsent_bytes(), http1_->written_bytes());
   switch (flushed) {
     case Http1Session::Flushed::over: return close_gently();
     case Http1Session::Flushed::more: core_.attention.call_next_turn(*this); break;
@@ -256,8 +288,9 @@ void Connection::on_next_turn() {
   }
   unpark_calls();
   if (stage_ != Stage::http2) return wake();
+  waits_to_feed_ = !unfed_.empty() && output_.is_blocked() && has_too_many_frames();
   // Those that wait only for their turn come before what was sent behind them.
-  if (!unfed_.empty() && (parked_.empty() || has_too_much_output())) {
+  if (!unfed_.empty() && !waits_to_feed_ && (parked_.empty() || has_too_much_output())) {
     const std::string bytes = std::exchange(unfed_, {});
     keep_unfed({});
     feed(bytes);
@@ -282,7 +315,7 @@ void Connection::unpark_calls() {
 // When memory is short answers of calls alone count: a client that does not listen to its watchers may well want to go on with its calls.
 bool Connection::has_too_much_output() const {
   return queued_bytes_ + output_.unsent_bytes() > core_.options.output_bytes_max ||
-         queued_for(io::MemoryUse::output) + queued_for(io::MemoryUse::answers) > core_.memory.connection_bytes_max();
+         queued_for(io::MemoryUse::output) + queued_for(io::MemoryUse::answers) > memory_->connection_bytes_max();
 }
 
 bool Connection::makes_requests_wait() const { return has_too_much_output() || (feeding_ != nullptr && feeding_->is_over()); }
@@ -290,21 +323,44 @@ bool Connection::makes_requests_wait() const { return has_too_much_output() || (
 void Connection::note_queued(io::MemoryUse use, std::size_t size) {
   queued_bytes_ += size;
   queued_for_[static_cast<std::size_t>(use)] += size;
-  core_.memory.take(use, size);
+  memory_->take(use, size);
 }
 
 void Connection::note_dequeued(io::MemoryUse use, std::size_t size) {
   ASSERT(size <= queued_for_[static_cast<std::size_t>(use)]);
   queued_bytes_ -= size;
   queued_for_[static_cast<std::size_t>(use)] -= size;
-  core_.memory.give_back(use, size);
+  memory_->give_back(use, size);
+}
+
+void Connection::change_backlog(HttpBacklog& counted, HttpBacklog backlog) {
+  note_dequeued(counted.use, counted.bytes);
+  counted = backlog;
+  note_queued(counted.use, counted.bytes);
+}
+
+void Connection::note_refused_for_memory() {
+  memory_->note_given_way();
+  core_.world.observer.reached(base::Mark::call_refused_for_memory);
+}
+
+HttpResponse Connection::refuse_page_for_memory() {
+  note_refused_for_memory();
+  return http_no_memory(core_.options.no_memory_text);
+}
+
+void Connection::limit_page(const HttpRequest& request, HttpResponse& response) {
+  if (request.method != "GET" || response.body.size() <= kFreeHttpBytes || !memory_->is_full()) return;
+  base::release(response.body);
+  note_refused_for_memory();
+  response = http_refusal(429, "clients hold all memory that HTTP may use; try again");
 }
 
 // After each write.
-void Connection::count_kept() {
-  core_.memory.change(io::MemoryUse::output, kept_bytes_, output_.unsent_bytes());
+void Connection::count_kept(std::size_t unsent_bytes, std::uint64_t written_bytes) {
+  memory_->change(io::MemoryUse::output, kept_bytes_, unsent_bytes);
   if (queued_bytes_ - packing_bytes_ + kept_bytes_ > 0) {
-    core_.untaken.note(*this, output_.written_bytes());
+    core_.untaken.note(*this, written_bytes);
   } else {
     core_.untaken.remove(*this);
   }
@@ -316,7 +372,7 @@ void Connection::on_untaken() {
 }
 
 bool Connection::is_in_the_way() const {
-  const io::MemoryLedger& memory = core_.memory;
+  const io::MemoryLedger& memory = *memory_;
   const bool has_answer = queued_for(io::MemoryUse::answers) > packing_bytes_;
   return (has_answer && (memory.has_waiting_answer() || memory.is_exceeded())) || memory.has_waiting_stream() || memory.is_full();
 }
@@ -412,6 +468,7 @@ void Connection::on_call_begin(std::int32_t stream_id) {
   Call* const call = core_.calls.take().release();
   call->begin(*this, stream_id);
   add(*call);
+  header_bytes_ = 0;
   if (stream_->is_secure() && traffic_ != Traffic::calls) page_request_ = std::make_unique<Http2Request>(core_.options.http, traffic_ == Traffic::all);
 }
 
@@ -420,11 +477,13 @@ void Connection::add(Exchange& call) {
   call.next = nullptr;
   (last_call_ != nullptr ? last_call_->next : first_call_) = &call;
   last_call_ = &call;
+  ++call_count_;
   const int rv = nghttp2_session_set_stream_user_data(session_.get(), call.stream_id(), &call);
   ASSERT(rv == 0);
 }
 
 void Connection::on_call_header(Exchange& call, std::string_view name, std::string_view value) {
+  if (header_bytes_) *header_bytes_ += name.size() + value.size() + sizeof(HttpHeader);
   call.on_header(name, value);
   if (page_request_ != nullptr) page_request_->on_header(name, value);
 }
@@ -434,13 +493,26 @@ void Connection::on_call_header(Exchange& call, std::string_view name, std::stri
 void Connection::on_call_headers_end(std::int32_t stream_id) {
   if (std::unique_ptr<Http2Request> request = std::move(page_request_); request != nullptr && !request->is_for_grpc()) {
     on_call_end(*find(stream_id));
+    if (!has_had_request_) count_as_http();
     add(*new Http2Page(*this, stream_id, std::move(request)));
   }
+  has_had_request_ = true;
+  if (header_bytes_) count_exchange(*find(stream_id));  // not for trailers
   find(stream_id)->on_headers_end();
+}
+
+// A few bytes of HPACK open a stream, or repeat a header of kilobytes.
+void Connection::count_exchange(Exchange& call) {
+  const std::size_t header_bytes = std::min(*std::exchange(header_bytes_, std::nullopt), kKeptHeaderBytesMax);
+  const std::size_t bytes = (call_count_ > kFreeExchanges ? kExchangeBytes : 0) + (header_bytes > kFreeHeaderBytes ? header_bytes : 0);
+  call.lacks_memory = bytes > 0 && !memory_->has_room_for_costly_call();
+  memory_->change(io::MemoryUse::requests, call.counted_bytes, bytes);
 }
 
 void Connection::on_call_end(Exchange& call) {
   call.on_gone();
+  memory_->change(io::MemoryUse::requests, call.counted_bytes, 0);
+  --call_count_;
   (call.previous != nullptr ? call.previous->next : first_call_) = call.next;
   (call.next != nullptr ? call.next->previous : last_call_) = call.previous;
   call.retire();

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,7 +62,14 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   ServerCore& core() { return core_; }
   nghttp2_session& session() { return *session_; }
   io::Stream& stream() { return *stream_; }
+  // The server's ledger for gRPC or the one for HTTP; the first request decides.
+  io::MemoryLedger& memory() const { return *memory_; }
   void wake();  // something is to be sent
+  void note_refused_for_memory();
+  HttpResponse refuse_page_for_memory();  // notes it, and returns the response
+  // Replaces a large response to a GET with status 429 while the ledger is full: unlike a Range, a page cannot wait for memory.
+  void limit_page(const HttpRequest& request, HttpResponse& response);
+  void change_backlog(HttpBacklog& counted, HttpBacklog backlog);
   void note_queued(io::MemoryUse use, std::size_t size);
   void note_dequeued(io::MemoryUse use, std::size_t size);
   void note_packing(std::size_t size) { packing_bytes_ += size; }  // of what is queued
@@ -116,11 +124,16 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   void note_alive();
   void check_keepalive();
   std::size_t queued_for(io::MemoryUse use) const { return queued_for_[static_cast<std::size_t>(use)]; }
-  void count_kept();
+  void count_kept(std::size_t unsent_bytes, std::uint64_t written_bytes);
+  void count_as_http();
+  void count_exchange(Exchange& call);
+  bool has_too_many_frames() const;
+  std::size_t read_bytes_max() const;
   bool is_in_the_way() const override;
   void on_untaken() override;
 
   ServerCore& core_;
+  io::MemoryLedger* memory_;
   const Traffic traffic_;
   std::unique_ptr<io::Stream> stream_;
   Stage stage_ = Stage::opening;
@@ -128,6 +141,7 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   bool in_session_ = false;  // inside nghttp2: it must not be destroyed or entered again
   std::string unfed_;        // HTTP/2: what was read, and waits for the next turn
   std::size_t unfed_counted_ = 0;  // of it, what the ledger knows
+  bool waits_to_feed_ = false;     // until the client has read the frames that wait for it
   const io::Slice* feeding_ = nullptr;  // while something is fed
 
   std::unique_ptr<Http1Session> http1_;
@@ -137,11 +151,14 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   bool goes_on_writing_ = false;  // on the next turn
   Exchange* first_call_ = nullptr;  // ordered by stream id, which is the order of opening
   Exchange* last_call_ = nullptr;
+  std::size_t call_count_ = 0;
+  bool has_had_request_ = false;
+  std::optional<std::size_t> header_bytes_;  // of the request whose headers are being read
   std::unique_ptr<Http2Request> page_request_;  // what the headers that are being read ask for, unless they are those of a call
   std::size_t queued_bytes_ = 0;  // in the queues of all calls
   std::array<std::size_t, io::kMemoryUseCount> queued_for_{};  // of them, by use
   std::size_t packing_bytes_ = 0;  // likewise, of answers that are being compressed
-  std::size_t kept_bytes_ = 0;     // as the ledger has it: what the stream did not take, or the HTTP/1 session keeps
+  std::size_t kept_bytes_ = 0;     // as the ledger has it: what the stream did not take
   std::vector<std::int32_t> new_deadlines_;
   std::vector<std::int32_t> wanting_room_;
   std::vector<std::int32_t> parked_;

@@ -10,8 +10,6 @@
 
 namespace rpc {
 
-inline constexpr std::size_t kLargeAnswerBytes = 64U << 10U;  // to the memory ledger
-
 class Exchange {
  public:
   virtual std::int32_t stream_id() const = 0;
@@ -42,6 +40,9 @@ class Exchange {
   // Neighbours among the open streams of the connection, in the order of stream ids.
   Exchange* next = nullptr;
   Exchange* previous = nullptr;
+  // Both are set by the connection before the first on_headers_end().
+  std::size_t counted_bytes = 0;  // what the ledger counts for the exchange itself and its headers
+  bool lacks_memory = false;      // it must refuse the request
 
  protected:
   ~Exchange() = default;

@@ -104,6 +104,14 @@ HttpResponse http_refusal(int status, std::string_view why) {
   return http_error(status, std::to_string(status) + " " + std::string(http_reason(status)) + ": " + std::string(why));
 }
 
+HttpResponse http_no_memory(std::string_view text) {
+  HttpResponse response;
+  response.status = 429;
+  response.content_type = "application/json";
+  response.body = R"({"code":8,"message":")" + std::string(text) + R"("})";
+  return response;
+}
+
 HttpResponse http_not_found() { return http_error(404, "404 page not found"); }
 
 HttpResponse http_method_not_allowed(std::string_view allowed) {

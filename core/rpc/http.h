@@ -61,25 +61,48 @@ class HttpTunnel {
  public:
   virtual void on_bytes(std::string_view bytes) = 0;
   virtual void on_end() = 0;  // the client says nothing more, and may still listen
+  // What it keeps of a message that is not complete. The server counts this as an unfinished request.
+  virtual std::size_t unfinished_bytes() const = 0;
+  // There is no memory for that message, or the client has stalled in it. The tunnel must end the call.
+  virtual void on_message_refused() = 0;
 
  protected:
   ~HttpTunnel() = default;
 };
 
+struct HttpBacklog {
+  io::MemoryUse use = io::MemoryUse::output;
+  std::size_t bytes = 0;
+};
+
+// A request of up to this size is part of what any connection costs. No transport refuses it for memory, so health checks keep working.
+inline constexpr std::size_t kFreeHttpBytes = 4U << 10U;
+
 // Owned by the server and gone, with its request, after the answer or after on_cancelled().
 class HttpCall {
  public:
   virtual const HttpRequest& request() const = 0;
+  // Moves the body out of request(). From then on the handler counts it in memory().
+  virtual std::string take_body() = 0;
   virtual void respond(HttpResponse response) = 0;  // once
 
   // Instead of respond(), for an answer whose length nobody knows yet: its head, whose body is empty, then parts, and the end. Requires: not HEAD.
   virtual void begin(HttpResponse head) = 0;
   virtual void send(std::string_view part) = 0;
   virtual void end() = 0;
+  // The next `size` bytes are one part for the client, in however many calls of send() they come. Requires: `size` is not 0.
+  virtual void begin_part(std::size_t size) = 0;
+  // Whether the client receives each part as a message of its own, so that parts need no separator.
+  virtual bool delimits_parts() const { return false; }
   // Of these parts, what the client has not taken.
   virtual std::size_t queued_bytes() const = 0;
   // on_room() follows, once, on a later turn, when that is nothing.
   virtual void want_room(HttpRoom& waiting) = 0;
+
+  // The ledger of this call's connection.
+  virtual io::MemoryLedger& memory() = 0;
+  // What the handler holds for the client and has not sent yet. It counts as unread output of the connection until the call ends.
+  virtual void set_backlog(HttpBacklog backlog) = 0;
 
   // Instead of both: these headers say that the protocol changes. Then send() sends bytes as they are, end() ends the connection, and `tunnel`
   // hears what the client says. False, and nothing has happened: this version of HTTP does not have that. Requires: on_cancel() was called.
@@ -126,6 +149,8 @@ class HttpAccess {
 std::string_view http_reason(int status);
 // What the client is told whose request breaks a rule.
 HttpResponse http_refusal(int status, std::string_view why);
+// Status 429, with the gRPC status RESOURCE_EXHAUSTED in JSON. Requires: `text` needs no escapes.
+HttpResponse http_no_memory(std::string_view text);
 // What `%2F` and the like stand for; nullopt for what is no escape.
 std::optional<std::string> decode_escapes(std::string_view text, bool plus_is_space);
 

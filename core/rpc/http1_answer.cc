@@ -25,8 +25,16 @@ void append_http1(std::string& out, const HttpResponse& response, Http1Form form
 // Without lengths the end of the connection ends the body.
 void append_part(std::string& out, std::string_view part, Http1Form form) {
   if (part.empty()) return;  // that would be the end
-  if (form.is_1_1) out.append(base::hex(part.size())).append("\r\n");
+  append_part_begin(out, part.size(), form);
   out.append(part);
+  append_part_end(out, form);
+}
+
+void append_part_begin(std::string& out, std::size_t size, Http1Form form) {
+  if (form.is_1_1) out.append(base::hex(size)).append("\r\n");
+}
+
+void append_part_end(std::string& out, Http1Form form) {
   if (form.is_1_1) out.append("\r\n");
 }
 

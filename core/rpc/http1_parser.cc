@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/release.h"
 #include "core/rpc/http_syntax.h"
 
 namespace rpc {
@@ -47,13 +48,19 @@ void Http1Parser::reset() {
   head_bytes_ = 0;
   header_count_ = 0;
   waits_for_continue_ = false;
-  request_ = {};
+  discard();
+}
+
+// An assignment alone would keep the buffers.
+void Http1Parser::discard() {
+  const HttpRequest freed = std::exchange(request_, {});
+  base::release(line_);
 }
 
 void Http1Parser::refuse(int status, std::string_view why) {
   stage_ = Stage::refused;
   refusal_ = http_refusal(status, why);
-  request_ = {};
+  discard();
 }
 
 bool Http1Parser::take_continue() {

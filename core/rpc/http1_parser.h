@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/rpc/http.h"
 
@@ -37,6 +38,14 @@ class Http1Parser {
 
   // True once for a client that sends its body when it is told to (Expect: 100-continue).
   bool take_continue();
+
+  // About what the request holds in memory so far.
+  std::size_t held_bytes() const { return head_bytes_ + header_count_ * sizeof(HttpHeader) + request_.body.capacity(); }
+  // How much of the body, or of its current chunk, is still to come.
+  std::size_t body_bytes_left() const { return static_cast<std::size_t>(body_left_); }
+  std::string take_body() { return std::exchange(request_.body, {}); }
+  // Frees what has come of the request.
+  void discard();
 
   // For the next request. Requires: done.
   void reset();

@@ -1,5 +1,6 @@
 #include "core/rpc/http1_session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -27,8 +28,14 @@ Http1Session::~Http1Session() { ASSERT(!is_serving_); }
 
 void Http1Session::receive(std::string_view bytes) {
   if (is_over_) return;
+  const bool waits_for_turn = !input_.empty();  // read in the same turn, before the reading was paused
   input_.append(bytes);
-  serve();
+  if (!waits_for_turn) serve();
+  count_request(true);
+}
+
+std::size_t Http1Session::read_bytes_max() const {
+  return kFreeHttpBytes + (tunnel_ != nullptr ? tunnel_->unfinished_bytes() : parser_.body_bytes_left());
 }
 
 void Http1Session::on_end() {
@@ -36,12 +43,15 @@ void Http1Session::on_end() {
   serve();
 }
 
-bool Http1Session::may_serve() const { return !is_serving_ && !is_over_ && !input_.empty() && output_.size() <= kOutputBytesMax; }
+bool Http1Session::may_serve() const {
+  return !is_serving_ && !is_over_ && !input_.empty() && output_.size() <= std::min(kOutputBytesMax, connection_.memory().stream_bytes_max());
+}
 
 void Http1Session::serve() {
   if (tunnel_ != nullptr) return pass_on();
   std::string_view rest = input_;
   for (int count = 0; count < kRequestsPerTurn && may_serve() && !rest.empty(); ++count) {
+    if (count > 0 && core_.world.loop.budget().is_spent()) break;  // many connections may have requests in this turn
     parser_.feed(rest);
     if (parser_.is_refused()) {
       refuse(parser_.refusal());
@@ -70,6 +80,7 @@ void Http1Session::pass_on() {
   }
   input_.erase(0, passed);
   if (tunnel_ == nullptr) return base::release(input_);  // nobody wants the rest
+  if (input_.empty()) base::release(input_);
   if (is_ended_ && input_.empty() && !std::exchange(is_end_told_, true)) tunnel_->on_end();
 }
 
@@ -78,6 +89,7 @@ void Http1Session::dispatch() {
   is_serving_ = true;
   waiting_ = nullptr;
   does_end_with_client_ = false;
+  core_.world.loop.budget().pay(io::Work::call_begun);
   core_.pages.serve(*this, core_.options.http_access, common_headers_);
   ASSERT(!is_serving_ || waiting_ != nullptr);
 }
@@ -87,8 +99,54 @@ void Http1Session::on_gone() {
   room_ = nullptr;
   tunnel_ = nullptr;
   in_parts_.reset();
+  set_backlog({});
+  connection_.unfinished().remove(*this);
   if (!std::exchange(is_serving_, false)) return;
   std::exchange(waiting_, nullptr)->on_cancelled();
+}
+
+// --- memory -----------------------------------------------------------------------------------------
+
+io::MemoryLedger& Http1Session::memory() { return connection_.memory(); }
+
+void Http1Session::set_backlog(HttpBacklog backlog) { connection_.change_backlog(backlog_, backlog); }
+
+std::string Http1Session::take_body() {
+  ASSERT(is_serving_);
+  connection_.unfinished().remove(*this);  // the next flush counts the rest of the request
+  connection_.wake();
+  return parser_.take_body();
+}
+
+// Whether a request, or a message of the tunnel, is incomplete.
+bool Http1Session::is_receiving() const {
+  return tunnel_ != nullptr ? tunnel_->unfinished_bytes() > 0 : !is_serving_ && !is_over_ && !parser_.is_idle();
+}
+
+// Requires: not inside serve().
+void Http1Session::count_request(bool has_progressed) {
+  UnfinishedRequests& unfinished = connection_.unfinished();
+  if (is_over_ && !is_serving_) {
+    parser_.discard();
+    base::release(input_);
+    return unfinished.remove(*this);
+  }
+  const std::size_t bytes = input_.size() + parser_.held_bytes() + (tunnel_ != nullptr ? tunnel_->unfinished_bytes() : 0);
+  if (bytes <= kFreeHttpBytes) return unfinished.remove(*this);
+  if (bytes == noted_bytes() && !has_progressed) return;
+  if (bytes <= noted_bytes() || !is_receiving() || memory().has_room_for_request(noted_bytes(), bytes)) {
+    unfinished.note(*this, bytes);  // true, since it is the only one of its connection
+    return;
+  }
+  const HttpResponse refusal = connection_.refuse_page_for_memory();
+  tunnel_ != nullptr ? tunnel_->on_message_refused() : refuse(refusal);
+  ASSERT(is_over_);
+  count_request(false);
+}
+
+void Http1Session::on_overdue(base::Duration /*timeout*/) {
+  tunnel_ != nullptr ? tunnel_->on_message_refused() : refuse(http_error(408, "408 Request Timeout"));
+  connection_.wake();
 }
 
 // --- output -----------------------------------------------------------------------------------------
@@ -101,6 +159,7 @@ void Http1Session::on_next_turn() {
 void Http1Session::respond(HttpResponse response) {
   ASSERT(is_serving_);
   ASSERT(!in_parts_);
+  connection_.limit_page(parser_.request(), response);
   response.headers.insert(response.headers.begin(), common_headers_.begin(), common_headers_.end());
   answer(response, parser_.keeps_alive() && !is_draining_);
   end_request();
@@ -112,6 +171,7 @@ void Http1Session::end_request() {
   room_ = nullptr;
   tunnel_ = nullptr;
   in_parts_.reset();
+  set_backlog({});
   parser_.reset();
   ++request_number_;
   connection_.wake();
@@ -141,12 +201,29 @@ bool Http1Session::upgrade(const std::vector<HttpHeader>& headers, HttpTunnel& t
 
 void Http1Session::send(std::string_view part) {
   ASSERT(in_parts_ || tunnel_ != nullptr);
-  tunnel_ != nullptr ? static_cast<void>(output_.append(part)) : append_part(output_, part, *in_parts_);
+  if (tunnel_ != nullptr) {
+    output_.append(part);
+  } else if (part_bytes_left_ == 0) {
+    append_part(output_, part, *in_parts_);
+  } else {
+    ASSERT(part.size() <= part_bytes_left_);
+    output_.append(part);
+    part_bytes_left_ -= part.size();
+    if (part_bytes_left_ == 0) append_part_end(output_, *in_parts_);
+  }
   connection_.wake();
+}
+
+void Http1Session::begin_part(std::size_t size) {
+  ASSERT(in_parts_);
+  ASSERT(part_bytes_left_ == 0);
+  part_bytes_left_ = size;
+  append_part_begin(output_, size, *in_parts_);
 }
 
 void Http1Session::end() {
   ASSERT(in_parts_ || tunnel_ != nullptr);
+  ASSERT(part_bytes_left_ == 0);
   if (in_parts_) append_last_part(output_, *in_parts_);
   is_over_ = !in_parts_ || !in_parts_->stays_open || is_draining_;
   end_request();
@@ -178,16 +255,18 @@ void Http1Session::drain() {
 }
 
 Http1Session::Flushed Http1Session::flush() {
+  count_request(false);
   if (!output_.empty()) {
     const std::size_t count = stream_.write(base::as_bytes(output_));
     if (count > 0) since_ = core_.world.clock.now();
+    written_bytes_ += count;
     output_.erase(0, count);
     if (output_.empty()) base::release(output_);
   }
   note_phase();
   const bool is_blocked = !output_.empty();
+  stream_.pause_reading(is_blocked || !input_.empty());
   if (!is_blocked && room_ != nullptr) return Flushed::more;
-  stream_.pause_reading(is_blocked || (is_serving_ && !input_.empty()));
   if (!is_blocked && tunnel_ != nullptr && !input_.empty()) return Flushed::more;
   if (is_blocked || is_serving_) return Flushed::waiting;
   if (is_over_ || (is_ended_ && input_.empty())) return Flushed::over;

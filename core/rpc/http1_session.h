@@ -18,6 +18,7 @@
 #include "core/base/time.h"
 #include "core/rpc/http1_answer.h"
 #include "core/rpc/http1_parser.h"
+#include "core/rpc/unfinished.h"
 #include "io/network.h"
 
 namespace rpc {
@@ -25,7 +26,7 @@ namespace rpc {
 class Connection;
 struct ServerCore;
 
-class Http1Session final : private HttpCall {
+class Http1Session final : private HttpCall, private UnfinishedRequest {
  public:
   Http1Session(ServerCore& core, Connection& connection, io::Stream& stream);
   Http1Session(const Http1Session&) = delete;
@@ -42,8 +43,10 @@ class Http1Session final : private HttpCall {
   // Writes what there is to say. `more`: wants on_next_turn(). `over`: all has been said.
   enum class Flushed : std::uint8_t { waiting, more, over };
   Flushed flush();
-  // In memory: what has come and is not served, and what the client has not taken.
-  std::size_t kept_bytes() const { return input_.size() + parser_.request().body.size() + output_.size(); }
+  std::size_t unsent_bytes() const { return output_.size(); }
+  std::uint64_t written_bytes() const { return written_bytes_; }
+  // What the next read should take at most: little more than the current request needs.
+  std::size_t read_bytes_max() const;
   // When on_deadline() is to be called, unless something happens first.
   std::optional<base::Instant> deadline() const;
   // False: there is nothing to say, and the connection may as well be gone.
@@ -53,10 +56,14 @@ class Http1Session final : private HttpCall {
   enum class Phase : std::uint8_t { idle, head, body, serving, answering };
 
   const HttpRequest& request() const override { return parser_.request(); }
+  std::string take_body() override;
   void respond(HttpResponse response) override;
   void begin(HttpResponse head) override;
   void send(std::string_view part) override;
   void end() override;
+  void begin_part(std::size_t size) override;
+  io::MemoryLedger& memory() override;
+  void set_backlog(HttpBacklog backlog) override;
   std::size_t queued_bytes() const override { return output_.size(); }
   void want_room(HttpRoom& waiting) override;
   bool upgrade(const std::vector<HttpHeader>& headers, HttpTunnel& tunnel) override;
@@ -74,6 +81,10 @@ class Http1Session final : private HttpCall {
   void answer(const HttpResponse& response, bool stays_open);
   void end_request();
   void refuse(const HttpResponse& why);
+  void count_request(bool has_progressed);
+  bool is_receiving() const;
+  bool is_held_back() const override { return !is_receiving() || !output_.empty(); }
+  void on_overdue(base::Duration timeout) override;
   void note_phase();
   Phase phase() const;
 
@@ -83,6 +94,9 @@ class Http1Session final : private HttpCall {
   Http1Parser parser_;
   std::string input_;   // not parsed yet
   std::string output_;  // not written yet
+  std::uint64_t written_bytes_ = 0;
+  std::size_t part_bytes_left_ = 0;  // after begin_part()
+  HttpBacklog backlog_;
   bool is_serving_ = false;
   std::vector<HttpHeader> common_headers_;  // of the answer, whoever gives it
   CallCancelled* waiting_ = nullptr;  // the handler that keeps the call

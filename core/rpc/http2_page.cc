@@ -32,7 +32,8 @@ void Http2Page::on_headers_end() {
   if (stage_ != Stage::begun) return;
   stage_ = Stage::body;
   request_->on_headers_end();
-  if (request_->refusal()) answer(*request_->refusal());
+  if (request_->refusal()) return answer(*request_->refusal());
+  if (lacks_memory) answer(connection_.refuse_page_for_memory());
 }
 
 // No body is held back: it is bounded, so the window is opened again at once.
@@ -63,7 +64,12 @@ void Http2Page::mind_request() {
 
 bool Http2Page::keep() {
   UnfinishedRequests& unfinished = connection_.unfinished();
-  if (unfinished.note(*this, kPageBytes + request_->size())) return true;
+  const std::size_t bytes = kPageBytes + request_->size();
+  if (bytes > std::max(kFreeHttpBytes, noted_bytes()) && !memory().has_room_for_request(noted_bytes(), bytes)) {
+    answer(connection_.refuse_page_for_memory());
+    return false;
+  }
+  if (unfinished.note(*this, bytes)) return true;
   answer(
       http_refusal(503, "the unfinished requests of this connection hold more than " + std::to_string(unfinished.bytes_max()) + " bytes"));
   return false;
@@ -82,6 +88,17 @@ void Http2Page::serve() {
   ASSERT(stage_ != Stage::serving || waiting_ != nullptr);  // a kept call needs somebody to tell
 }
 
+std::string Http2Page::take_body() {
+  ASSERT(stage_ == Stage::serving);
+  std::string body = request_->take_body();
+  connection_.unfinished().note(*this, kPageBytes + request_->size());
+  return body;
+}
+
+io::MemoryLedger& Http2Page::memory() { return connection_.memory(); }
+
+void Http2Page::set_backlog(HttpBacklog backlog) { connection_.change_backlog(backlog_, backlog); }
+
 void Http2Page::unpark() {
   if (stage_ == Stage::parked) serve();
 }
@@ -90,7 +107,8 @@ void Http2Page::on_gone() {
   stage_ = Stage::gone;
   connection_.core().world.clock.disarm(*this);
   connection_.unfinished().remove(*this);
-  connection_.note_dequeued(use_, body_.size() - taken_);
+  connection_.note_dequeued(io::MemoryUse::output, body_.size() - taken_);
+  set_backlog({});
   taken_ = 0;
   base::release(body_);
   room_ = nullptr;
@@ -114,6 +132,8 @@ void Http2Page::on_timer() {
 
 void Http2Page::respond(HttpResponse response) {
   ASSERT(stage_ == Stage::serving);
+  set_backlog({});
+  connection_.limit_page(request_->request(), response);
   response.headers.insert(response.headers.begin(), common_headers_.begin(), common_headers_.end());
   answer(std::move(response));
 }
@@ -126,8 +146,7 @@ void Http2Page::answer(HttpResponse response) {
   submit(response, false, has_body);
   if (has_body) {
     body_ = std::move(response.body);
-    if (body_.size() > kLargeAnswerBytes) use_ = io::MemoryUse::answers;
-    connection_.note_queued(use_, body_.size());
+    connection_.note_queued(io::MemoryUse::output, body_.size());
   }
   request_.reset();
   connection_.wake();
@@ -163,8 +182,9 @@ void Http2Page::begin(HttpResponse head) {
 
 void Http2Page::send(std::string_view part) {
   ASSERT(stage_ == Stage::sending);
+  if (taken_ > body_.size() / 2) body_.erase(0, std::exchange(taken_, 0));  // a client may never catch up
   body_.append(part);
-  connection_.note_queued(use_, part.size());
+  connection_.note_queued(io::MemoryUse::output, part.size());
   nghttp2_session_resume_data(&connection_.session(), stream_id_);  // refused when nothing was deferred: fine
   connection_.wake();
 }
@@ -174,6 +194,7 @@ void Http2Page::end() {
   stage_ = Stage::answered;
   waiting_ = nullptr;
   room_ = nullptr;
+  set_backlog({});
   request_.reset();
   nghttp2_session_resume_data(&connection_.session(), stream_id_);
   connection_.wake();
@@ -203,9 +224,9 @@ std::string_view Http2Page::front(std::size_t length) const { return std::string
 
 void Http2Page::pop(std::size_t length) {
   taken_ += length;
-  connection_.note_dequeued(use_, length);
+  connection_.note_dequeued(io::MemoryUse::output, length);
   if (stage_ != Stage::sending || taken_ < body_.size()) return;
-  body_.clear();
+  base::release(body_);
   taken_ = 0;
   if (room_ != nullptr) connection_.ask_room(*this);
 }

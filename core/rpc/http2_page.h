@@ -56,10 +56,14 @@ class Http2Page final : public Exchange, private HttpCall, private UnfinishedReq
 
   // HttpCall
   const HttpRequest& request() const override { return request_->request(); }
+  std::string take_body() override;
   void respond(HttpResponse response) override;
   void begin(HttpResponse head) override;
   void send(std::string_view part) override;
   void end() override;
+  void begin_part(std::size_t) override {}
+  io::MemoryLedger& memory() override;
+  void set_backlog(HttpBacklog backlog) override;
   std::size_t queued_bytes() const override { return body_.size() - taken_; }
   void want_room(HttpRoom& waiting) override;
   bool upgrade(const std::vector<HttpHeader>&, HttpTunnel&) override { return false; }
@@ -82,12 +86,12 @@ class Http2Page final : public Exchange, private HttpCall, private UnfinishedReq
   Stage stage_ = Stage::begun;
   std::unique_ptr<Http2Request> request_;  // until it is answered
   bool half_closed_ = false;
-  std::vector<HttpHeader> common_headers_;     // of the answer, whoever gives it
-  CallCancelled* waiting_ = nullptr;           // the handler that keeps the call
-  HttpRoom* room_ = nullptr;                   // likewise, while it waits for the client to take what there is
-  std::string body_;                           // of the answer
-  std::size_t taken_ = 0;                      // of it, by the session
-  io::MemoryUse use_ = io::MemoryUse::output;  // of the rest
+  std::vector<HttpHeader> common_headers_;  // of the answer, whoever gives it
+  CallCancelled* waiting_ = nullptr;        // the handler that keeps the call
+  HttpRoom* room_ = nullptr;                // likewise, while it waits for the client to take what there is
+  std::string body_;                        // of the answer
+  std::size_t taken_ = 0;                   // of it, by the session
+  HttpBacklog backlog_;
 };
 
 }  // namespace rpc

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/rpc/http.h"
 
@@ -34,6 +35,7 @@ class Http2Request {
   // True once for a client that sends its body when it is told to (Expect: 100-continue).
   bool take_continue();
   std::size_t size() const { return head_bytes_ + request_.body.size(); }
+  std::string take_body() { return std::exchange(request_.body, {}); }
 
  private:
   void on_pseudo_header(std::string_view name, std::string_view value);

@@ -364,7 +364,7 @@ TEST_CASE("a server that drains lets requests end, and one that is destroyed can
 
 TEST_CASE("what requests and answers hold is counted, and given back") {
   SecureCluster cluster;
-  const io::MemoryLedger& memory = cluster.memory;
+  const io::MemoryLedger& memory = cluster.http_memory;
   PageClient client(cluster);
   client.open_window(0, 10'000'000);
   client.begin(1, page_headers("PUT", "/keep"));
@@ -375,7 +375,7 @@ TEST_CASE("what requests and answers hold is counted, and given back") {
   CHECK_GT(memory.held(io::MemoryUse::requests), 10'000);
   client.get(3, "/large?size=1000000");
   REQUIRE(cluster.until([&] { return client.body_size(3) == 65'535; }));
-  CHECK_EQ(memory.held(io::MemoryUse::answers), 1'000'000 - 65'535);
+  CHECK_EQ(memory.held(io::MemoryUse::output), 1'000'000 - 65'535);
   cluster.page_keeper.answer_all();
   client.answer(1);
   CHECK_EQ(memory.held(io::MemoryUse::requests), 0);

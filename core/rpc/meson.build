@@ -10,6 +10,6 @@ rpc_dep = declare_dependency(link_with: rpc_lib, include_directories: root_inc, 
 
 test('rpc', executable('rpc_test', 'client_test.cc', 'encoding_test.cc', 'gzip_test.cc', 'http1_parser_test.cc', 'http1_server_test.cc', 'http2_server_test.cc',
   'keepalive_test.cc', 'message_reader_test.cc', 'overheard_test.cc', 'ping_policy_test.cc', 'robustness_test.cc',
-  'memory_test.cc', 'server_test.cc', 'successor_test.cc', 'unfinished_test.cc', 'web_socket_test.cc', 'wire_forms_test.cc',
+  'http_memory_test.cc', 'memory_test.cc', 'server_test.cc', 'successor_test.cc', 'unfinished_test.cc', 'web_socket_test.cc', 'wire_forms_test.cc',
   implicit_include_directories: false,
   dependencies: [rpc_dep, io_sim_dep, test_dep]))

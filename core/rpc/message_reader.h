@@ -4,6 +4,7 @@
 // "Length-Prefixed-Message"). The length is judged before anything of the message is kept.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -42,7 +43,7 @@ class MessageReader {
   // No message has begun: the stream may end here.
   bool at_boundary() const { return prefix_size_ == 0; }
   // What is kept of a message that is not whole.
-  std::size_t held_bytes() const { return body_taken_ ? 0 : body_.capacity(); }
+  std::size_t held_bytes() const { return body_taken_ || body_.empty() ? 0 : std::min(body_.capacity(), body_size_); }
   // As new, keeping buffers of ordinary size.
   void reset(std::size_t size_max);
 

@@ -29,6 +29,8 @@ ServerOptions completed(ServerOptions options) {
   return options;
 }
 
+constexpr std::uint64_t kOwnHttpMemoryBytes = 16U << 20U;
+
 }  // namespace
 
 Status too_large_to_send(std::size_t size) {
@@ -42,7 +44,9 @@ class Server::Impl final : public Attention {
       : core_{world, completed(std::move(options)), *this, {}, {}, {}, make_server_callbacks(), make_server_option(), std::string(kServerReadBytes, '\0'), {},
               Packing(world.loop, world.random.witness())},
         flush_hook_(*this),
-        next_turn_hook_(*this) {}
+        next_turn_hook_(*this) {
+    core_.own_http_memory.set_bound(kOwnHttpMemoryBytes);
+  }
 
   ~Impl() {
     ASSERT(!is_busy_);
@@ -91,7 +95,7 @@ class Server::Impl final : public Attention {
   }
 
   std::size_t connection_count() const { return connections_.size(); }
-  const io::MemoryLedger& memory() const { return core_.memory; }
+  const ServerCore& core() const { return core_; }
 
   void flush_at_end_of_turn(Connection& connection) override {
     if (is_ending_ || connection.is_dirty) return;
@@ -215,7 +219,9 @@ StreamHandler* Server::find_stream(std::string_view path) const {
 base::Result<io::Address> Server::listen(const io::Address& address, Traffic traffic) { return impl_->listen(address, traffic); }
 void Server::drain(io::Completion& done) { impl_->drain(done); }
 std::size_t Server::connection_count() const { return impl_->connection_count(); }
-const io::MemoryLedger& Server::memory() const { return impl_->memory(); }
+const io::MemoryLedger& Server::memory() const { return impl_->core().memory; }
+const io::MemoryLedger& Server::http_memory() const { return impl_->core().http_memory; }
+const ServerOptions& Server::options() const { return impl_->core().options; }
 void Server::each_call(const std::function<void(std::string_view path, const CallCounts& counts)>& visit) const { impl_->each_call(visit); }
 CallCounts* Server::counts_of(std::string_view path) const {
   const Route* const route = impl_->find(path);

@@ -133,6 +133,8 @@ class StreamHandler {
 // Of one message; what grpc-go sends at most, and clients can receive.
 inline constexpr std::size_t kSendBytesMax = 2147483647;
 Status too_large_to_send(std::size_t size);
+// A larger response counts as io::MemoryUse::answers.
+inline constexpr std::size_t kLargeAnswerBytes = 64U << 10U;
 
 // What a sender may have under way before the receiver has taken it.
 inline constexpr std::size_t kStreamWindowBytes = 1U << 20U;
@@ -165,6 +167,8 @@ struct ServerOptions {
   std::size_t unfinished_bytes_max = 64U << 20U;
   base::Duration request_timeout = std::chrono::seconds(30);     // for the next part of such a request: DEADLINE_EXCEEDED
   io::MemoryLedger* memory = nullptr;              // where the server counts what it holds for clients; null: in one of its own, without a bound
+  // The same for HTTP/1 connections, and for HTTP/2 connections that begin with a page: they cannot use up what gRPC clients may have.
+  io::MemoryLedger* http_memory = nullptr;         // null: one of the server's own, with a bound of 16 MiB
   std::string no_memory_text = "grpc: the server has no memory for further calls";  // to whom it refuses for that: RESOURCE_EXHAUSTED
   base::Duration take_timeout = std::chrono::seconds(30);        // for a client to take some of what it is sent, while others wait for the memory
   // A zero means "not set", as it does for grpc-go: five minutes for the first, two hours and 20 s for the two others.
@@ -217,6 +221,8 @@ class Server {
   std::size_t connection_count() const;
   // What it holds for clients.
   const io::MemoryLedger& memory() const;
+  const io::MemoryLedger& http_memory() const;
+  const ServerOptions& options() const;
   // Each path with its counts, in order.
   void each_call(const std::function<void(std::string_view path, const CallCounts& counts)>& visit) const;
   // Of one path, for who asks its handler in another way, as long as the server is there; null: nobody serves it.

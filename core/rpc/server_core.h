@@ -43,6 +43,8 @@ struct ServerCore {
   Leavings leavings{world.loop};
   io::MemoryLedger own_memory{world.loop};  // for who was given none
   io::MemoryLedger& memory = options.memory != nullptr ? *options.memory : own_memory;
+  io::MemoryLedger own_http_memory{world.loop};
+  io::MemoryLedger& http_memory = options.http_memory != nullptr ? *options.http_memory : own_http_memory;
   UntakenOutputs untaken{world.clock, options.take_timeout};
 };
 

@@ -237,6 +237,7 @@ struct Cluster {
   explicit Cluster(ServerOptions options = {}, std::uint64_t seed = 1, bool is_secure = false)
       : sim(seed), server_node(sim.add_node("server")), client_node(sim.add_node("client")) {
     if (options.memory == nullptr) options.memory = &memory;
+    if (options.http_memory == nullptr) options.http_memory = &http_memory;
     io::Network& network = is_secure ? secure_network : server_node.world().network;
     server = std::make_unique<Server>(io::with_network(server_node.world(), network), options);
     server->add_unary("/test.Echo/Unary", echo);
@@ -258,6 +259,7 @@ struct Cluster {
     channels.clear();
     server.reset();
     CHECK_EQ(memory.held(), 0);
+    CHECK_EQ(http_memory.held(), 0);
   }
 
   Channel& dial(TestListener* listener = nullptr, ChannelOptions options = {}) {
@@ -278,6 +280,7 @@ struct Cluster {
   io::sim::Node& client_node;
   SecureNetwork secure_network{server_node.world().network};
   io::MemoryLedger memory{server_node.world().loop};
+  io::MemoryLedger http_memory{server_node.world().loop};
   TestUnary echo{[](UnaryCall& call, std::string_view request) { call.respond(request); }};
   TestUnary failing{[](UnaryCall& call, std::string_view request) { call.fail({StatusCode::failed_precondition, std::string(request)}); }};
   TestUnary large{[](UnaryCall& call, std::string_view request) { call.respond(std::string(std::stoul(std::string(request)), 'x')); }};

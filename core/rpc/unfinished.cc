@@ -10,7 +10,7 @@ bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   request.bytes_ = bytes;
   request.last_part_ = clock_.now();
   bytes_ += bytes;
-  memory_.take(io::MemoryUse::requests, bytes);
+  memory_->take(io::MemoryUse::requests, bytes);
   requests_.push_back(request);
   if (!is_armed()) clock_.arm(*this, request.last_part_ + patience_ / kHaste);
   return bytes_ <= bytes_max() || bytes_ == request.bytes_;
@@ -19,7 +19,7 @@ bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
 void UnfinishedRequests::take_out(UnfinishedRequest& request) {
   ASSERT(request.bytes_ <= bytes_);
   bytes_ -= request.bytes_;
-  memory_.give_back(io::MemoryUse::requests, request.bytes_);
+  memory_->give_back(io::MemoryUse::requests, request.bytes_);
   request.unlink();
 }
 
@@ -36,7 +36,7 @@ void UnfinishedRequests::on_timer() {
       note(request, request.bytes_);  // it has all its time again
     } else {
       take_out(request);
-      if (patience < patience_) memory_.note_given_way();
+      if (patience < patience_) memory_->note_given_way();
       request.on_overdue(patience);
     }
   }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "core/base/assert.h"
 #include "core/base/intrusive_list.h"
 #include "core/base/time.h"
 #include "core/rpc/server.h"
@@ -39,7 +40,7 @@ class UnfinishedRequests final : private io::Timer {
   UnfinishedRequests(const io::World& world, io::MemoryLedger& memory, const ServerOptions& options)
       : clock_(world.clock),
         observer_(world.observer),
-        memory_(memory),
+        memory_(&memory),
         bytes_max_(options.unfinished_bytes_max),
         overdue_per_turn_(options.overdue_per_turn),
         patience_(options.request_timeout) {}
@@ -54,19 +55,24 @@ class UnfinishedRequests final : private io::Timer {
   }
 
   std::size_t bytes() const { return bytes_; }
-  std::size_t bytes_max() const { return std::min(bytes_max_, memory_.connection_bytes_max()); }
+  std::size_t bytes_max() const { return std::min(bytes_max_, memory_->connection_bytes_max()); }
+  // Counts in another ledger from now on. Requires: the list is empty.
+  void count_in(io::MemoryLedger& memory) {
+    ASSERT(requests_.is_empty());
+    memory_ = &memory;
+  }
 
  private:
   void take_out(UnfinishedRequest& request);
   void on_timer() override;
 
-  base::Duration patience() const { return memory_.is_short() ? patience_ / kHaste : patience_; }
+  base::Duration patience() const { return memory_->is_short_for_requests() ? patience_ / kHaste : patience_; }
 
   static constexpr int kHaste = 6;  // when memory is short
 
   io::Clock& clock_;
   io::Observer& observer_;
-  io::MemoryLedger& memory_;
+  io::MemoryLedger* memory_;
   const std::size_t bytes_max_;
   const std::size_t overdue_per_turn_;
   const base::Duration patience_;

@@ -54,7 +54,13 @@ void WebSocketReader::feed(std::string_view bytes) {
     taken += size;
   }
   input_.erase(0, taken);
-  if (is_over_) base::release(input_);
+  if (taken > 0) input_.shrink_to_fit();
+}
+
+void WebSocketReader::stop() {
+  is_over_ = true;
+  base::release(input_);
+  base::release(message_);
 }
 
 std::size_t WebSocketReader::refuse(std::uint16_t code) {
@@ -95,17 +101,21 @@ std::size_t WebSocketReader::take_frame(std::string_view input) {
   return head + payload.size();
 }
 
-std::string web_socket_frame(WebSocketFrame kind, std::string_view payload) {
-  std::string frame(1, static_cast<char>(kFinal | static_cast<std::uint8_t>(kind)));
-  if (payload.size() <= kControlBytesMax) {
-    frame.push_back(static_cast<char>(payload.size()));
+std::string web_socket_frame_head(WebSocketFrame kind, std::size_t size) {
+  std::string head(1, static_cast<char>(kFinal | static_cast<std::uint8_t>(kind)));
+  if (size <= kControlBytesMax) {
+    head.push_back(static_cast<char>(size));
   } else {
     ASSERT(kind == WebSocketFrame::text);
-    const bool is_short = payload.size() <= UINT16_MAX;
-    frame.push_back(is_short ? 126 : 127);
-    append_big_endian(frame, payload.size(), is_short ? 2 : 8);
+    const bool is_short = size <= UINT16_MAX;
+    head.push_back(is_short ? 126 : 127);
+    append_big_endian(head, size, is_short ? 2 : 8);
   }
-  return frame.append(payload);
+  return head;
+}
+
+std::string web_socket_frame(WebSocketFrame kind, std::string_view payload) {
+  return web_socket_frame_head(kind, payload.size()).append(payload);
 }
 
 std::string web_socket_farewell(std::uint16_t code) {

@@ -29,7 +29,9 @@ class WebSocketReader {
   // In pieces as they come. The listener may stop() it.
   void feed(std::string_view bytes);
   // Nothing more is told.
-  void stop() { is_over_ = true; }
+  void stop();
+  // What it keeps of a frame or a message that is not complete.
+  std::size_t unfinished_bytes() const { return (input_.empty() ? 0 : input_.capacity()) + (message_.empty() ? 0 : message_.capacity()); }
 
  private:
   // How long the first frame is; 0: the rest of it has not come, or it is the last.
@@ -47,6 +49,8 @@ class WebSocketReader {
 enum class WebSocketFrame : std::uint8_t { text = 1, close = 8, pong = 10 };
 // Whole, and not masked, as a server's are.
 std::string web_socket_frame(WebSocketFrame kind, std::string_view payload);
+// What goes before a payload of that size.
+std::string web_socket_frame_head(WebSocketFrame kind, std::size_t size);
 // With its code.
 std::string web_socket_farewell(std::uint16_t code);
 

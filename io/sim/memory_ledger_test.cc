@@ -68,6 +68,24 @@ TEST_CASE("large answers count for a half at most to others, and others leave th
   ledger.give_back(MemoryUse::requests, 750);
 }
 
+TEST_CASE("large requests get half of the bound, and small ones the rest") {
+  Lent lent(1'000'000);
+  MemoryLedger& ledger = lent.ledger;
+  ledger.take(MemoryUse::requests, 499'999);
+  CHECK(ledger.has_room_for_request(0, 2'000'000));
+  CHECK_FALSE(ledger.is_short_for_requests());
+  ledger.take(MemoryUse::requests, 1);
+  CHECK_FALSE(ledger.has_room_for_request(0, 20'000));
+  CHECK(ledger.has_room_for_request(1, 20'000));  // what it holds itself does not count
+  CHECK(ledger.has_room_for_request(0, 16'000));
+  CHECK(ledger.is_short_for_requests());
+  CHECK(ledger.has_room_for_costly_call());
+  ledger.take(MemoryUse::requests, 200'000);
+  CHECK_FALSE(ledger.has_room_for_costly_call());
+  ledger.take(MemoryUse::output, 300'000);
+  CHECK_FALSE(ledger.has_room_for_request(0, 1));
+}
+
 TEST_CASE("a ledger without a bound only counts") {
   Lent lent(UINT64_MAX);
   lent.ledger.take(MemoryUse::streams, std::size_t{1} << 60U);

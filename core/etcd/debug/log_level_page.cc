@@ -25,6 +25,7 @@ std::string_view name_of(io::Level level) {
 
 // nullopt: there is none of that name, or the text is something else.
 std::optional<io::Level> level_in(std::string_view body) {
+  if (body.size() > rpc::kFreeHttpBytes) return std::nullopt;  // parsing megabytes would stall the loop
   const nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
   if (!json.is_object() || !json.contains("level") || !json["level"].is_string()) return std::nullopt;
   for (const auto& [name, value] : kLevelNames) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <string_view>
 #include <utility>
 
 #include "core/etcd/request/service_context.h"
@@ -21,11 +20,11 @@ class CountedCall {
     ++counts.started;
   }
   // No effect behind the end.
-  void receive(std::string_view message) {
-    if (counts_ != nullptr) counts_->receive(message.size());
+  void receive(std::size_t size) {
+    if (counts_ != nullptr) counts_->receive(size);
   }
-  void send(std::string_view message) {
-    if (counts_ != nullptr) counts_->send(message.size());
+  void send(std::size_t size) {
+    if (counts_ != nullptr) counts_->send(size);
   }
   void end(rpc::StatusCode code) {
     if (counts_ == nullptr) return;

@@ -13,7 +13,9 @@
 
 namespace etcd {
 
-class GatewayCaller final : public rpc::CallContext {
+// `Call` is rpc::CallContext, or a kind of call.
+template <typename Call>
+class HttpCaller : public Call {
  public:
   // The call outlives the questions that are asked for it.
   void begin(const rpc::HttpCall& call, std::optional<base::Instant> deadline) {
@@ -33,9 +35,14 @@ class GatewayCaller final : public rpc::CallContext {
   std::string_view verified_identity() const override { return {}; }
   std::uint64_t connection() const override { return call_->connection(); }
 
+ protected:
+  ~HttpCaller() = default;
+
  private:
   const rpc::HttpCall* call_ = nullptr;
   std::optional<base::Instant> deadline_;
 };
+
+class GatewayCaller final : public HttpCaller<rpc::CallContext> {};
 
 }  // namespace etcd

@@ -3,6 +3,7 @@
 #include <google/protobuf/message.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "core/base/assert.h"
@@ -55,13 +56,10 @@ base::Result<std::string> from_json(const Descriptor& type, std::string_view jso
   return message->SerializeAsString();
 }
 
-std::string to_json(const Descriptor& type, std::string_view bytes) {
-  const std::unique_ptr<Message> message = make(type);
-  const bool is_parsed = message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  ASSERT(is_parsed);
+std::string to_json(const Descriptor& type, std::string_view message) {
+  const std::string parts[] = {std::string(message)};
   std::string out;
-  out.reserve(bytes.size() * 3 / 2 + 256);
-  append_json(out, *message);
+  JsonWriter(type, parts).write(out, SIZE_MAX);
   return out;
 }
 

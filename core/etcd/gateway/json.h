@@ -17,7 +17,7 @@ std::string_view first_json(std::string_view text);
 // A message of this type, serialized, from one value of JSON; from nothing the empty one. `invalid` has the gateway's words.
 base::Result<std::string> from_json(const google::protobuf::Descriptor& type, std::string_view json);
 
-// Without blanks. Requires: `message` is one of this type.
+// All at once, without blanks. json_writer.h says what `message` must be like.
 std::string to_json(const google::protobuf::Descriptor& type, std::string_view message);
 
 // `{"code":5,"message":"…"}`

@@ -1,9 +1,10 @@
 #include "core/etcd/gateway/json_call.h"
 
-#include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/etcd/gateway/gateway_answer.h"
 #include "core/rpc/timeout.h"
 
@@ -12,67 +13,73 @@ namespace etcd {
 void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts) {
   ASSERT(call_ == nullptr);
   call_ = &call;
-  method_ = &method;
+  memory_ = &call.memory();
   handler_ = &handler;
   counts_ = &counts;
-  is_answered_ = false;
   call.on_cancel(*this);
   // Or a client without patience would hold the lock one day.
   if (method.waits_for_others) call.ends_with_client();
   std::optional<base::Instant> deadline;
   if (const std::optional<std::string_view> text = call.request().header("grpc-timeout")) {
     const std::optional<base::Duration> timeout = rpc::parse_timeout(*text);
-    if (!timeout) return fail({rpc::StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*text)});
-    deadline = context_.world.clock.now() + *timeout;
-    context_.world.clock.arm(*this, *deadline);
+    if (!timeout) return refuse({rpc::StatusCode::invalid_argument, "invalid grpc-timeout: " + std::string(*text)});
+    deadline = context_.service.world.clock.now() + *timeout;
+    context_.service.world.clock.arm(*this, *deadline);
   }
-  caller_.begin(call, deadline);
-  // What follows the first value is passed over.
-  convert(Conversion::Way::from_json, *method.descriptor->input_type(), first_json(call.request().body));
+  begin(call, deadline);
+  std::string body = call.take_body();
+  if (!memory_->has_room_for_request(0, body.size())) return refuse(context_.refuse_for_memory(*memory_));
+  input_.start(call, *method.descriptor->input_type());
+  output_.start(call, *method.descriptor);
+  input_.add(std::move(body), true);
 }
 
-void JsonCall::convert(Conversion::Way way, const google::protobuf::Descriptor& type, std::string_view bytes) {
-  if (bytes.size() <= kConvertedAtOnceBytes) {
-    pay_for_conversion(context_.loop.budget(), bytes.size());
-    return on_converted(way == Conversion::Way::to_json ? base::Result<std::string>(to_json(type, bytes)) : from_json(type, bytes));
-  }
-  ConversionListener& listener = *this;
-  auto conversion = std::make_unique<Conversion>(way, type, std::string(bytes), listener);
-  conversion_ = conversion.get();
-  context_.machine.off_loop().run(std::move(conversion));
-}
-
-void JsonCall::on_converted(base::Result<std::string> converted) {
-  conversion_ = nullptr;
-  if (!converted) return fail({rpc::StatusCode::invalid_argument, converted.error().detail});
-  if (is_answered_) return finish().respond(gateway_answer(std::move(*converted)));
+void JsonCall::on_request(base::Result<std::string> request) {
+  input_.stop();  // what follows the first value is ignored
+  if (!request) return refuse({rpc::StatusCode::invalid_argument, request.error().detail});
   counted_.begin(*counts_);
-  counted_.receive(*converted);
-  service_.ask(caller_, *handler_, *converted);
+  counted_.receive(request->size());
+  handler_->handle(*this, *request);
 }
 
-void JsonCall::on_local_answer(const rpc::Status& status, std::string_view message) {
-  if (status.code == rpc::StatusCode::ok) counted_.send(message);
-  counted_.end(status.code);
-  if (status.code != rpc::StatusCode::ok) return fail(status);
-  is_answered_ = true;
-  convert(Conversion::Way::to_json, *method_->descriptor->output_type(), message);
+bool JsonCall::may_build(std::size_t bytes, io::MemoryWaiter& builder) {
+  builder_ = &builder;
+  if (memory_->may_build(builder, bytes)) return true;
+  context_.service.world.observer.reached(base::Mark::answer_waits_for_memory);
+  return false;
+}
+
+void JsonCall::respond(std::vector<std::string> parts) {
+  counted_.send(output_.push(std::move(parts)));
+  end_serving(rpc::StatusCode::ok);
+  output_.close({});
+}
+
+void JsonCall::fail(const rpc::Status& status) {
+  end_serving(status.code);
+  output_.close(status);
+}
+
+void JsonCall::end_serving(rpc::StatusCode code) {
+  service_ = nullptr;
+  counted_.end(code);
+  context_.service.world.clock.disarm(*this);
+  if (builder_ != nullptr) memory_->end_building(*std::exchange(builder_, nullptr));
 }
 
 void JsonCall::on_timer() {
   counted_.end(rpc::StatusCode::deadline_exceeded);
-  fail({rpc::StatusCode::deadline_exceeded, "context deadline exceeded"});
+  refuse({rpc::StatusCode::deadline_exceeded, "context deadline exceeded"});
 }
 
-void JsonCall::fail(const rpc::Status& status) { finish().respond(gateway_error(status)); }
+void JsonCall::refuse(const rpc::Status& status) { release_call().respond(gateway_error(status)); }
 
-void JsonCall::on_cancelled() { finish(); }
-
-rpc::HttpCall& JsonCall::finish() {
-  service_.stop();
-  counted_.end(rpc::StatusCode::cancelled);  // unless it was answered
-  context_.world.clock.disarm(*this);
-  if (conversion_ != nullptr) std::exchange(conversion_, nullptr)->forget();
+rpc::HttpCall& JsonCall::release_call() {
+  rpc::CallCancelled* const service = service_;
+  end_serving(rpc::StatusCode::cancelled);  // unless the service has answered
+  if (service != nullptr) service->on_cancelled();
+  input_.stop();
+  output_.stop();
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);
 }

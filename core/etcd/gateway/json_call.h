@@ -1,52 +1,65 @@
-// core/etcd/gateway/json_call.h: one question with one answer, asked in JSON.
+// core/etcd/gateway/json_call.h: one request with one response, in JSON.
 //
-//   idle -> reading -> asking -> writing -> idle        reading and writing take no turn of their own when there is little
+//   idle -> reading -> serving -> writing -> idle
 //
-// Services are asked as members' own recipes ask them (request/local_call.h), so every gate stands in the way that others meet.
+// To the service it is a call like one of gRPC, so the same gates and the same memory rules apply.
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
-#include "core/etcd/gateway/conversion.h"
 #include "core/etcd/gateway/counted_call.h"
 #include "core/etcd/gateway/gateway_caller.h"
+#include "core/etcd/gateway/gateway_context.h"
 #include "core/etcd/gateway/gateway_routes.h"
+#include "core/etcd/gateway/json_input.h"
+#include "core/etcd/gateway/json_output.h"
 #include "core/etcd/pool.h"
-#include "core/etcd/request/local_call.h"
-#include "core/etcd/request/service_context.h"
 #include "core/rpc/http.h"
 #include "io/clock.h"
 
 namespace etcd {
 
-class JsonCall final : private LocalCallListener, private ConversionListener, private rpc::CallCancelled, private io::Timer {
+class JsonCall final : private HttpCaller<rpc::UnaryCall>,
+                       private JsonInput::Listener,
+                       private JsonOutput::Listener,
+                       private rpc::CallCancelled,
+                       private io::Timer {
  public:
-  JsonCall(ServiceContext& context, Pool<JsonCall>& pool)
-      : context_(context), pool_(pool), service_(context.world, *this, LocalCall::Whose::client), counted_(context) {}
+  JsonCall(GatewayContext& context, Pool<JsonCall>& pool)
+      : context_(context), pool_(pool), input_(context, *this), output_(context, *this), counted_(context.service) {}
 
   // Answers, now or later, and returns to the pool. `method`, `handler` and its `counts` outlive the call.
   void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts);
 
  private:
-  void on_converted(base::Result<std::string> converted) override;
-  void on_local_answer(const rpc::Status& status, std::string_view message) override;
-  void on_cancelled() override;
-  void on_timer() override;  // the caller's patience is over
-  void convert(Conversion::Way way, const google::protobuf::Descriptor& type, std::string_view bytes);
-  void fail(const rpc::Status& status);
-  rpc::HttpCall& finish();  // back to the pool; the call is the caller's
+  // For the service.
+  void respond(std::string_view message) override { respond(std::vector<std::string>{std::string(message)}); }
+  void respond(std::vector<std::string> parts) override;
+  void fail(const rpc::Status& status) override;
+  void on_cancel(rpc::CallCancelled& waiting) override { service_ = &waiting; }
+  bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override;
 
-  ServiceContext& context_;
+  void on_request(base::Result<std::string> request) override;
+  void on_input_end() override { on_request(std::string()); }  // an empty body is the empty request
+  rpc::HttpCall& release_call() override;                      // and returns to the pool
+  void on_cancelled() override { release_call(); }
+  void on_timer() override;  // the deadline
+  void end_serving(rpc::StatusCode code);
+  void refuse(const rpc::Status& status);
+
+  GatewayContext& context_;
   Pool<JsonCall>& pool_;
-  LocalCall service_;
-  GatewayCaller caller_;
+  JsonInput input_;
+  JsonOutput output_;
+  CountedCall counted_;
   rpc::HttpCall* call_ = nullptr;  // null: idle
-  const GatewayMethod* method_ = nullptr;
+  io::MemoryLedger* memory_ = nullptr;
   rpc::UnaryHandler* handler_ = nullptr;
   rpc::CallCounts* counts_ = nullptr;
-  CountedCall counted_;
-  bool is_answered_ = false;          // by the service
-  Conversion* conversion_ = nullptr;  // under way
+  rpc::CallCancelled* service_ = nullptr;  // that keeps the call
+  io::MemoryWaiter* builder_ = nullptr;    // of a large response
 };
 
 }  // namespace etcd

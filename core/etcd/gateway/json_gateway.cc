@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view kFolders[] = {"/v3/", "/v3beta/"};
 }
 
-JsonGateway::JsonGateway(ServiceContext& context, const rpc::Server& server) : context_(context) {
+JsonGateway::JsonGateway(ServiceContext& context, const rpc::Server& server) : context_{context, server.options()} {
   for (const GatewayRoute& route : gateway_routes()) {
     Target target{method_of(route), nullptr, nullptr, nullptr};
     target.unary = server.find_unary(target.method.rpc_path);
@@ -32,7 +32,7 @@ const JsonGateway::Target* JsonGateway::find(const rpc::HttpRequest& request) co
 void JsonGateway::handle(rpc::HttpCall& call) {
   if (!rpc::wants_web_socket(call.request())) return answer(call);
   WebSocketCall::Gateway& gateway = *this;
-  sockets_.take(gateway, sockets_).start(call);
+  sockets_.take(gateway, sockets_, context_.options.http.body_bytes_max).start(call);
 }
 
 JsonStream* JsonGateway::open_stream(rpc::HttpCall& call) {

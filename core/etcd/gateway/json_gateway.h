@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/etcd/gateway/gateway_context.h"
 #include "core/etcd/gateway/gateway_routes.h"
 #include "core/etcd/gateway/json_call.h"
 #include "core/etcd/gateway/json_stream.h"
@@ -37,7 +38,7 @@ class JsonGateway final : public rpc::HttpHandler, private WebSocketCall::Gatewa
   void answer(rpc::HttpCall& call) override;
   const Target* find(const rpc::HttpRequest& request) const;
 
-  ServiceContext& context_;
+  GatewayContext context_;
   std::map<std::string, Target, std::less<>> targets_;  // by path below /v3/
   Pool<JsonCall> calls_;
   Pool<JsonStream> streams_;

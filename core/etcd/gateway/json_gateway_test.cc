@@ -1,11 +1,14 @@
 // The JSON gateway of a member, asked as curl would ask it.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <deque>
 #include <string>
 #include <string_view>
 
 #include "core/etcd/testing/test_auth.h"
 #include "core/etcd/testing/test_server.h"
+#include "core/rpc/web_socket.h"
 #include "io/sim/test_programs.h"
 
 namespace etcd {
@@ -67,7 +70,7 @@ TEST_CASE("keys, transactions and refusals in JSON") {
            R"(400 {"code":3,"message":"invalid grpc-timeout: soon"})");
 }
 
-TEST_CASE("large requests and answers are converted beside the loop") {
+TEST_CASE("large requests and responses are converted without stalling the loop") {
   TestServer server;
   server.start();
   std::string value;
@@ -162,7 +165,9 @@ struct Socket : WebCall {
                 std::string(more),
             "GET") {}
   void say(std::string_view message, int kind = 0x81) {
-    std::string frame = {static_cast<char>(kind), static_cast<char>(0x80U | message.size()), 1, 2, 3, 4};
+    std::string frame = rpc::web_socket_frame_head(rpc::WebSocketFrame::text, message.size()) + "\1\2\3\4";
+    frame[0] = static_cast<char>(kind);
+    frame[1] = static_cast<char>(frame[1] | 0x80);
     for (std::size_t i = 0; i < message.size(); ++i) frame.push_back(static_cast<char>(message[i] ^ static_cast<char>(1 + i % 4)));
     peer.send(frame);
   }
@@ -231,6 +236,130 @@ TEST_CASE("the token of a page comes as a sub-protocol or as a cookie") {
   Socket by_cookie(auth.server, "kv/put", "Cookie: a=b; token=" + root + "\r\n");
   by_cookie.say(R"({"key":"YQ=="})");
   CHECK(by_cookie.comes("\"revision\":"));
+}
+
+TEST_CASE("a transaction may be as deep in JSON as --max-txn-ops allows") {
+  TestServer server;
+  server.start();
+  std::string txn = R"({"success":[{"request_range":{"key":"YQ=="}}]})";
+  for (int depth = 1; depth < 128; ++depth) txn.insert(0, R"({"success":[{"request_txn":)").append("}]}");
+  const std::string answer = post(server, "kv/txn", txn);
+  CHECK_EQ(answer.substr(0, 4), "200 ");
+  CHECK_NE(answer.find("response_range"), std::string::npos);
+  CHECK_EQ(post(server, "kv/txn", R"({"success":[{"request_txn":)" + txn + "}]}"),
+           R"(400 {"code":3,"message":"etcdserver: too many operations in txn request"})");
+}
+
+TEST_CASE("streams and WebSockets take large requests, and a large response is one chunk or one frame") {
+  TestServer server;
+  server.start();
+  const std::string blanks(40'000, ' ');
+  const std::string create = R"({"create_request":{"key":"Zm9v"})" + blanks + "}";
+  WebCall lines(server, "watch", blanks + create + R"({"create_request":{"key":"YQ==","watch_id":7}})" + blanks);
+  REQUIRE(lines.comes(R"("watch_id":"7","created":true}})"));
+  Socket frames(server, "watch");
+  frames.say(create);
+  REQUIRE(frames.comes(R"("created":true}})"));
+  lines.peer.received.clear();
+  frames.peer.received.clear();
+  Socket put(server, "kv/put");
+  put.say(R"({"key":"Zm9v","value":")" + std::string(600'000, 'A') + "\"}");
+  REQUIRE(frames.comes("AAAA"));
+  frames.say("meanwhile", 0x89);
+  REQUIRE(frames.comes("}]}}\x8A\x09meanwhile"));
+  const std::string json = frames.peer.received.substr(10, frames.peer.received.size() - 10 - 11);
+  CHECK(frames.peer.received.starts_with(rpc::web_socket_frame(rpc::WebSocketFrame::text, json)));
+  REQUIRE(lines.comes("}]}}\n\r\n"));
+  CHECK_EQ(std::stoul(lines.peer.received, nullptr, 16), json.size() + 1);
+  CHECK(lines.peer.received.ends_with("\r\n" + json + "\n\r\n"));
+
+  std::string renewals;
+  for (int i = 0; i < 3000; ++i) renewals += R"({"ID":"8"})";
+  const std::string renewed = post(server, "lease/keepalive", renewals);
+  CHECK_EQ(std::count(renewed.begin(), renewed.end(), '{'), 3 * 3000);
+  CHECK_EQ(post(server, "election/observe", "x"), R"(400 {"code":3,"message":"invalid character 'x' looking for beginning of value"})");
+}
+
+namespace {
+
+// Clients may have 2 MB, and HTTP clients half of that. The store has 3 MB in the keys k0 to k9.
+void start_tight(TestServer& server) {
+  server.config.memory_limit_bytes = 8'000'000;
+  server.start();
+  for (int i = 0; i < 10; ++i) REQUIRE(server.put("k" + std::to_string(i), std::string(300'000, 'x')).ok());
+}
+
+// What all clients make it hold.
+double held_bytes(TestServer& server) {
+  io::sim::testing::TestPeer peer;
+  peer.stream = server.client.world().network.connect(server.config.listen_client[0], peer);
+  peer.send("GET /metrics HTTP/1.0\r\n\r\n");
+  REQUIRE(server.sim.run_until([&] { return peer.finished; }, 30s));
+  REQUIRE(peer.received.starts_with("HTTP/1.0 200"));
+  double sum = 0;
+  for (std::size_t at = 0; (at = peer.received.find("\nlockstep_client_memory_bytes{", at + 1)) != std::string::npos;)
+    sum += std::stod(peer.received.substr(peer.received.find(' ', at), 30));
+  return sum;
+}
+
+}  // namespace
+
+TEST_CASE("large JSON responses wait for memory, and unread ones do not hold up gRPC") {
+  struct Case {
+    std::string_view request;
+    std::size_t response_bytes;
+  };
+  for (const Case c : {Case{R"({"key":"aw==","range_end":"bA=="})", 3'000'000}, Case{R"({"key":"azA="})", 300'000}}) {
+    CAPTURE(c.request);
+    TestServer server;
+    start_tight(server);
+    std::deque<WebCall> calls;
+    for (int i = 0; i < 8; ++i) calls.emplace_back(server, "kv/range", c.request).peer.stream->pause_reading(true);
+    server.sim.run_for(2s);
+    CHECK_LT(held_bytes(server), static_cast<double>(1'000'000 + c.response_bytes));
+    const auto began = server.sim.now();
+    CHECK_EQ(server.get("k", "l").body.kvs_size(), 10);
+    CHECK_EQ(post(server, "kv/put", R"({"key":"YQ=="})").substr(0, 4), "200 ");
+    CHECK_LT(server.sim.now().since_start() - began.since_start(), 5s);
+    while (calls.size() > 2) calls.pop_back();
+    for (WebCall& call : calls) call.peer.stream->pause_reading(false);
+    for (WebCall& call : calls) CHECK_GT(call.answer().size(), c.response_bytes / 3 * 4);
+    server.sim.run_for(20s);
+    CHECK_EQ(held_bytes(server), 0);
+  }
+}
+
+TEST_CASE("JSON watchers that do not read fall behind within the limit, and get every event in the end") {
+  TestServer server;
+  start_tight(server);
+  std::deque<WebCall> watchers;
+  for (int i = 0; i < 4; ++i) {
+    REQUIRE(watchers.emplace_back(server, "watch", R"({"create_request":{"key":"YQ=="}})").comes("created"));
+    watchers.back().peer.stream->pause_reading(true);
+  }
+  constexpr int kPuts = 60;
+  for (int i = 0; i < kPuts; ++i) REQUIRE(server.put("a", std::string(20'000, 'x')).ok());
+  CHECK_GT(held_bytes(server), 400'000);
+  CHECK_LT(held_bytes(server), 1'000'000);
+  for (WebCall& watcher : watchers) watcher.peer.stream->pause_reading(false);
+  server.sim.run_for(20s);
+  for (const WebCall& watcher : watchers) {
+    for (int i = 1; i <= kPuts; i += kPuts - 1)
+      CHECK(watcher.peer.received.find("\"version\":\"" + std::to_string(i) + "\"") != std::string::npos);
+  }
+}
+
+TEST_CASE("unfinished WebSocket messages are limited together, and end") {
+  TestServer server;
+  start_tight(server);
+  std::deque<Socket> sockets;
+  for (int i = 0; i < 12; ++i) sockets.emplace_back(server, "watch").say(std::string(100'000, ' '), 0x01);
+  server.sim.run_for(1s);
+  CHECK_LT(held_bytes(server), 750'000);
+  CHECK_EQ(post(server, "kv/put", R"({"key":"YQ=="})").substr(0, 4), "200 ");
+  server.sim.run_for(31s);
+  for (const Socket& socket : sockets) CHECK(socket.peer.received.ends_with("\x88\x02\x03\xF5"));  // 1013
+  CHECK_EQ(held_bytes(server), 0);
 }
 
 TEST_CASE("who wants no gateway has none") {

@@ -1,138 +1,102 @@
 #include "core/etcd/gateway/json_stream.h"
 
-#include <iterator>
-#include <memory>
 #include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/etcd/gateway/gateway_answer.h"
 
 namespace etcd {
-namespace {
-
-constexpr std::size_t kLinesBytesMax = 64U << 10U;
-
-// As far as it can be read.
-std::vector<std::string> messages_in(const google::protobuf::Descriptor& type, std::string_view body) {
-  std::vector<std::string> messages;
-  for (std::string_view json = first_json(body); !json.empty(); json = first_json(body)) {
-    base::Result<std::string> message = from_json(type, json);
-    if (!message) break;
-    messages.push_back(std::move(*message));
-    body.remove_prefix(static_cast<std::size_t>(json.data() - body.data()) + json.size());
-  }
-  return messages;
-}
-
-}  // namespace
 
 void JsonStream::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts) {
-  ASSERT(call_ == nullptr);
-  const std::string& body = call.request().body;
-  if (body.size() > kConvertedAtOnceBytes) {
-    pool_.give_back(*this);
-    return call.respond(gateway_error(
-        {rpc::StatusCode::resource_exhausted, "what a stream is asked may have " + std::to_string(kConvertedAtOnceBytes) + " bytes"}));
-  }
   open(call, method, handler, counts);
-  // A question that takes one message is asked with an empty one.
-  if (say(body) == 0 && !method.descriptor->client_streaming()) say_one({});
-  service_.half_close();
+  if (receive(call.take_body(), true)) return;
+  counted_.end(rpc::StatusCode::resource_exhausted);
+  release_call().respond(gateway_error({rpc::StatusCode::resource_exhausted, context_.options.no_memory_text}));
 }
 
 void JsonStream::open(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts) {
   ASSERT(call_ == nullptr);
   call_ = &call;
-  method_ = &method;
-  has_begun_ = false;
+  takes_one_request_ = !method.descriptor->client_streaming();
   call.on_cancel(*this);
   call.ends_with_client();
-  caller_.begin(call, std::nullopt);
+  begin(call, std::nullopt);
   counted_.begin(counts);
-  service_.open(caller_, handler);
+  input_.start(call, *method.descriptor->input_type());
+  output_.start(call, *method.descriptor);
+  service_ = handler.open(*this);
 }
 
-std::size_t JsonStream::say(std::string_view json) {
-  pay_for_conversion(context_.loop.budget(), json.size());
-  const std::vector<std::string> messages = messages_in(*method_->descriptor->input_type(), json);
-  for (const std::string& message : messages) say_one(message);
-  return messages.size();
-}
+// --- requests ---------------------------------------------------------------------------------------
 
-void JsonStream::say_one(const std::string& message) {
-  counted_.receive(message);
-  service_.say(message);
-}
-
-void JsonStream::on_local_messages(std::vector<std::string> messages) {
-  for (const std::string& message : messages) counted_.send(message);
-  messages_.insert(messages_.end(), std::make_move_iterator(messages.begin()), std::make_move_iterator(messages.end()));
-  go_on();
-}
-
-void JsonStream::go_on() {
-  while (conversion_ == nullptr && !messages_.empty()) {
-    if (call_->queued_bytes() >= kLinesBytesMax) {
-      service_.hold();
-      return call_->want_room(*this);
-    }
-    std::string message = std::move(messages_.front());
-    messages_.pop_front();
-    const google::protobuf::Descriptor& type = *method_->descriptor->output_type();
-    if (message.size() <= kConvertedAtOnceBytes) {
-      pay_for_conversion(context_.loop.budget(), message.size());
-      tell("result", to_json(type, message));
-      continue;
-    }
-    service_.hold();
-    ConversionListener& listener = *this;
-    auto conversion = std::make_unique<Conversion>(Conversion::Way::to_json, type, std::move(message), listener);
-    conversion_ = conversion.get();
-    context_.machine.off_loop().run(std::move(conversion));
+bool JsonStream::receive(std::string json, bool is_last) {
+  if (!input_.has_room_for(json.size())) {
+    context_.refuse_for_memory(call_->memory());
+    return false;
   }
-  if (messages_.empty() && conversion_ == nullptr) service_.release();
+  input_.add(std::move(json), is_last);
+  return true;
 }
 
-void JsonStream::on_converted(base::Result<std::string> converted) {
-  conversion_ = nullptr;
-  tell("result", *converted);
-  go_on();
-}
-
-void JsonStream::on_room() { go_on(); }
-
-void JsonStream::tell(std::string_view kind, const std::string& json) {
-  begin_answer(200);
-  std::string line = "{\"";
-  line.append(kind).append("\":").append(json).append("}\n");
-  call_->send(line);
-}
-
-void JsonStream::begin_answer(int status) {
-  if (std::exchange(has_begun_, true)) return;
-  rpc::HttpResponse head = gateway_answer("");
-  head.status = status;
-  call_->begin(std::move(head));
-}
-
-void JsonStream::on_local_end(const rpc::Status& status) {
-  ASSERT(messages_.empty());
-  counted_.end(status.code);
-  if (status.code != rpc::StatusCode::ok) {
-    begin_answer(http_status_of(status.code));
-    tell("error", error_as_json(static_cast<int>(status.code), status.message));
+void JsonStream::on_request(base::Result<std::string> request) {
+  if (!request && takes_one_request_) {
+    counted_.end(rpc::StatusCode::invalid_argument);
+    return release_call().respond(gateway_error({rpc::StatusCode::invalid_argument, request.error().detail}));
   }
-  if (!has_begun_) return finish().respond({});  // there was nothing to tell
-  finish().end();
+  if (!request) return;
+  if (takes_one_request_) input_.stop();
+  counted_.receive(request->size());
+  service_->on_message(*request);
+  if (takes_one_request_ && service_ != nullptr) service_->on_half_close();
 }
 
-void JsonStream::on_cancelled() { finish(); }
+// An empty body is the empty request, where exactly one is needed.
+void JsonStream::on_input_end() { takes_one_request_ ? on_request(std::string()) : service_->on_half_close(); }
 
-rpc::HttpCall& JsonStream::finish() {
-  service_.stop();
-  counted_.end(rpc::StatusCode::cancelled);  // unless it has ended
-  if (conversion_ != nullptr) std::exchange(conversion_, nullptr)->forget();
-  messages_.clear();
+// --- responses --------------------------------------------------------------------------------------
+
+void JsonStream::send(std::initializer_list<std::string_view> parts) {
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  std::vector<std::string> message(1);
+  message.front().reserve(size);
+  for (const std::string_view part : parts) message.front().append(part);
+  counted_.send(output_.push(std::move(message)));
+}
+
+bool JsonStream::has_room(std::size_t queued_bytes_max) const {
+  return queued_bytes() < queued_bytes_max && call_->memory().admits_to_stream(queued_bytes());
+}
+
+void JsonStream::want_room() {
+  if (!MemoryWaiter::is_linked()) output_.want_drained();
+}
+
+void JsonStream::on_drained() {
+  if (call_->memory().stream_bytes_max() > 0) return service_->on_room();
+  context_.service.world.observer.reached(base::Mark::stream_waits_for_memory);
+  call_->memory().wait_for_stream(*this);
+}
+
+void JsonStream::finish(const rpc::Status& status) {
+  end_serving(status.code);
+  output_.close(status);
+}
+
+void JsonStream::end_serving(rpc::StatusCode code) {
+  service_ = nullptr;
+  counted_.end(code);
+  input_.stop();
+  MemoryWaiter::unlink();
+}
+
+rpc::HttpCall& JsonStream::release_call() {
+  rpc::StreamReceiver* const service = service_;
+  end_serving(rpc::StatusCode::cancelled);  // unless the service has finished
+  if (service != nullptr) service->on_cancelled();
+  output_.stop();
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);
 }

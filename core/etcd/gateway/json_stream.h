@@ -1,59 +1,67 @@
-// core/etcd/gateway/json_stream.h: a stream of answers, each a line of JSON.
+// core/etcd/gateway/json_stream.h: a stream of responses, each a line of JSON.
 //
-// The body of the request has the client's messages, one value after the other, and its end is the end of what he says. What is no JSON is that, too:
-// the stream goes on. Answers wait in the service until the client has taken those before them.
+// The body of the request has the client's messages, one value after the other. Its end, or a value that cannot be read, ends the client's
+// side; the stream goes on. To the service it is a stream like one of gRPC, with the same back-pressure in both directions.
 #pragma once
 
-#include <deque>
+#include <initializer_list>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "core/etcd/gateway/conversion.h"
 #include "core/etcd/gateway/counted_call.h"
 #include "core/etcd/gateway/gateway_caller.h"
+#include "core/etcd/gateway/gateway_context.h"
 #include "core/etcd/gateway/gateway_routes.h"
+#include "core/etcd/gateway/json_input.h"
+#include "core/etcd/gateway/json_output.h"
 #include "core/etcd/pool.h"
-#include "core/etcd/request/local_call.h"
-#include "core/etcd/request/service_context.h"
 #include "core/rpc/http.h"
 
 namespace etcd {
 
-class JsonStream final : private LocalStreamListener, private ConversionListener, private rpc::CallCancelled, private rpc::HttpRoom {
+class JsonStream final : private HttpCaller<rpc::StreamCall>,
+                         private JsonInput::Listener,
+                         private JsonOutput::Listener,
+                         private rpc::CallCancelled,
+                         private io::MemoryWaiter {
  public:
-  JsonStream(ServiceContext& context, Pool<JsonStream>& pool)
-      : context_(context), pool_(pool), service_(context.world, *this, LocalStream::Whose::client), counted_(context) {}
+  JsonStream(GatewayContext& context, Pool<JsonStream>& pool)
+      : context_(context), pool_(pool), input_(context, *this), output_(context, *this), counted_(context.service) {}
 
   // Answers as they come, and returns to the pool. `method`, `handler` and its `counts` outlive the call.
   void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts);
   // The same for a client whose messages do not come with the request.
   void open(rpc::HttpCall& call, const GatewayMethod& method, rpc::StreamHandler& handler, rpc::CallCounts& counts);
-  // One or several of them, one value after the other; says how many. Requires: open() was called, and the answer has not ended.
-  std::size_t say(std::string_view json);
+  // One or several of them, one value after the other. False: there is no memory for them. Requires: open() was called, and the response
+  // has not ended.
+  bool receive(std::string json, bool is_last = false);
 
  private:
-  void say_one(const std::string& message);
-  void on_local_messages(std::vector<std::string> messages) override;
-  void on_local_end(const rpc::Status& status) override;
-  void on_converted(base::Result<std::string> converted) override;
-  void on_room() override;
-  void on_cancelled() override;
-  void go_on();
-  void tell(std::string_view kind, const std::string& json);
-  void begin_answer(int status);
-  rpc::HttpCall& finish();  // back to the pool; the call is the caller's
+  // For the service.
+  using StreamCall::send;
+  void send(std::initializer_list<std::string_view> parts) override;
+  std::size_t queued_bytes() const override { return output_.queued_bytes(); }
+  bool has_room(std::size_t queued_bytes_max) const override;
+  void want_room() override;
+  void finish(const rpc::Status& status) override;
+  void pause_receiving(bool paused) override { input_.pause(paused); }
 
-  ServiceContext& context_;
+  void on_request(base::Result<std::string> request) override;
+  void on_input_end() override;
+  void on_drained() override;
+  void on_memory() override { output_.want_drained(); }
+  rpc::HttpCall& release_call() override;  // and returns to the pool
+  void on_cancelled() override { release_call(); }
+  void end_serving(rpc::StatusCode code);
+
+  GatewayContext& context_;
   Pool<JsonStream>& pool_;
-  LocalStream service_;
-  GatewayCaller caller_;
-  rpc::HttpCall* call_ = nullptr;  // null: idle
-  const GatewayMethod* method_ = nullptr;
+  JsonInput input_;
+  JsonOutput output_;
   CountedCall counted_;
-  bool has_begun_ = false;            // to answer
-  std::deque<std::string> messages_;  // of the service, to be told
-  Conversion* conversion_ = nullptr;  // of the one before them
+  rpc::HttpCall* call_ = nullptr;  // null: idle
+  bool takes_one_request_ = false;
+  rpc::StreamReceiver* service_ = nullptr;  // null: it has finished
 };
 
 }  // namespace etcd

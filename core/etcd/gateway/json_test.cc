@@ -3,14 +3,19 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/api/auth.pb.h"
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/etcd/gateway/gateway_routes.h"
+#include "core/etcd/gateway/json_writer.h"
 #include "core/etcd/parse.h"
+#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -160,6 +165,69 @@ TEST_CASE("answers are written without blanks, zeros and defaults") {
   alarms.add_alarms();
   CHECK_EQ(to_json(*alarms.descriptor(), alarms.SerializeAsString()), R"({"alarms":[{"alarm":"NOSPACE"},{}]})");
   CHECK_EQ(error_as_json(5, "no \"key\" \xFF"), "{\"code\":5,\"message\":\"no \\\"key\\\" \xEF\xBF\xBD\"}");
+}
+
+TEST_CASE("a response is written and measured alike, however its bytes and its JSON are cut") {
+  etcdserverpb::AuthRoleGetResponse role;
+  role.mutable_header();
+  for (const char* const key : {"", "a", "ab", "abc", "a longer key than one piece"}) role.add_perm()->set_key(key);
+  std::string users;
+  for (const char* const name : {"", "a\xC3\xA9\xF0\x9F\x98\x80\xE2\x80\xA8\"", "Ren\xE9 \x80\x80\x80\x80\x80\xF0\x9F"})
+    mvcc::wire::append_message(users, 2, name);
+  struct Case {
+    const google::protobuf::Descriptor& type;
+    std::string bytes, json;
+  };
+  const Case cases[] = {
+      {*role.descriptor(), role.SerializeAsString(),
+       R"({"header":{},"perm":[{},{"key":"YQ=="},{"key":"YWI="},{"key":"YWJj"},{"key":"YSBsb25nZXIga2V5IHRoYW4gb25lIHBpZWNl"}]})"},
+      {*etcdserverpb::AuthUserListResponse::descriptor(), users,
+       "{\"users\":[\"\",\"a\u00e9\U0001F600\u2028\\\"\",\"Ren\uFFFD \uFFFD\uFFFD\uFFFD\uFFFD\uFFFD\uFFFD\uFFFD\"]}"},
+  };
+  for (const Case& c : cases) {
+    for (std::size_t size = 1; size < 40; ++size) {
+      CAPTURE(size);
+      std::vector<std::string> parts(1);
+      for (std::size_t at = 0; at < c.bytes.size(); at += size / 3 + 1) parts.push_back(c.bytes.substr(at, size / 3 + 1));
+      JsonWriter writer(c.type, parts);
+      std::string json;
+      writer.write(json, size);
+      std::size_t measured = json.size();
+      for (JsonWriter measurer = writer; !measurer.is_done();) measured += measurer.measure(size);
+      while (!writer.is_done()) writer.write(json, size);
+      CHECK_EQ(json, c.json);
+      CHECK_EQ(measured, json.size());
+    }
+  }
+}
+
+TEST_CASE("bytes that are no message still give well-formed JSON") {
+  etcdserverpb::TxnResponse response;
+  response.add_responses()->mutable_response_txn()->add_responses()->mutable_response_range()->add_kvs()->set_key("key");
+  const std::string whole = response.SerializeAsString();
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    for (const char byte : {'\0', '\x09', '\x7F', '\xFF'}) {
+      const std::string json = to_json(*response.descriptor(), whole.substr(0, at) + byte + whole.substr(at + 1));
+      CHECK_EQ(first_json(json + "x"), json);
+    }
+  }
+}
+
+TEST_CASE("no response of the gateway has a field that the writer cannot write") {
+  using google::protobuf::FieldDescriptor;
+  std::vector<const google::protobuf::Descriptor*> types;
+  for (const GatewayRoute& route : gateway_routes()) types.push_back(method_of(route).descriptor->output_type());
+  for (std::size_t next = 0; next < types.size(); ++next) {
+    for (int i = 0; i < types[next]->field_count(); ++i) {
+      const FieldDescriptor& field = *types[next]->field(i);
+      CAPTURE(field.full_name());
+      CHECK_FALSE(field.is_packable());
+      CHECK_NE(std::string(" int32 int64 uint32 uint64 bool enum string bytes message ").find(' ' + std::string(field.type_name()) + ' '),
+               std::string::npos);
+      if (field.message_type() != nullptr && std::count(types.begin(), types.end(), field.message_type()) == 0)
+        types.push_back(field.message_type());
+    }
+  }
 }
 
 }  // namespace etcd

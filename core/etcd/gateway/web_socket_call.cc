@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/gateway/conversion.h"
+#include "core/base/release.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {
@@ -77,7 +77,7 @@ void WebSocketCall::start(rpc::HttpCall& connection) {
   connection_ = &connection;
   request_ = request_for_gateway(came);
   rpc::WebSocketListener& listener = *this;
-  reader_.emplace(kConvertedAtOnceBytes, listener);
+  reader_.emplace(message_bytes_max_, listener);
   stream_ = nullptr;
   is_asked_ = false;
   answering_ = nullptr;
@@ -91,7 +91,7 @@ void WebSocketCall::start(rpc::HttpCall& connection) {
 
 void WebSocketCall::on_socket_message(std::string_view message) {
   if (stream_ != nullptr) {
-    stream_->say(message);
+    if (!stream_->receive(std::string(message))) on_message_refused();
     return;
   }
   if (std::exchange(is_asked_, true)) return;  // one question has one answer
@@ -100,12 +100,13 @@ void WebSocketCall::on_socket_message(std::string_view message) {
 }
 
 void WebSocketCall::on_socket_ping(std::string_view payload) {
-  connection_->send(rpc::web_socket_frame(rpc::WebSocketFrame::pong, payload));
+  pong_ = rpc::web_socket_frame(rpc::WebSocketFrame::pong, payload);  // the last ping is enough (RFC 6455 §5.5.3)
+  if (frame_bytes_left_ == 0) connection_->send(std::exchange(pong_, {}));
 }
 
 void WebSocketCall::on_socket_close(std::uint16_t code) {
   stop_answering();
-  connection_->send(rpc::web_socket_farewell(code));
+  if (frame_bytes_left_ == 0) connection_->send(rpc::web_socket_farewell(code));
   finish().end();
 }
 
@@ -123,9 +124,18 @@ void WebSocketCall::respond(rpc::HttpResponse response) {
   end();
 }
 
-void WebSocketCall::send(std::string_view line) {
-  if (line.ends_with('\n')) line.remove_suffix(1);
-  connection_->send(rpc::web_socket_frame(rpc::WebSocketFrame::text, line));
+void WebSocketCall::begin_part(std::size_t size) {
+  ASSERT(frame_bytes_left_ == 0);
+  frame_bytes_left_ = size;
+  connection_->send(rpc::web_socket_frame_head(rpc::WebSocketFrame::text, size));
+}
+
+void WebSocketCall::send(std::string_view part) {
+  if (frame_bytes_left_ == 0) begin_part(part.size());
+  ASSERT(part.size() <= frame_bytes_left_);
+  connection_->send(part);
+  frame_bytes_left_ -= part.size();
+  if (frame_bytes_left_ == 0 && !pong_.empty()) connection_->send(std::exchange(pong_, {}));
 }
 
 void WebSocketCall::end() {
@@ -135,6 +145,9 @@ void WebSocketCall::end() {
 
 rpc::HttpCall& WebSocketCall::finish() {
   reader_->stop();
+  base::release(request_.body);
+  frame_bytes_left_ = 0;
+  pong_.clear();
   stream_ = nullptr;
   answering_ = nullptr;
   pool_.give_back(*this);

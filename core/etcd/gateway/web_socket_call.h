@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/etcd/gateway/json_stream.h"
@@ -30,7 +31,8 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
     ~Gateway() = default;
   };
 
-  WebSocketCall(Gateway& gateway, Pool<WebSocketCall>& pool) : gateway_(gateway), pool_(pool) {}
+  WebSocketCall(Gateway& gateway, Pool<WebSocketCall>& pool, std::size_t message_bytes_max)
+      : gateway_(gateway), pool_(pool), message_bytes_max_(message_bytes_max) {}
 
   // Requires: the request wants a WebSocket.
   void start(rpc::HttpCall& connection);
@@ -38,10 +40,15 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
  private:
   // To the gateway.
   const rpc::HttpRequest& request() const override { return request_; }
+  std::string take_body() override { return std::exchange(request_.body, {}); }
   void respond(rpc::HttpResponse response) override;
   void begin(rpc::HttpResponse) override {}
-  void send(std::string_view line) override;
+  void send(std::string_view part) override;
   void end() override;
+  void begin_part(std::size_t size) override;
+  bool delimits_parts() const override { return true; }
+  io::MemoryLedger& memory() override { return connection_->memory(); }
+  void set_backlog(rpc::HttpBacklog backlog) override { connection_->set_backlog(backlog); }
   std::size_t queued_bytes() const override { return connection_->queued_bytes(); }
   void want_room(rpc::HttpRoom& waiting) override { connection_->want_room(waiting); }
   bool upgrade(const std::vector<rpc::HttpHeader>&, rpc::HttpTunnel&) override { return false; }
@@ -54,6 +61,8 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
   // From the client.
   void on_bytes(std::string_view bytes) override { reader_->feed(bytes); }
   void on_end() override { on_socket_close(1000); }
+  std::size_t unfinished_bytes() const override { return reader_->unfinished_bytes(); }
+  void on_message_refused() override { on_socket_close(1013); }  // "try again later"
   void on_socket_message(std::string_view message) override;
   void on_socket_ping(std::string_view payload) override;
   void on_socket_close(std::uint16_t code) override;
@@ -64,12 +73,15 @@ class WebSocketCall final : private rpc::HttpCall, private rpc::HttpTunnel, priv
 
   Gateway& gateway_;
   Pool<WebSocketCall>& pool_;
+  const std::size_t message_bytes_max_;
   rpc::HttpCall* connection_ = nullptr;  // null: idle
   rpc::HttpRequest request_;             // as the gateway sees it
   std::optional<rpc::WebSocketReader> reader_;
   JsonStream* stream_ = nullptr;  // that hears the messages; null: the first one is the request
   bool is_asked_ = false;
   rpc::CallCancelled* answering_ = nullptr;  // who is at work on the answer
+  std::size_t frame_bytes_left_ = 0;         // of the frame that is being sent; no other frame can be sent meanwhile
+  std::string pong_;                         // the frame that answers the last ping, if it has to wait for that
 };
 
 }  // namespace etcd

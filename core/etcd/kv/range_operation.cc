@@ -72,6 +72,7 @@ void RangeReading::run_slice() {
   if (!read()) return finish();
   if (scan_.is_waiting()) return;  // on_row_there() goes on
   if (!scan_.is_done()) return go_on();
+  if (!is_large_ && parts_bytes_ + last_.size() > rpc::kLargeAnswerBytes && !may_begin_large()) return;  // a few large values
   if (const Refusal refused = context_.callers.access_of(asker_).is_still_valid()) {
     refuse(*refused);
     return finish();
@@ -87,13 +88,19 @@ void RangeReading::run_slice() {
   finish();
 }
 
-// It is large: others may have to take their answers first. Then it waits with nothing, and begins anew.
 void RangeReading::go_on() {
-  if (std::exchange(is_large_, true) || call_->may_build(0, *this)) return queue_.add(*this);
+  if (is_large_ || may_begin_large()) queue_.add(*this);
+}
+
+// It is large: others may have to take their answers first. Then it waits with nothing, and begins anew.
+bool RangeReading::may_begin_large() {
+  is_large_ = true;
+  if (call_->may_build(0, *this)) return true;
   begun_count_ = 0;
   parts_bytes_ = 0;
   context_.machine.off_loop().free(parts_);
   base::release(last_);
+  return false;
 }
 
 // Appends what one slice finds.

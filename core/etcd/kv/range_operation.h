@@ -39,6 +39,7 @@ class RangeReading final : private Sliced, private io::MemoryWaiter, private sql
 
   Refusal begin();
   void go_on();
+  bool may_begin_large();
   void make_room();
   bool read();  // false: the call has been refused
   bool refuse(ErrorId why);

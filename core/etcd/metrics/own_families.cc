@@ -25,16 +25,20 @@ void add_own_families(MetricsText& text, const ServiceContext& context, const rp
   text.gauge("lockstep_feature_level", "What all members understand.", static_cast<std::uint64_t>(context.machine.members().level()));
   text.gauge("lockstep_client_connections", "Connections to the ports of clients.", server.connection_count());
   const io::MemoryLedger& memory = server.memory();
+  const io::MemoryLedger& http_memory = server.http_memory();
   for (std::size_t use = 0; use < io::kMemoryUseCount; ++use) {
     const auto purpose = static_cast<io::MemoryUse>(use);
-    text.gauge("lockstep_client_memory_bytes", "Memory that clients make this member hold.", memory.held(purpose),
-               {{"purpose", std::string(io::to_text(purpose))}});
+    text.gauge("lockstep_client_memory_bytes", "Memory that clients make this member hold.",
+               memory.held(purpose) + http_memory.held(purpose), {{"purpose", std::string(io::to_text(purpose))}});
   }
   // Without --memory-limit there is no bound.
   if (context.config.memory_limit_bytes > 0) {
-    text.gauge("lockstep_client_memory_max_bytes", "The most that it may be, before clients have to wait.", memory.bound());
+    // The bound for gRPC is the whole, less what HTTP holds.
+    text.gauge("lockstep_client_memory_max_bytes", "The most that it may be, before clients have to wait.",
+               memory.bound() + std::min(http_memory.held(), http_memory.bound()));
   }
-  text.counter("lockstep_client_memory_waits_total", "How often a client had to wait, or was refused, for that.", memory.given_way_count());
+  text.counter("lockstep_client_memory_waits_total", "How often a client had to wait, or was refused, for that.",
+               memory.given_way_count() + http_memory.given_way_count());
 }
 
 }  // namespace etcd

@@ -66,19 +66,6 @@ void LocalCall::on_end_of_turn() {
 // --- a stream ---------------------------------------------------------------------------------------
 
 void LocalStream::open(const rpc::CallContext& caller, rpc::StreamHandler& handler, std::string_view request) {
-  open(caller, handler);
-  say(request);
-}
-
-void LocalStream::say(std::string_view message) {
-  if (receiver_ != nullptr && stage_ == Stage::open) receiver_->on_message(message);
-}
-
-void LocalStream::half_close() {
-  if (receiver_ != nullptr && stage_ == Stage::open) receiver_->on_half_close();
-}
-
-void LocalStream::open(const rpc::CallContext& caller, rpc::StreamHandler& handler) {
   ASSERT(stage_ == Stage::idle);
   stage_ = Stage::open;
   caller_ = &caller;
@@ -87,6 +74,7 @@ void LocalStream::open(const rpc::CallContext& caller, rpc::StreamHandler& handl
   is_held_ = wants_room_ = false;
   rpc::StreamCall& call = *this;
   receiver_ = handler.open(call);
+  if (receiver_ != nullptr && stage_ == Stage::open) receiver_->on_message(request);
 }
 
 void LocalStream::stop() {

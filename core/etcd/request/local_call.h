@@ -53,18 +53,11 @@ class OnBehalf : public Call {
   std::string peer_text() const override { return caller_->peer_text(); }
   std::string_view verified_identity() const override { return caller_->verified_identity(); }
   std::uint64_t connection() const override { return caller_->connection(); }
-  bool is_of_client() const override { return whose_ == Whose::client; }
-
-  // Whose question this is: a service's, which answers its own client with it; or the client's, who speaks another language.
-  enum class Whose : std::uint8_t { service, client };
+  bool is_of_client() const override { return false; }
 
  protected:
-  explicit OnBehalf(Whose whose) : whose_(whose) {}
   ~OnBehalf() = default;
   const rpc::CallContext* caller_ = nullptr;
-
- private:
-  const Whose whose_;
 };
 
 class LocalCallListener {
@@ -79,8 +72,7 @@ class LocalCallListener {
 // idle -> asking -> (answered ->) idle; stop() at any time.
 class LocalCall final : private OnBehalf<rpc::UnaryCall>, private io::EndOfTurn {
  public:
-  using OnBehalf::Whose;
-  LocalCall(const io::World& world, LocalCallListener& listener, Whose whose = Whose::service) : OnBehalf(whose), world_(world), listener_(listener) {}
+  LocalCall(const io::World& world, LocalCallListener& listener) : world_(world), listener_(listener) {}
   ~LocalCall() { stop(); }
   // `caller` outlives the call, or stop() comes first. Requires: idle.
   void ask(const rpc::CallContext& caller, rpc::UnaryHandler& handler, std::string_view request);
@@ -119,17 +111,10 @@ class LocalStreamListener {
 // idle -> open -> (ended ->) idle; stop() at any time.
 class LocalStream final : private OnBehalf<rpc::StreamCall>, private io::EndOfTurn {
  public:
-  using OnBehalf::Whose;
-  LocalStream(const io::World& world, LocalStreamListener& listener, Whose whose = Whose::service)
-      : OnBehalf(whose), world_(world), listener_(listener) {}
+  LocalStream(const io::World& world, LocalStreamListener& listener) : world_(world), listener_(listener) {}
   ~LocalStream() { stop(); }
-  // `caller` as LocalCall has it. Requires: idle.
-  void open(const rpc::CallContext& caller, rpc::StreamHandler& handler);
-  // Likewise, and sends the first message on it.
+  // Sends the only message of the stream. `caller` as LocalCall has it. Requires: idle.
   void open(const rpc::CallContext& caller, rpc::StreamHandler& handler, std::string_view request);
-  // No effect on a stream that has ended.
-  void say(std::string_view message);
-  void half_close();
   void stop();
   // While held nothing is handed over, and the service hears that its messages are not taken. A stream that is opened anew is not held.
   void hold() { is_held_ = true; }

@@ -26,21 +26,25 @@ std::uint64_t lent_bytes_max(const ServerConfig& config, std::uint64_t keys, std
   return std::max(config.memory_limit_bytes - std::min(config.memory_limit_bytes, own), config.memory_limit_bytes / 4);
 }
 
-ClientMemory::ClientMemory(const ServiceContext& context) : context_(context), ledger_(context.loop) {
+ClientMemory::ClientMemory(const ServiceContext& context) : context_(context), ledger_(context.loop), http_ledger_(context.loop) {
   if (context_.config.memory_limit_bytes > 0) on_timer();
 }
 
 ClientMemory::~ClientMemory() {
   context_.world.clock.disarm(*this);
   ASSERT(ledger_.held() == 0);
+  ASSERT(http_ledger_.held() == 0);
 }
 
 void ClientMemory::on_timer() {
   const base::Instant now = context_.world.clock.now();
   context_.world.clock.arm(*this, now + kMemoryLookInterval);
-  ledger_.set_bound(lent_bytes_max(context_.config, context_.machine.store().key_count(), ledger_.connection_count()));
-  const bool has_given_way = std::exchange(given_way_count_, ledger_.given_way_count()) != ledger_.given_way_count();
-  if (has_given_way || (is_told_ && ledger_.is_tight())) {
+  const std::uint64_t lent = lent_bytes_max(context_.config, context_.machine.store().key_count(), ledger_.connection_count());
+  http_ledger_.set_bound(std::max(lent / 8, (lent - std::min(lent, ledger_.held())) / 2));
+  ledger_.set_bound(lent - std::min(http_ledger_.held(), http_ledger_.bound()));
+  const std::uint64_t given_way_count = ledger_.given_way_count() + http_ledger_.given_way_count();
+  const bool has_given_way = std::exchange(given_way_count_, given_way_count) != given_way_count;
+  if (has_given_way || (is_told_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
     gave_way_ = now;
     if (!is_told_) tell("the memory limit binds: clients have to wait, or are refused; see --memory-limit");
     is_told_ = true;
@@ -51,10 +55,13 @@ void ClientMemory::on_timer() {
 }
 
 void ClientMemory::tell(std::string_view message) {
-  const auto held = [this](io::MemoryUse use) { return io::LogField{io::to_text(use), number(ledger_.held(use))}; };
+  const auto held = [this](io::MemoryUse use) {
+    return io::LogField{io::to_text(use), number(ledger_.held(use) + http_ledger_.held(use))};
+  };
   context_.world.observer.log(io::Level::warn, message,
                               {{"memory-limit", number(context_.config.memory_limit_bytes)},
                                {"lent-at-most", number(ledger_.bound())},
+                               {"lent-to-http-at-most", number(http_ledger_.bound())},
                                held(io::MemoryUse::building),
                                held(io::MemoryUse::answers),
                                held(io::MemoryUse::streams),

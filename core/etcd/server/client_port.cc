@@ -69,7 +69,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, ClientDo
       access_(context_),
       watch_(context_),
       server_(std::make_unique<rpc::Server>(io::with_network(context_.world, door),
-                                            client_options(context_.config, memory_.ledger(), access_, &watch_))) {
+                                            client_options(context_.config, memory_.ledger(), memory_.http_ledger(), access_, &watch_))) {
   auto& kv = add<KvService>(context_);
   auto& lease = add<LeaseService>(member.lease_context());
   add<AuthService>(context_, passwords);

@@ -11,11 +11,13 @@ namespace {
 constexpr std::size_t kRequestOverheadBytes = 512U << 10U;  // what a message may exceed a proposal by (behaviour reference §14)
 }
 
-rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, rpc::HttpAccess& access, rpc::CallWatch* watch) {
+rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
+                                  rpc::HttpAccess& access, rpc::CallWatch* watch) {
   rpc::ServerOptions options;
   options.receive_bytes_max = static_cast<std::size_t>(config.max_request_bytes) + kRequestOverheadBytes;
   options.concurrent_streams_max = config.max_concurrent_streams;
   options.memory = &memory;
+  options.http_memory = &http_memory;
   options.times_calls = config.times_calls;
   options.watch = watch;
   options.no_memory_text = std::string(wire_error(ErrorId::request_too_many_requests).text) +
