@@ -5,6 +5,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
+#include "core/base/bytes.h"
 #include "io/random.h"
 #include "sim/etcd/line_words.h"
 #include "sim/swarm.h"
@@ -31,21 +32,22 @@ std::string request_of(std::uint32_t bytes) {
 
 std::string to_text(const UnfinishedLine& line) {
   return std::string(kUnfinishedWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.bytes) + " " +
-         std::to_string(line.lasting / std::chrono::milliseconds(1));
+         std::to_string(line.lasting / std::chrono::milliseconds(1)) + (line.is_http ? " http" : "");
 }
 
 base::Result<std::optional<UnfinishedLine>> parse_unfinished_line(const Operation& line) {
   const std::vector<std::string_view> words = split_words(line.what);
   if (words.empty() || words[0] != kUnfinishedWord) return std::optional<UnfinishedLine>();
-  UnfinishedLine out{line.number, line.at, 0, 0, {}};
+  UnfinishedLine out{line.number, line.at, 0, 0, {}, words.back() == "http"};
   std::int64_t milliseconds = 0;
-  const bool is_read = words.size() == 4 && parse_decimal(words[1], out.requests) && parse_decimal(words[2], out.bytes) &&
-                       parse_decimal(words[3], milliseconds);
+  const bool is_read = words.size() == (out.is_http ? 5U : 4U) && parse_decimal(words[1], out.requests) &&
+                       parse_decimal(words[2], out.bytes) && parse_decimal(words[3], milliseconds);
   const bool is_fit = out.requests <= kUnfinishedRequestsMax && out.bytes <= kUnfinishedBytesMax && milliseconds >= 0 &&
                       milliseconds <= kUnfinishedMillisecondsMax;
   if (!is_read || !is_fit) {
-    return base::fail(base::Code::invalid,
-                      "`" + line.what + "` is no `unfinished REQUESTS BYTES MILLISECONDS` with up to 1000 requests of up to a megabyte");
+    return base::fail(
+        base::Code::invalid,
+        "`" + line.what + "` is no `unfinished REQUESTS BYTES MILLISECONDS [http]` with up to 1000 requests of up to a megabyte");
   }
   out.lasting = std::chrono::milliseconds(milliseconds);
   return std::optional<UnfinishedLine>(out);
@@ -62,6 +64,7 @@ void draw_unfinished(io::sim::Decisions& decisions, Plan& plan) {
     line.at = decisions.between("plan-unfinished-at", {i}, std::chrono::milliseconds(500), plan.faults_until);
     line.requests = 1 + static_cast<std::uint32_t>(decisions.below("plan-unfinished-requests", {i}, 30));
     line.bytes = 1U << decisions.below("plan-unfinished-bytes", {i}, 18);
+    line.is_http = decisions.below("plan-unfinished-http", {i}, 3) == 0;
     // One in three stays.
     if (decisions.below("plan-unfinished-stays", {i}, 3) > 0) {
       line.lasting = std::chrono::milliseconds(1 + decisions.below("plan-unfinished-lasting", {i}, 15'000));
@@ -82,6 +85,10 @@ Unfinished::Unfinished(const io::World& world, const ClientSetting& setting, std
   lines_.assign(lines.begin(), lines.end());
 }
 
+void Unfinished::HttpRequest::on_writable() {
+  if (!unsent.empty()) unsent.erase(0, stream->write(base::as_bytes(unsent)));
+}
+
 void Unfinished::on_timer() {
   const base::Instant now = world_.clock.now();
   connections_.remove_if([now](const Connection& one) { return one.until <= now; });
@@ -99,6 +106,15 @@ void Unfinished::begin(const UnfinishedLine& line) {
   const std::uint64_t server = io::below(world_.random.draw("unfinished-server", {line.number}), servers_.size());
   Connection& one = connections_.emplace_back();
   one.until = line.lasting == base::Duration::zero() ? base::Instant(base::Duration::max()) : world_.clock.now() + line.lasting;
+  if (line.is_http) {
+    for (std::uint32_t i = 0; i < line.requests; ++i) {
+      HttpRequest& request = one.http_requests.emplace_back();
+      request.unsent = "POST /v3/kv/put HTTP/1.1\r\nHost: member\r\nContent-Length: " + std::to_string(line.bytes + 1) + "\r\n\r\n";
+      request.unsent.append(line.bytes, ' ');
+      request.stream = world_.network.connect(servers_[server], request);
+    }
+    return;
+  }
   one.channel = std::make_unique<rpc::Channel>(world_, servers_[server], rpc::ChannelOptions(), nullptr);
   const std::string request = request_of(line.bytes);
   for (std::uint32_t i = 0; i < line.requests; ++i) {

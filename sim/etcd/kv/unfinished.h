@@ -2,6 +2,7 @@
 //
 //   unfinished 12 100000 5000     connects to some member, begins twelve puts with so many bytes each, and says nothing more. After so many
 //                                 milliseconds the connection goes; 0: it stays to the end
+//   unfinished 12 100000 0 http   the same with bodies of HTTP/1.1, each on a connection of its own
 //
 // Nobody answers them, and nobody judges that. All others have to be served as if these were not there.
 #pragma once
@@ -17,6 +18,7 @@
 
 #include "core/base/result.h"
 #include "core/rpc/client.h"
+#include "io/network.h"
 #include "io/sim/decisions.h"
 #include "sim/etcd/client_kind.h"
 #include "sim/plan.h"
@@ -29,6 +31,7 @@ struct UnfinishedLine {
   std::uint32_t requests = 0;
   std::uint32_t bytes = 0;   // of each
   base::Duration lasting{};  // of the connection; zero: to the end
+  bool is_http = false;
 };
 
 std::string to_text(const UnfinishedLine& line);
@@ -49,8 +52,17 @@ class Unfinished final : private io::Timer {
     void on_message(std::string_view) override {}
     void on_status(const rpc::Status&) override {}  // the member had enough of it
   };
+  // Writes a request but for its last byte, and reads nothing.
+  struct HttpRequest final : io::StreamHandler {
+    void on_readable() override { stream->pause_reading(true); }
+    void on_writable() override;
+    void on_closed(const base::Error&) override {}
+    std::string unsent;
+    std::unique_ptr<io::Stream> stream;
+  };
   struct Connection {
     base::Instant until;
+    std::deque<HttpRequest> http_requests;
     std::deque<Call> calls;
     std::unique_ptr<rpc::Channel> channel;  // last: it goes before its calls
   };

@@ -19,6 +19,7 @@ TEST_CASE("a line of unfinished requests reads back, and one that asks for too m
       {"unfinished 12 100000 5000", true, true}, {"unfinished 1 0 0", true, true},       {"put k0 10", false, true},
       {"unfinished 12 100000", true, false},     {"unfinished 1001 1 1", true, false},   {"unfinished 1 1048577 1", true, false},
       {"unfinished 1 1 -1", true, false},        {"unfinished 1 1 1 more", true, false}, {"unfinished one 1 1", true, false},
+      {"unfinished 1 2 3 http", true, true},
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);
@@ -44,7 +45,8 @@ TEST_CASE("who leaves requests unfinished keeps nobody else from being served") 
   for (std::uint32_t number = 0; number < 40; ++number) plan.operations.push_back({0, number, 500ms + 100ms * number, "put k0 20"});
   plan.operations.push_back({0, 40, 10s, "get k *"});
   for (std::uint32_t number = 0; number < 8; ++number)
-    plan.operations.push_back({1, number, 400ms + 200ms * number, "unfinished 30 100000 " + std::to_string(number % 2 * 3000)});
+    plan.operations.push_back(
+        {1, number, 400ms + 200ms * number, "unfinished 30 100000 " + std::to_string(number % 2 * 3000) + (number < 4 ? "" : " http")});
   const base::Result<Outcome> outcome = sim::run(*make_cluster(), plan);
   REQUIRE(outcome);
   CHECK_MESSAGE(outcome->verdict.kind == VerdictKind::pass, outcome->verdict.message);
