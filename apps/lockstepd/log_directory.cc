@@ -130,8 +130,8 @@ base::Result<LogPlace> look_in_place(const std::string& data_directory, const fs
 }  // namespace
 
 bool is_made_by_member(std::string_view name) {
-  return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName ||
-         name == peer::SeenPeers::kDirectory || name.starts_with("store-");
+  return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName || name == peer::SeenPeers::kDirectory ||
+         name.starts_with("store-");
 }
 
 base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory) {
