@@ -53,6 +53,7 @@ TAKES: dict[str, Takes] = {
     'sim_discovery_long': Takes(6, CLOCK),
     'released': Takes(39, CLOCK),
     'upgrade': Takes(110, CLOCK),
+    'second_release': Takes(220, CLOCK),
     'auth_etcdctl_3_7': Takes(18, CLOCK),
     'clients_etcdctl_3_7': Takes(4, CLOCK),
     'watch_etcdctl_3_7': Takes(8, CLOCK),

@@ -1,3 +1,5 @@
-# It builds the released program first, so it takes minutes.
-test('upgrade', python, suite: 'long', timeout: 1800, is_parallel: false,
-  args: [files('upgrade_test.py'), meson.project_source_root(), lockstepd_exe])
+# Each builds a released program first, so it takes minutes.
+foreach name : ['upgrade', 'second_release']
+  test(name, python, suite: 'long', timeout: 1800, is_parallel: false,
+    args: [files(name + '_test.py'), meson.project_source_root(), lockstepd_exe])
+endforeach

@@ -14,7 +14,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 import unittest
 from pathlib import Path
@@ -24,53 +23,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
 from member import Member, environment  # noqa: E402  # pylint: disable=wrong-import-position
 from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402  # pylint: disable=wrong-import-position
+from releases import Writer, build_released, etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
 RELEASED = '1778173'
 PATIENCE = 60.0
 NOT_CAPABLE = 'PreconditionFailedError'  # what python3-etcd3 makes of `etcdserver: not capable`
-
-
-def build_released(folder: Path) -> Path:
-    """The daemon as it stood at RELEASED. Raises SkipTest where the repository does not go back so far."""
-    tree, archive = folder / 'released', folder / 'released.tar'
-    if subprocess.run(['git', '-C', SOURCE, 'archive', '-o', archive, RELEASED], capture_output=True, check=False).returncode != 0:
-        raise unittest.SkipTest(f'the history of this clone does not have {RELEASED}')
-    tree.mkdir()
-    subprocess.run(['tar', '-xf', archive, '-C', tree], check=True)
-    # Without optimisation it is built in half the time, and is fast enough.
-    subprocess.run(['meson', 'setup', 'build', '-Doptimization=0'], cwd=tree, check=True, stdout=subprocess.DEVNULL)
-    subprocess.run(['ninja', '-C', 'build', 'apps/lockstepd/lockstepd'], cwd=tree, check=True, stdout=subprocess.DEVNULL)
-    return tree / 'build/apps/lockstepd/lockstepd'
-
-
-class Writer:
-    """Puts numbers, one after the other, at whichever member takes them, and remembers those that were acknowledged."""
-
-    def __init__(self, endpoints: str) -> None:
-        self.endpoints = endpoints
-        self.acknowledged: list[int] = []
-        self._is_over = threading.Event()
-        self._thread = threading.Thread(target=self._run)
-        self._thread.start()
-
-    def _run(self) -> None:
-        number = 0
-        while not self._is_over.is_set():
-            number += 1
-            if etcdctl(self.endpoints, 'put', f'n{number}', 'x').returncode == 0:
-                self.acknowledged.append(number)
-
-    def stop(self) -> None:
-        """Ends after the put under way."""
-        self._is_over.set()
-        self._thread.join()
-
-
-def etcdctl(endpoints: str, *arguments: str) -> 'subprocess.CompletedProcess[str]':
-    """One call of Debian's etcdctl."""
-    return subprocess.run(['etcdctl', '--endpoints', endpoints, '--command-timeout=5s', *arguments], capture_output=True, text=True,
-                          env=environment(ETCDCTL_API='3'), check=False)
 
 
 def unmount(disk: Path) -> None:
@@ -97,7 +55,7 @@ class UpgradeTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.folder = Path(tempfile.mkdtemp())
         cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
-        cls.released = build_released(cls.folder)
+        cls.released = build_released(SOURCE, RELEASED, cls.folder)
 
     def test_one_by_one_and_one_goes_back(self) -> None:
         """No write fails for good, no member ends, and what is new is refused until all members know it."""
