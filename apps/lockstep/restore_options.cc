@@ -52,10 +52,11 @@ base::Result<RestoreOptions> restore_options(const Flags& flags) {
   for (const std::string name : {"name", "initial-cluster", "initial-advertise-peer-urls"}) {
     if (!base::is_utf8(flags.text(name))) return bad_restore("--" + name + " is not valid UTF-8");
   }
+  const std::string cluster(lockstepd::kDefaultInitialCluster);
   const std::vector<std::string> arguments = {
       "--name=" + flags.text("name", "default"),
       "--data-dir=" + flags.text("data-dir"),
-      "--initial-cluster=" + flags.text("initial-cluster", "default=http://localhost:2380"),
+      "--initial-cluster=" + flags.text("initial-cluster", cluster),
       "--initial-cluster-token=" + flags.text("initial-cluster-token", "etcd-cluster"),
       "--initial-advertise-peer-urls=" + flags.text("initial-advertise-peer-urls", "http://localhost:2380"),
   };
@@ -65,6 +66,7 @@ base::Result<RestoreOptions> restore_options(const Flags& flags) {
   if (!options) return base::fail(base::Code::not_found, options.error().text);
   out.data_directory = options->data_directory;
   out.config = std::move(options->config);
+  if (flags.text("initial-cluster", cluster) == cluster) out.config.initial_cluster.front().name = "default";
   if (base::Status fits = etcd::validate_bootstrap(out.config); !fits) return base::fail(base::Code::not_found, fits.error().detail);
   return out;
 }

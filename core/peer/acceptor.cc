@@ -92,7 +92,10 @@ std::optional<Hello> Acceptor::let_in(rpc::StreamCall& call) {
   }
   if (const auto why = refusal(*hello, identity_, members_.count(hello->from) > 0)) {
     world_.observer.reached(base::Mark::caller_turned_away);
-    log_if_misdirected(world_.observer, *hello, identity_, members_.count(hello->from) > 0);
+    const auto logged = complaints_.find(hello->from);
+    if (logged == complaints_.end() || logged->second != *why) {
+      log_if_misdirected(world_.observer, *hello, identity_, members_.count(hello->from) > 0);
+    }
     turn_away(call, hello->from, rpc::StatusCode::failed_precondition, *why);
     return std::nullopt;
   }

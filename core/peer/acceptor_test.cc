@@ -209,7 +209,7 @@ TEST_CASE("a member of another cluster is turned away on both sides, who say so 
   CHECK_EQ(group.log_count(2, "turned away a connection of a peer peer=1"), 1);
   CHECK_EQ(group.log_count(1, "a peer refuses the connection peer=2 lane=control"), 1);
   CHECK_EQ(group.log_count(1, "a peer refuses the connection peer=2 lane=appends"), 1);
-  CHECK_EQ(group.log_count(2, "cluster ID mismatch"), 1 + 2);
+  CHECK_EQ(group.log_count(2, "cluster ID mismatch"), 2 * (1 + 2));  // each also in etcd's words
   CHECK(group.recorder(1).heard.empty());
   CHECK_EQ(group.transport(1).active_peer_count(), 0);
   group.crash(2, io::sim::CrashKind::process_kill);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/peer/connection_log.h"
 #include "core/peer/sealed.h"
 
 namespace peer {
@@ -60,6 +61,7 @@ void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {
   const bool is_informed = stage_ == Stage::running || stage_ == Stage::checking || (stage_ == Stage::passed && !seen_.has_wal());
   if (!is_informed && !seen_.contains(hello->from)) return call.fail({rpc::StatusCode::unavailable, "the member is starting or stopping"});
   if (const std::optional<std::string> why = is_informed ? refusal(*hello, identity_, true) : std::nullopt) {
+    log_if_misdirected(world_.observer, *hello, identity_, false);
     return call.fail({rpc::StatusCode::failed_precondition, *why});
   }
   call.respond(seal(has_seen(hello->from) ? kBootstrapSeen : kBootstrapNeverSeen, kBootstrapPath));

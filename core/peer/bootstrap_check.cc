@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/peer/connection_log.h"
 #include "io/address.h"
 
 namespace peer {
@@ -135,6 +136,7 @@ void BootstrapCheck::on_failure(Target& target) {
     world_.observer.log(
         io::Level::warn, is_refused ? "a peer refuses the connection" : "a peer cannot be reached",
         {{"peer", std::string_view(peer)}, {"address", std::string_view(address)}, {"error", std::string_view(status.message)}});
+    log_if_other_cluster(world_.observer, {kProtocolVersion, identity_.cluster, identity_.self, target.peer}, status.message);
   }
   if (history_ != nullptr && (is_unimplemented || is_refused)) {
     target.is_in_fallback = true;

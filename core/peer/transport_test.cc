@@ -378,7 +378,7 @@ TEST_CASE("a group may change while it talks: connections that stay are kept, ot
   CHECK(group.recorder(3).heard.empty());
   CHECK_EQ(group.transport(1).active_since(base::MemberId(2)), since);
   CHECK_FALSE(group.is_active(3, 1));
-  CHECK_EQ(group.log_count(3, "member 3 no longer belongs to the group"), 2);  // once on each lane
+  CHECK_EQ(group.log_count(3, "member 3 no longer belongs to the group"), 2 + 2);  // once on each lane, and etcd's two lines
   CHECK_EQ(group.log_count(3, "member 3 is not known to belong to the group"), 2);
   CHECK_EQ(group.log_count(1, "member 3 is not known to belong to the group"), 1);
   group.transport(1).set_group({kCluster, base::MemberId(1)}, group.members);

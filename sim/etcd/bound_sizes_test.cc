@@ -36,7 +36,8 @@ TEST_CASE("about half of the seeds have bounds, each of them some others, and a 
   }
   CHECK_GT(bounded, kBoundedSeeds * 4 / 10);
   CHECK_LT(bounded, kBoundedSeeds * 6 / 10);
-  CHECK_EQ(bounds_seen.size() * sizeof(std::uint64_t), sizeof(::etcd::Bounds));  // whoever adds one has it drawn
+  // Every new bound is drawn. write_response_bytes is not: it is part of a feature level, and the model does not have it.
+  CHECK_EQ(bounds_seen.size() * sizeof(std::uint64_t), sizeof(::etcd::Bounds) - sizeof(::etcd::Bounds::write_response_bytes));
 }
 
 TEST_CASE("a bound reaches the member, and one of zero is refused") {

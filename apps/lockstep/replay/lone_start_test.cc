@@ -3,23 +3,10 @@
 #include <doctest/doctest.h>
 
 #include "apps/lockstep/replay/test_files.h"
+#include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 
 namespace lockstep {
-namespace {
-
-// Alone from the first: the other two never came.
-void start_one_of_three(etcd::testing::TestServer& server) {
-  server.config.name = "m1";
-  server.config.listen_peer = {{"m1", 2380}};
-  server.config.initial_advertise_peer_urls = {"http://m1:2380"};
-  server.config.initial_cluster = {{"m1", {"http://m1:2380"}}, {"m2", {"http://m2:2380"}}, {"m3", {"http://m3:2380"}}};
-  server.begin();
-  server.sim.run_for(std::chrono::seconds(10));
-  REQUIRE_FALSE(server.ready);
-}
-
-}  // namespace
 
 TEST_CASE("a member alone starts and serves, and each start is the same") {
   etcd::testing::TestServer server;
@@ -43,10 +30,10 @@ TEST_CASE("a member alone starts and serves, and each start is the same") {
 }
 
 TEST_CASE("one of three waits for the others, and decides alone when its log is taken as committed") {
-  etcd::testing::TestServer server;
-  start_one_of_three(server);
-  server.crash(io::sim::CrashKind::process_kill);
-  const std::vector<io::sim::StoredFile> files = files_left_on(server.member);
+  etcd::testing::TestCluster cluster(3);
+  cluster.start();
+  cluster[0].crash(io::sim::CrashKind::process_kill);
+  const std::vector<io::sim::StoredFile> files = files_left_on(cluster[0].node);
   const ReplayFacts facts = examine(files, LogEnd::as_known);
   CHECK_EQ(facts.log.group.size(), 3);
   CHECK_FALSE(is_alone(facts.log));

@@ -81,7 +81,7 @@ base::Status check_backup(const std::string& bytes) {
 
 // A backup of a running member.
 std::string saved_from(TestServer& server) {
-  struct Saving final : rpc::ClientCall {
+  struct SavedBackup final : rpc::ClientCall {
     void on_message(std::string_view message) override {
       etcdserverpb::SnapshotResponse response;
       REQUIRE(response.ParseFromArray(message.data(), static_cast<int>(message.size())));
