@@ -39,7 +39,7 @@ import('pkgconfig').generate(
   description: 'a framework for replicated state machines, and its simulator',
   version: version_text,
   subdirs: 'lockstep',
-  libraries: ['-L${libdir}', '-llockstep', '-pthread'],
+  libraries: ['-L${libdir}', '-llockstep', '-lresolv', '-pthread'],
   requires: ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree', 'absl_flat_hash_map'])
 # As a subproject each name brings less to compile (the top's meson.build). This library has it all.
 foreach name, what : {'lockstep-sim': 'the simulator of replicated state machines', 'lockstep-etcd': 'simulated clusters of etcd, and workloads on them'}

@@ -139,7 +139,8 @@ void PageOracle::on_page(const PageAnswer& answer, const Subject& subject) {
 std::string PageOracle::fault_in(const PageAnswer& answer) const {
   const std::string_view path = without_query(answer.path);
   if (path == "/livez") return fault_in_checks(answer, 1);
-  if (path == "/readyz") return fault_in_checks(answer, 4);
+  // A client that reaches the client port finds a member that has started.
+  if (path == "/readyz") return fault_in_checks(answer, answer.body.ends_with("[-]serving failed: the member is stopping\n\n") ? 5 : 4);
   if (path == "/health") return fault_in_health(answer);
   // Nobody in particular asks, and may see no keys where there are users.
   const bool may_be_forbidden = answer.status >= 400 && answer.status <= 403 && path.starts_with("/ui/") && log_.users().was_enabled();

@@ -75,6 +75,8 @@ TEST_CASE("pages are told apart by whether they can be true") {
       {"/livez?verbose", 503, "[-]serializable_read failed: etcdserver: server stopped\n\n", ""},
       {"/livez?verbose", 200, "[-]serializable_read failed: etcdserver: server stopped\nok\n", "does not follow from its checks"},
       {"/readyz?verbose", 200, "[+]serializable_read ok\nok\n", "1 checks instead of 4"},
+      {"/readyz", 503, "[+]a ok\n[+]b ok\n[+]c ok\n[+]d ok\n[-]serving failed: the member is stopping\n\n", ""},
+      {"/readyz", 503, "[+]a ok\n[+]b ok\n[+]c ok\n[+]d ok\n[-]serving failed: the member is still starting\n\n", "5 checks instead of 4"},
       {"/debug/vars", 200,
        vars(R"("id":"a","commit":7,"applied":6,"lead":"a","raftState":"StateLeader","progress":{"a":{"match":7,"next":8}})"), ""},
       {"/debug/vars", 200, vars(R"("id":"a","commit":7,"applied":6,"lead":"b","raftState":"StateFollower","progress":{})"), ""},
