@@ -104,6 +104,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
   if (const auto* const invalid = std::get_if<io::InvalidMessage>(&event)) {
     course_.findings.safety("process", "member " + name() + " " + std::string(invalid->why), Subject{{}, name(), {}});
   }
+  if (std::holds_alternative<io::Recovered>(event) && is_ready_) has_served_ = true;
   if (std::holds_alternative<io::WroteEntries>(event)) is_syncing_ = true;
   if (std::holds_alternative<io::LogSynced>(event)) is_syncing_ = false;
   if (course_.recorder != nullptr) course_.recorder->on_event(number_, event);
@@ -114,7 +115,9 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
 
 void Member::on_ready() {
   is_ready_ = true;
-  has_served_ = has_served_ || !course_.is_inspecting;
+  // A plain server accepts clients while it waits for its peers, before it has any files.
+  const bool has_files = course_.oracles.configurations().id_of(name()) != base::MemberId::none;
+  has_served_ = has_served_ || (has_files && !course_.is_inspecting);
   if (!course_.is_inspecting) tell(StoryKind::ready);
 }
 

@@ -15,7 +15,7 @@ namespace {
 constexpr base::Duration kBootstrapRequestTimeout = std::chrono::seconds(5);
 constexpr base::Duration kBootstrapRetryInterval = std::chrono::milliseconds(250);
 constexpr base::Duration kBootstrapObjectionTimeout = std::chrono::seconds(1);
-constexpr base::Duration kBootstrapFirstWarning = std::chrono::seconds(2);
+constexpr base::Duration kBootstrapFirstWarning = std::chrono::milliseconds(500);
 constexpr base::Duration kBootstrapWarningInterval = std::chrono::seconds(30);
 // A status has no checksum, so a single UNIMPLEMENTED may be a corrupted response of a current release.
 constexpr std::size_t kUnimplementedByEarlierRelease = 2;
@@ -40,7 +40,12 @@ std::optional<Hello> decode_bootstrap_request(std::string_view bytes) {
 
 BootstrapCheck::BootstrapCheck(const io::World& world, const Identity& identity, const raft::Configuration& configuration,
                                const BootstrapOptions& options, io::Completion& done)
-    : world_(world), identity_(identity), history_(options.history), done_(done), warn_at_(world.clock.now() + kBootstrapFirstWarning) {
+    : world_(world),
+      identity_(identity),
+      history_(options.history),
+      wait_listener_(options.wait_listener),
+      done_(done),
+      warn_at_(world.clock.now() + kBootstrapFirstWarning) {
   for (const raft::Member& member : configuration.members) {
     if (member.is_learner && !options.is_joining) learners_.insert(member.id);
   }
@@ -92,12 +97,12 @@ void BootstrapCheck::on_timer() {
     if (!is_asking() || now >= *objections_until_) return done_.complete({});
     return world_.clock.arm(*this, *objections_until_);
   }
-  if (now >= warn_at_) {
-    warn_at_ = now + kBootstrapWarningInterval;
-    world_.observer.log(io::Level::warn, "the data directory is empty; waiting for other members to confirm that this member is new",
-                        {{"confirmed", static_cast<std::int64_t>(confirmed_.size())}, {"needed", static_cast<std::int64_t>(needed_)}});
-  }
   world_.clock.arm(*this, now + kBootstrapRetryInterval);
+  if (now < warn_at_) return;
+  warn_at_ = now + kBootstrapWarningInterval;
+  world_.observer.log(io::Level::warn, "the data directory is empty; waiting for other members to confirm that this member is new",
+                      {{"confirmed", static_cast<std::int64_t>(confirmed_.size())}, {"needed", static_cast<std::int64_t>(needed_)}});
+  if (wait_listener_ != nullptr) std::exchange(wait_listener_, nullptr)->on_waiting_for_peers();  // may destroy this check
 }
 
 // Every decision is made in on_timer(), so that `done_` has a turn of its own.

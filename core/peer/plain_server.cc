@@ -54,9 +54,14 @@ class PlainServer::Request final : private replica::Proposal, private replica::R
     self_ = self;
     call_.on_cancel(*this);
     server_.world_.clock.arm(*this, server_.world_.clock.now() + server_.config_.wait_max);
+    method_ = method;
+    if (server_.has_replica_started_) submit();
+  }
+
+  void submit() {
     replica::Replica& replica = server_.member_.replica();
     base::Status taken = replica.gate();
-    if (taken && method == Method::read) return replica.read_index(*this);
+    if (taken && method_ == Method::read) return replica.read_index(*this);
     if (taken) taken = replica.propose(text_, {}, 0, *this);
     if (!taken) on_refused(taken.error());
   }
@@ -85,6 +90,7 @@ class PlainServer::Request final : private replica::Proposal, private replica::R
   PlainServer& server_;
   rpc::UnaryCall& call_;
   const std::string text_;
+  Method method_ = Method::write;
   std::list<Request>::iterator self_;
 };
 
@@ -107,7 +113,7 @@ base::Status PlainServer::start() {
   const std::uint64_t cluster = config_.cluster_token.empty() ? of_service : base::hash64(config_.cluster_token, of_service);
   options.identity = {base::ClusterId(cluster), config_.self};
   for (const auto& member : config_.group) options.configuration.members.push_back({member.first, false, {}});
-  member_.start(std::move(options), {config_.group});
+  member_.start(std::move(options), {config_.group, false, nullptr, this});
   return {};
 }
 
@@ -119,6 +125,12 @@ void PlainServer::on_started() {
     return owner_.on_stopped({base::Code::invalid, "the log belongs to another member, or to a group of other members"});
   }
   member_.join(config_.group, true);
+  has_replica_started_ = true;
+  for (auto request = requests_.begin(); request != requests_.end();) (request++)->submit();
+  if (clients_ == nullptr) serve();
+}
+
+void PlainServer::serve() {
   if (const base::Status listening = listen_to_clients(); !listening) return owner_.on_stopped(listening.error());
   owner_.on_started();
 }

@@ -48,11 +48,11 @@ struct PlainServerConfig {
 // group without `self`.
 base::Result<PlainServerConfig> parse_plain_config(std::string_view self, std::string_view listen, std::string_view group);
 
-class PlainServer final : private replica::ReplicaListener {
+class PlainServer final : private replica::ReplicaListener, private BootstrapWaitListener {
  public:
   // All references outlive the server. `owner` hears on_started() when clients are served, and on_stopped() when the member
-  // cannot go on; then stop() it, or end the process. A member without data starts only once a majority of the members is up, and is
-  // refused if it has run before (bootstrap_check.h).
+  // cannot go on; then stop() it, or end the process. A member without data opens its files only once a majority of the members is up, and
+  // stops if it has run before (bootstrap_check.h). It accepts clients meanwhile, so that members can be started one after the other.
   PlainServer(const io::World& world, PlainServerConfig config, replica::StateMachine& machine, const PlainReader& reader,
               replica::ReplicaListener& owner);
   // Requires: start() was not called, stop() has completed, or the member crashed (its I/O is dead).
@@ -79,6 +79,8 @@ class PlainServer final : private replica::ReplicaListener {
   void on_started() override;
   void on_leader(base::MemberId leader) override { owner_.on_leader(leader); }
   void on_stopped(const base::Error& why) override { owner_.on_stopped(why); }
+  void on_waiting_for_peers() override { serve(); }
+  void serve();
   base::Status listen_to_clients();
 
   const io::World world_;
@@ -86,6 +88,7 @@ class PlainServer final : private replica::ReplicaListener {
   const PlainReader& reader_;
   replica::ReplicaListener& owner_;
   Member member_;
+  bool has_replica_started_ = false;
   std::list<Request> requests_;  // that wait
   Door writes_{*this, Method::write};
   Door reads_{*this, Method::read};

@@ -97,8 +97,9 @@ struct PlainFixture {
     nodes[i]->wipe_disk();
     restart(i);
   }
+  bool has_wal(std::size_t i) { return *nodes[i]->world().disk.exists("wal"); }
   bool is_refused(std::size_t i) {
-    return sim.run_until([&] { return members[i]->stopped.has_value(); }, 10s) && !members[i]->is_started &&
+    return sim.run_until([&] { return members[i]->stopped.has_value(); }, 10s) && !has_wal(i) &&
            members[i]->stopped->detail.find("has already been bootstrapped") != std::string::npos;
   }
   void wait_for_leader() {
@@ -234,7 +235,7 @@ TEST_CASE("a member that lost its disk waits while the others are down, and is r
   f.crash(1);
   f.restart_empty(1);
   f.sim.run_for(60s);
-  CHECK_FALSE(f.members[1]->is_started);
+  CHECK_FALSE(f.has_wal(1));
   CHECK_FALSE(f.members[1]->stopped);
   SUBCASE("it can dial that member") {}
   SUBCASE("it can only be dialled") { f.sim.network().set_dialing(f.nodes[1]->host(), f.nodes[2]->host(), io::sim::Dialing::refused); }
@@ -267,10 +268,24 @@ TEST_CASE("founders start in any order, as soon as they are a majority") {
     for (std::size_t started = 1; started <= count; ++started) {
       f.start(count - started);
       f.sim.run_for(started == 1 ? 100s : 3s);
-      for (std::size_t i = count - started; i < count; ++i) CHECK_EQ(f.members[i]->is_started, started > count / 2);
+      for (std::size_t i = count - started; i < count; ++i) CHECK_EQ(f.has_wal(i), started > count / 2);
     }
     CHECK_EQ(f.ask(0, "Write", "a").answer, "a");
   }
+}
+
+TEST_CASE("the first founder reports its start without the others, and its requests wait for them") {
+  PlainFixture f(3, false);
+  f.start(0);
+  REQUIRE(f.sim.run_until([&] { return f.members[0]->is_started; }, 1s));
+  CHECK_EQ(f.ask(0, "Read", "").code, rpc::StatusCode::deadline_exceeded);
+  Call call;
+  rpc::Channel channel(f.client.world(), {"m1", 2379}, rpc::ChannelOptions(), nullptr);
+  channel.unary("/test.Notebook/Write", "a", {}, call);
+  f.sim.run_for(1s);
+  f.start(1);
+  REQUIRE(f.sim.run_until([&] { return call.status.has_value(); }, 10s));
+  CHECK_EQ(call.answer, "a");
 }
 
 TEST_CASE("a founder that can dial no other member starts, first or last") {
@@ -303,7 +318,7 @@ TEST_CASE("members of an earlier release, which do not know the bootstrap check,
   rpc::Server earlier(f.nodes[1]->world(), {});
   REQUIRE(earlier.listen({"m2", 2380}));
   f.start(0);
-  CHECK(f.sim.run_until([&] { return f.members[0]->is_started; }, 2s));
+  CHECK(f.sim.run_until([&] { return f.has_wal(0); }, 2s));
 }
 
 TEST_CASE("a member with a full disk takes part, and records its peers once there is space") {
@@ -346,7 +361,7 @@ TEST_CASE("a cluster token separates new clusters of one service, and does not c
   f.wait_for_leader();
   start_with(2, "production");
   f.sim.run_for(10s);
-  CHECK_FALSE(f.members[2]->is_started);
+  CHECK_FALSE(f.has_wal(2));
   f.crash(2);
   f.crash(1);
   f.nodes[1]->restart();
