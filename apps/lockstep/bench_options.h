@@ -72,8 +72,8 @@ struct BenchOptions {
   bool help = false;                   // nothing else is set
 };
 
-// Where somebody can be reached: HOST:PORT, an IPv6 literal in brackets; `https://` before it asks for TLS. With `wants_tls` every
-// address has TLS, unless `http://` stands before it.
+// An endpoint: HOST:PORT, with an IPv6 literal in brackets. The prefix `https://` selects TLS. With `wants_tls` every endpoint uses
+// TLS, unless it has the prefix `http://`.
 std::optional<io::Address> parse_address(std::string_view text, bool wants_tls = false);
 inline bool has_tls_files(const io::real::tls::Settings& tls) { return !tls.trusted_ca_file.empty() || tls.own.is_given(); }
 

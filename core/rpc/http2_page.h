@@ -86,7 +86,7 @@ class Http2Page final : public Exchange, private HttpCall, private UnfinishedReq
   Stage stage_ = Stage::begun;
   std::unique_ptr<Http2Request> request_;  // until it is answered
   bool half_closed_ = false;
-  std::vector<HttpHeader> common_headers_;  // of the answer, whoever gives it
+  std::vector<HttpHeader> common_headers_;  // added to every response
   CallCancelled* waiting_ = nullptr;        // the handler that keeps the call
   HttpRoom* room_ = nullptr;                // likewise, while it waits for the client to take what there is
   std::string body_;                        // of the answer

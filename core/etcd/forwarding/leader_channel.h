@@ -18,7 +18,7 @@
 
 namespace etcd {
 
-// A question, embedded in whoever has it. Question and answer are sealed (core/peer/sealed.h).
+// A request to the leader, embedded in its caller. Request and response are sealed (core/peer/sealed.h).
 class LeaderAsk : public base::ListNode<LeaderAsk> {
  public:
   // Not asked any more when called; on a later turn than it was asked.

@@ -1,4 +1,4 @@
-// core/etcd/state/store_size.h: how large a member's store is, to whoever thinks of etcd's.
+// core/etcd/state/store_size.h: the size of a member's store, adjusted to be comparable with etcd's.
 //
 // Quotas of a few pages are set by etcd's own tests, and by people who want to see one met. An empty store of etcd's has 20 KiB, and an empty one
 // of ours nine pages of 8 KiB: a page for each table, and two for SQLite. So these count as 20 KiB, and every page beyond them as it is.
