@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "io/sim/simulation.h"
-#include "sim/plan.h"
-#include "sim/rates.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/rates.h"
 
 namespace sim {
 

@@ -5,8 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/peer/seen_peers.h"
-#include "sim/progress.h"
-#include "sim/words.h"
+#include "sim/oracles/progress.h"
+#include "sim/report/words.h"
 
 namespace sim {
 

@@ -10,10 +10,10 @@
 
 #include "core/base/result.h"
 #include "io/sim/simulation.h"
-#include "sim/oracles.h"
-#include "sim/plan.h"
-#include "sim/rates.h"
-#include "sim/recorder.h"
+#include "sim/oracles/oracles.h"
+#include "sim/plan/plan.h"
+#include "sim/plan/rates.h"
+#include "sim/report/recorder.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

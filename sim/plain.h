@@ -16,7 +16,7 @@
 #include "core/base/ids.h"
 #include "core/peer/plain_server.h"
 #include "core/replica/file_machine.h"
-#include "sim/draft.h"
+#include "sim/plan/draft.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

@@ -14,9 +14,9 @@
 #include "core/rpc/client.h"
 #include "io/sim/node.h"
 #include "sim/alarms.h"
-#include "sim/draft.h"
 #include "sim/plain.h"
-#include "sim/teller.h"
+#include "sim/plan/draft.h"
+#include "sim/report/teller.h"
 #include "sim/tenant.h"
 
 namespace sim {

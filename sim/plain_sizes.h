@@ -6,7 +6,7 @@
 #include "core/base/result.h"
 #include "core/replica/replica.h"
 #include "io/sim/decisions.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim {
 

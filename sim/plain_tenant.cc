@@ -2,12 +2,12 @@
 #include <utility>
 
 #include "core/replica/command.h"
-#include "sim/draft.h"
-#include "sim/left_log.h"
+#include "sim/oracles/left_log.h"
 #include "sim/plain.h"
 #include "sim/plain_client.h"
 #include "sim/plain_sizes.h"
-#include "sim/swarm.h"
+#include "sim/plan/draft.h"
+#include "sim/plan/swarm.h"
 
 namespace sim {
 

@@ -12,10 +12,10 @@
 #include "core/base/assert.h"
 #include "io/sim/simulation.h"
 #include "sim/links.h"
-#include "sim/oracles.h"
-#include "sim/progress.h"
-#include "sim/rates.h"
-#include "sim/recorder.h"
+#include "sim/oracles/oracles.h"
+#include "sim/oracles/progress.h"
+#include "sim/plan/rates.h"
+#include "sim/report/recorder.h"
 
 namespace sim {
 

@@ -14,9 +14,9 @@
 #include "io/sim/faults.h"
 #include "io/sim/turns.h"
 #include "sim/member.h"
-#include "sim/plan.h"
-#include "sim/standing.h"
-#include "sim/story.h"
+#include "sim/plan/plan.h"
+#include "sim/report/standing.h"
+#include "sim/report/story.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

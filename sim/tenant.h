@@ -12,10 +12,10 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "io/sim/node.h"
-#include "sim/committed_log.h"
-#include "sim/member_figures.h"
-#include "sim/plan.h"
-#include "sim/teller.h"
+#include "sim/oracles/committed_log.h"
+#include "sim/oracles/member_figures.h"
+#include "sim/plan/plan.h"
+#include "sim/report/teller.h"
 #include "sim/verdict.h"
 
 namespace sim {

@@ -6,7 +6,7 @@
 #include <map>
 #include <string_view>
 
-#include "apps/lockstep/bench_options.h"
+#include "apps/lockstep/bench/options.h"
 
 namespace lockstep {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/drive_options.h"
+#include "apps/lockstep/drive/options.h"
 #include "apps/runs/arguments.h"
 #include "core/base/result.h"
 

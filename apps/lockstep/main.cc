@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "apps/lockstep/arguments.h"
-#include "apps/lockstep/client_flags.h"
+#include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/runs/program.h"

@@ -1,25 +1,25 @@
 # The parts of `lockstep bench`.
 bench_deps = [progress_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
-bench_lib = static_library('lockstep_bench', 'bench_figures.cc', 'bench_lease.cc', 'bench_lease_ledger.cc', 'bench_lease_report.cc',
-  'bench_load.cc', 'bench_login.cc', 'bench_options.cc', 'bench_process.cc', 'bench_report.cc', 'bench_run.cc', 'bench_session.cc', 'bench_target.cc',
-  'bench_watch.cc', 'bench_watch_ledger.cc', 'bench_watch_report.cc', 'histogram.cc', 'precise_timer.cc',
+bench_lib = static_library('lockstep_bench', 'bench/figures.cc', 'bench/lease.cc', 'bench/lease_tracker.cc', 'bench/lease_report.cc',
+  'bench/load.cc', 'client/login.cc', 'bench/options.cc', 'client/server_process.cc', 'bench/report.cc', 'bench/run.cc', 'client/session.cc', 'bench/target.cc',
+  'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/histogram.cc', 'bench/precise_timer.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: bench_deps)
 bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc, dependencies: bench_deps)
 
-test('bench', executable('bench_test', 'bench_lease_ledger_test.cc', 'bench_lease_report_test.cc', 'bench_lease_test.cc', 'bench_load_test.cc', 'bench_login_test.cc',
-  'bench_options_test.cc', 'bench_report_test.cc', 'bench_run_test.cc', 'bench_watch_ledger_test.cc', 'bench_watch_report_test.cc', 'bench_watch_test.cc',
-  'histogram_test.cc', implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
+test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lease_report_test.cc', 'bench/lease_test.cc', 'bench/load_test.cc', 'client/login_test.cc',
+  'bench/options_test.cc', 'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_tracker_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc',
+  'bench/histogram_test.cc', implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
 
 # The parts of `lockstep snapshot`.
 snapshot_deps = [bench_dep, etcd_dep, flags_dep, json_dep]
-snapshot_lib = static_library('lockstep_snapshot', 'flags.cc', 'part_file.cc', 'snapshot_command.cc', 'snapshot_fetch.cc', 'snapshot_save.cc',
-  'advertised_check.cc', 'backup_source.cc', 'client_flags.cc', 'new_data_directory.cc', 'restore_options.cc', 'snapshot_hashkv.cc', 'snapshot_restore.cc',
-  'snapshot_status.cc', 'value_output.cc',
+snapshot_lib = static_library('lockstep_snapshot', 'client/flags.cc', 'snapshot/part_file.cc', 'snapshot/snapshot_command.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
+  'snapshot/advertised_check.cc', 'snapshot/backup_source.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
+  'snapshot/status.cc', 'client/value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
 
-test('snapshot', executable('snapshot_test', 'client_flags_test.cc', 'flags_test.cc', 'part_file_test.cc', 'snapshot_fetch_test.cc',
-  'value_output_test.cc', implicit_include_directories: false,
+test('snapshot', executable('snapshot_test', 'client/client_flags_test.cc', 'client/flags_test.cc', 'snapshot/part_file_test.cc', 'snapshot/fetch_test.cc',
+  'client/value_output_test.cc', implicit_include_directories: false,
   dependencies: [snapshot_dep, test_dep]))
 
 subdir('doctor')
@@ -28,28 +28,28 @@ subdir('flight')
 
 # The parts of `lockstep drive` and `lockstep check`.
 drive_deps = [bench_dep, sim_etcd_dep]
-drive_lib = static_library('lockstep_drive', 'drive_client.cc', 'drive_log.cc', 'drive_reads.cc', 'drive_recorder.cc', 'drive_report.cc',
-  'history_file.cc', include_directories: root_inc, implicit_include_directories: false, dependencies: drive_deps,
+drive_lib = static_library('lockstep_drive', 'drive/client.cc', 'drive/log.cc', 'drive/reads.cc', 'drive/recorder.cc', 'drive/report.cc',
+  'drive/history_file.cc', include_directories: root_inc, implicit_include_directories: false, dependencies: drive_deps,
   override_options: light_optimization)
 drive_dep = declare_dependency(link_with: drive_lib, include_directories: root_inc, dependencies: drive_deps)
 
-test('drive', executable('drive_test', 'drive_recorder_test.cc', implicit_include_directories: false, dependencies: [drive_dep, test_dep]))
+test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_include_directories: false, dependencies: [drive_dep, test_dep]))
 
 # The tool; its exit codes are in `lockstep --help`.
-lockstep_exe = executable('lockstep', 'arguments.cc', 'bench_command.cc', 'bugs_command.cc', 'check_command.cc', 'drive_command.cc', 'main.cc',
-  'fault_table.cc', 'faults_command.cc', 'mutants.cc', 'mutate_command.cc', 'mutations.cc', 'planted_bugs.cc', 'scoreboard.cc', 'source_copy.cc',
+lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
+  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
   dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep, cxxopts_dep],
   override_options: light_optimization, install: true)
 
-test('scoreboard', executable('scoreboard_test', 'scoreboard.cc', 'scoreboard_test.cc', implicit_include_directories: false,
+test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'mutation/scoreboard_test.cc', implicit_include_directories: false,
   include_directories: root_inc, dependencies: [json_dep, test_dep]))
 
-test('mutants', executable('mutants_test', 'mutants.cc', 'mutants_test.cc', 'mutations.cc', 'mutations_test.cc', 'planted_bugs.cc',
+test('mutants', executable('mutants_test', 'mutation/mutants.cc', 'mutation/mutants_test.cc', 'mutation/mutations.cc', 'mutation/mutations_test.cc', 'mutation/planted_bugs.cc',
   implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]))
 
 # The fault catalogue: kinds, words and patches are those of the table in the document.
-test('fault_table', executable('fault_table_test', 'fault_table.cc', 'fault_table_test.cc', 'planted_bugs.cc', implicit_include_directories: false,
+test('fault_table', executable('fault_table_test', 'mutation/fault_table.cc', 'mutation/fault_table_test.cc', 'mutation/planted_bugs.cc', implicit_include_directories: false,
   include_directories: root_inc, dependencies: [sim_dep, json_dep, test_dep]))
 test('fault table of the document', lockstep_exe, args: ['faults', '--source', meson.project_source_root()])
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "sim/catalogue.h"
+#include "sim/plan/catalogue.h"
 
 namespace runs {
 

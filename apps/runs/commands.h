@@ -6,7 +6,7 @@
 #include "apps/runs/arguments.h"
 #include "apps/runs/program.h"
 #include "core/base/result.h"
-#include "sim/trace.h"
+#include "sim/plan/trace.h"
 
 namespace runs {
 

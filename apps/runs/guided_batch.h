@@ -1,8 +1,8 @@
-// apps/runs/guided_batch.h: the seeds of a batch as the rounds of a guided search (sim/guided.h).
+// apps/runs/guided_batch.h: the seeds of a batch as the rounds of a guided search (sim/plan/guided.h).
 #pragma once
 
 #include "apps/runs/isolated_run.h"
-#include "sim/guided.h"
+#include "sim/plan/guided.h"
 
 namespace runs {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/mark.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace runs {
 

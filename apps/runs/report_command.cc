@@ -7,7 +7,7 @@
 #include "apps/runs/report_data.h"
 #include "apps/runs/report_page.h"
 #include "apps/runs/up_to_crash.h"
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace runs {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/runs/report_page.h"
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace runs {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/plan/trace.h"
 #include "sim/run.h"
-#include "sim/trace.h"
 
 namespace runs {
 

@@ -16,7 +16,7 @@
 #include "apps/runs/isolated_run.h"
 #include "apps/runs/marks.h"
 #include "apps/runs/progress_line.h"
-#include "sim/catalogue.h"
+#include "sim/plan/catalogue.h"
 
 namespace runs {
 

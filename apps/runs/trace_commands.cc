@@ -3,7 +3,7 @@
 
 #include "apps/runs/commands.h"
 #include "apps/runs/isolated_run.h"
-#include "sim/shrink.h"
+#include "sim/plan/shrink.h"
 
 namespace runs {
 

@@ -3,8 +3,8 @@
 
 #include "apps/runs/commands.h"
 #include "apps/runs/up_to_crash.h"
+#include "sim/report/standing.h"
 #include "sim/run.h"
-#include "sim/standing.h"
 
 namespace runs {
 

@@ -1,7 +1,7 @@
 // core/etcd/bounds.h: how much is done at once, and how much may wait, before a member does something else with it.
 //
 // No flag sets them. A daemon meets most of them under a load that no simulated run has, so the simulator makes them small: what
-// lies behind them is run all the same (sim/etcd/bound_sizes.h).
+// lies behind them is run all the same (sim/etcd/sizes/bound_sizes.h).
 #pragma once
 
 #include <cstdint>

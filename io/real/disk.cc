@@ -30,11 +30,11 @@ std::string checked(std::string_view path) {
 }  // namespace
 
 RealDisk::RealDisk(RealLoop& loop, const DataDirectory& directory)
-    : directory_(directory), directories_(directory.descriptor()), log_thread_(loop) {}
+    : directory_(directory), directories_(directory.descriptor()), wal_thread_(loop) {}
 
 void RealDisk::abandon() {
   is_abandoned_ = true;
-  log_thread_.abandon();
+  wal_thread_.abandon();
 }
 
 void RealDisk::rest(base::Duration time) {
@@ -57,7 +57,7 @@ base::Result<File> RealDisk::open_file(std::string_view path, int flags) {
 base::Result<std::unique_ptr<LogFile>> RealDisk::open_log_file(std::string_view path) {
   base::Result<File> file = open_file(path, 0);
   if (!file) return base::fail(std::move(file.error()));
-  return std::make_unique<RealLogFile>(log_thread_, std::move(*file));
+  return std::make_unique<RealLogFile>(wal_thread_, std::move(*file));
 }
 
 base::Result<std::unique_ptr<PageFile>> RealDisk::open_page_file(std::string_view path, Open mode) {

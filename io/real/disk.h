@@ -7,9 +7,9 @@
 #include "io/disk.h"
 #include "io/real/data_directory.h"
 #include "io/real/held_directories.h"
-#include "io/real/log_thread.h"
 #include "io/real/loop.h"
 #include "io/real/sync_fate.h"
+#include "io/real/wal_thread.h"
 
 namespace io::real {
 
@@ -34,7 +34,7 @@ class RealDisk final : public io::Disk {
   // Nothing is made durable any more, and the calls for it succeed (sync_fate.h).
   void skip_syncs() { fate_->skip(); }
 
-  // Log files go dead: see LogThread::abandon(). Nobody waits any more until something that is short is there again.
+  // Log files go dead: see WalThread::abandon(). Nobody waits any more until something that is short is there again.
   void abandon();
 
  private:
@@ -46,7 +46,7 @@ class RealDisk final : public io::Disk {
   HeldDirectories directories_;
   std::atomic<bool> is_abandoned_ = false;
   std::shared_ptr<SyncFate> fate_ = std::make_shared<SyncFate>();
-  LogThread log_thread_;
+  WalThread wal_thread_;
 };
 
 }  // namespace io::real

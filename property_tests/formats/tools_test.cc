@@ -5,7 +5,7 @@
 
 #include "property_tests/formats/golden.h"
 #include "sim/etcd/history/history_text.h"
-#include "sim/trace.h"
+#include "sim/plan/trace.h"
 
 namespace formats {
 

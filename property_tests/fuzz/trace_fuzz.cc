@@ -4,7 +4,7 @@
 
 #include "core/base/assert.h"
 #include "sim/etcd/kv/operation.h"
-#include "sim/trace.h"
+#include "sim/plan/trace.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const base::Result<sim::Trace> trace = sim::decode_trace(std::string_view(reinterpret_cast<const char*>(data), size));

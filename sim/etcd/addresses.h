@@ -5,7 +5,7 @@
 #include <string>
 
 #include "io/network.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

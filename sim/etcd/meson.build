@@ -1,8 +1,8 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
 sim_etcd_deps = [sim_dep, etcd_dep, io_tape_dep, blanking_dep]
 sim_etcd_sources = files(
-  'answer_text.cc', 'bound_sizes.cc', 'check_sizes.cc', 'clock_errors.cc', 'command_text.cc', 'extreme_sizes.cc', 'http_answer.cc', 'json_text.cc', 'member_world.cc', 'outcome.cc', 'request_text.cc', 'server_choice.cc', 'room_sizes.cc', 'sizes.cc', 'watch_text.cc',
-  'stock_frames.cc', 'stock_library.cc', 'stock_network.cc', 'wire_field.cc',
+  'text/answer_text.cc', 'sizes/bound_sizes.cc', 'sizes/check_sizes.cc', 'sizes/clock_errors.cc', 'text/command_text.cc', 'sizes/extreme_sizes.cc', 'client/http_answer.cc', 'text/json_text.cc', 'member_world.cc', 'client/outcome.cc', 'text/request_text.cc', 'client/server_choice.cc', 'sizes/room_sizes.cc', 'sizes/sizes.cc', 'text/watch_text.cc',
+  'client/stock_frames.cc', 'client/stock_library.cc', 'client/stock_network.cc', 'text/wire_field.cc',
   'model/alarm_log.cc', 'model/difference.cc', 'model/hash_model.cc', 'model/lease_log.cc', 'model/model.cc', 'model/txn_model.cc', 'model/user_log.cc',
   'model/user_model.cc', 'model/user_records.cc', 'model/validation_model.cc', 'model/watch_log.cc',
   'auth/auth_client.cc', 'auth/auth_clients.cc', 'auth/auth_oracle.cc', 'auth/auth_plan.cc', 'auth/signed_tokens.cc',
@@ -29,7 +29,7 @@ sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: jud
 sim_etcd_dep = declare_dependency(link_with: sim_etcd_lib, include_directories: root_inc, dependencies: sim_etcd_deps)
 
 test('sim_etcd', executable('sim_etcd_test',
-  'answer_text_test.cc', 'bound_sizes_test.cc', 'clock_errors_test.cc', 'command_text_test.cc', 'extreme_sizes_test.cc', 'http_answer_test.cc', 'json_text_test.cc', 'outcome_test.cc', 'stock_frames_test.cc', 'wire_field_test.cc',
+  'text/answer_text_test.cc', 'sizes/bound_sizes_test.cc', 'sizes/clock_errors_test.cc', 'text/command_text_test.cc', 'sizes/extreme_sizes_test.cc', 'client/http_answer_test.cc', 'text/json_text_test.cc', 'client/outcome_test.cc', 'client/stock_frames_test.cc', 'text/wire_field_test.cc',
   'model/hash_model_test.cc', 'model/lease_log_test.cc', 'model/model_test.cc', 'model/txn_model_test.cc', 'model/user_model_test.cc',
   'model/validation_model_test.cc',
   'auth/auth_plan_test.cc', 'auth/signed_tokens_test.cc', 'spans/span_oracle_test.cc', 'backup/backup_oracle_test.cc',

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/committed_log.h"
+#include "sim/oracles/committed_log.h"
 #include "sim/verdict.h"
 
 namespace bank {

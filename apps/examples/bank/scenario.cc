@@ -12,9 +12,9 @@
 #include "apps/examples/bank/client.h"
 #include "apps/examples/bank/oracle.h"
 #include "apps/examples/bank/teller.h"
-#include "sim/left_log.h"
+#include "sim/oracles/left_log.h"
 #include "sim/plain_sizes.h"
-#include "sim/swarm.h"
+#include "sim/plan/swarm.h"
 
 namespace bank {
 

@@ -7,7 +7,7 @@
 
 #include "apps/examples/bank/bank.h"
 #include "apps/examples/bank/oracle.h"
-#include "sim/teller.h"
+#include "sim/report/teller.h"
 
 namespace bank {
 

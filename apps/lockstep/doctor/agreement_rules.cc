@@ -1,8 +1,8 @@
 // In what members differ that should have it in common: versions and clocks.
 #include <map>
 
+#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
 #include "core/etcd/level.h"
 
 namespace lockstep {

@@ -4,8 +4,8 @@
 #include <ctime>
 #include <set>
 
+#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
 
 namespace lockstep {
 

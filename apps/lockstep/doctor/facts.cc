@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "apps/lockstep/bench_options.h"
-#include "apps/lockstep/format.h"
+#include "apps/lockstep/bench/options.h"
+#include "apps/lockstep/client/format.h"
 #include "io/address.h"
 
 namespace lockstep {

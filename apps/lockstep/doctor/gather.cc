@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "apps/lockstep/bench_options.h"
+#include "apps/lockstep/bench/options.h"
 #include "io/real/tls/credentials.h"
 
 namespace lockstep {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/bench_login.h"
+#include "apps/lockstep/client/login.h"
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/probe.h"
 #include "core/base/result.h"

@@ -1,8 +1,8 @@
 // Who has a vote, and where clients are sent.
 #include <algorithm>
 
+#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
 
 namespace lockstep {
 

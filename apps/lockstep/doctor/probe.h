@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "apps/lockstep/bench_login.h"
-#include "apps/lockstep/bench_run.h"
+#include "apps/lockstep/bench/run.h"
+#include "apps/lockstep/client/login.h"
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/page_fetch.h"
 #include "core/rpc/client.h"

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "apps/lockstep/client/format.h"
+#include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
-#include "apps/lockstep/value_output.h"
 
 namespace lockstep {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
 
 namespace lockstep {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/lockstep/bench_json.h"
+#include "apps/lockstep/bench/json.h"
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/finding.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "apps/lockstep/bench_options.h"
-#include "apps/lockstep/shell_word.h"
+#include "apps/lockstep/bench/options.h"
+#include "apps/lockstep/client/shell_word.h"
 
 namespace lockstep {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstep/doctor/test_facts.h"
-#include "apps/lockstep/shell_word.h"
 
 namespace lockstep {
 

@@ -5,10 +5,10 @@
 #include <tuple>
 #include <utility>
 
+#include "apps/lockstep/client/format.h"
+#include "apps/lockstep/client/shell_word.h"
+#include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/lockstep/format.h"
-#include "apps/lockstep/shell_word.h"
-#include "apps/lockstep/value_output.h"
 
 namespace lockstep {
 

@@ -3,7 +3,7 @@
 #include <numeric>
 #include <string_view>
 
-#include "apps/lockstep/format.h"
+#include "apps/lockstep/client/format.h"
 #include "core/base/assert.h"
 
 namespace lockstep {

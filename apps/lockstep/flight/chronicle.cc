@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "sim/told_event.h"
-#include "sim/words.h"
+#include "sim/report/told_event.h"
+#include "sim/report/words.h"
 
 namespace lockstep {
 

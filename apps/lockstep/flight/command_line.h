@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/flight/recording.h"
-#include "apps/lockstep/flags.h"
+#include "apps/lockstep/client/flags.h"
 #include "apps/lockstep/flight/chronicle.h"
 
 namespace lockstep {

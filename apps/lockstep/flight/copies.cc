@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "apps/flight/blocks.h"
+#include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/blank_files.h"
 #include "apps/lockstep/flight/player.h"
-#include "apps/lockstep/value_output.h"
 #include "apps/runs/arguments.h"
 #include "core/etcd/blanking/blanking.h"
 

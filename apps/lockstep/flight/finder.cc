@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <variant>
 
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace lockstep {
 

@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/flight/shelf.h"
+#include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/command_line.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/copies.h"
-#include "apps/lockstep/value_output.h"
 #include "io/real/log_line.h"
 
 namespace lockstep {

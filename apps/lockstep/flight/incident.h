@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "apps/lockstep/flight/chronicle.h"
-#include "sim/story.h"
+#include "sim/report/story.h"
 
 namespace lockstep {
 

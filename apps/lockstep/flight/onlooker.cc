@@ -7,8 +7,8 @@
 #include "core/peer/hello.h"
 #include "core/peer/packet.h"
 #include "core/replica/command.h"
-#include "sim/etcd/answer_text.h"
-#include "sim/etcd/command_text.h"
+#include "sim/etcd/text/answer_text.h"
+#include "sim/etcd/text/command_text.h"
 
 namespace lockstep {
 

@@ -10,7 +10,7 @@
 #include "core/raft/message.h"
 #include "core/rpc/overheard.h"
 #include "io/tape/context.h"
-#include "sim/story.h"
+#include "sim/report/story.h"
 
 namespace lockstep {
 

@@ -11,7 +11,7 @@
 #include "apps/lockstep/flight/finder.h"
 #include "apps/lockstep/flight/player.h"
 #include "io/real/log_line.h"
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace lockstep {
 namespace {

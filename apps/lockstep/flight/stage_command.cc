@@ -1,10 +1,10 @@
 // lockstep stage RECORDING...
 #include <cstdio>
 
+#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstep/flight/command_line.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/staged_plan.h"
-#include "apps/lockstep/shell_word.h"
 #include "apps/lockstepd/recorded_flags.h"
 #include "apps/runs/commands.h"
 #include "apps/runs/isolated_run.h"

@@ -6,8 +6,8 @@
 #include "apps/lockstep/flight/incident.h"
 #include "apps/lockstep/flight/staged_requests.h"
 #include "core/base/mark.h"
-#include "sim/etcd/sizes.h"
-#include "sim/swarm.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/plan/swarm.h"
 
 namespace lockstep {
 

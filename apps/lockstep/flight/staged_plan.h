@@ -8,7 +8,7 @@
 
 #include "apps/lockstep/flight/chronicle.h"
 #include "core/etcd/config.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace lockstep {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "apps/lockstep/flight/chronicle.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace lockstep {
 

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "core/base/overloaded.h"
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace lockstep {
 

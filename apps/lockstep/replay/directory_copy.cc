@@ -14,8 +14,8 @@
 #include <thread>
 #include <utility>
 
+#include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/replay/directory_kind.h"
-#include "apps/lockstep/value_output.h"
 #include "apps/lockstepd/volume_names.h"
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"

@@ -6,7 +6,7 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lockstep/shell_word.h"
+#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/volume_names.h"
 #include "core/etcd/restore/restore.h"

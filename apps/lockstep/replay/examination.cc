@@ -15,7 +15,7 @@
 #include "core/etcd/state/store_size.h"
 #include "core/replica/replica.h"
 #include "io/sim/simulation.h"
-#include "sim/left_log.h"
+#include "sim/oracles/left_log.h"
 
 namespace lockstep {
 namespace {

@@ -11,7 +11,7 @@
 #include "core/base/url.h"
 #include "core/etcd/server/server.h"
 #include "io/sim/simulation.h"
-#include "sim/recorder.h"
+#include "sim/report/recorder.h"
 
 namespace lockstep {
 namespace {

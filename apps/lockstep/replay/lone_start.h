@@ -14,8 +14,8 @@
 #include "apps/runs/up_to_crash.h"
 #include "core/base/hash.h"
 #include "io/sim/volume.h"
-#include "sim/standing.h"
-#include "sim/story.h"
+#include "sim/report/standing.h"
+#include "sim/report/story.h"
 
 namespace lockstep {
 

@@ -9,8 +9,8 @@
 #include <system_error>
 #include <vector>
 
+#include "apps/lockstep/client/flags.h"
 #include "apps/lockstep/commands.h"
-#include "apps/lockstep/flags.h"
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"
 #include "apps/lockstep/replay/replay_text.h"

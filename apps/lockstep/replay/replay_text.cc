@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/lockstep/value_output.h"
+#include "apps/lockstep/client/value_output.h"
 #include "core/base/assert.h"
 
 namespace lockstep {

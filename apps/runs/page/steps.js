@@ -2,7 +2,7 @@
 const stepsMax = 60;
 const areFew = operations.length <= 20;  // any of them may matter
 
-// From which entry to which an append brings them, as sim/words.cc says it.
+// From which entry to which an append brings them, as sim/report/words.cc says it.
 function broughtBy(message) {
   const found = /^entr(?:y|ies) (\d+)(?: to (\d+))?, behind/.exec(message.text);
   return found ? [Number(found[1]), Number(found[2] || found[1])] : null;

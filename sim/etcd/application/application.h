@@ -20,8 +20,8 @@
 #include "core/base/time.h"
 #include "io/network.h"
 #include "io/world.h"
-#include "sim/draft.h"
 #include "sim/etcd/model/model.h"
+#include "sim/plan/draft.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

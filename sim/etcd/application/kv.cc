@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/client/outcome.h"
 
 namespace sim::etcd {
 

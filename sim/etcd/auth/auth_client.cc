@@ -11,9 +11,9 @@
 #include "core/base/assert.h"
 #include "core/etcd/parse.h"
 #include "sim/etcd/auth/signed_tokens.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/message_bytes.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/client/outcome.h"
+#include "sim/etcd/text/line_words.h"
+#include "sim/etcd/text/message_bytes.h"
 
 namespace sim::etcd {
 

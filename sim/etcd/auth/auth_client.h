@@ -17,7 +17,7 @@
 #include "io/world.h"
 #include "sim/etcd/auth/auth_oracle.h"
 #include "sim/etcd/auth/auth_plan.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/lease/caller.h"
 #include "sim/etcd/lease/lease_oracle.h"

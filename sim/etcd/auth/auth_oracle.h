@@ -21,8 +21,8 @@
 #include "core/etcd/command.h"
 #include "core/rpc/status.h"
 #include "sim/etcd/auth/member_states.h"
-#include "sim/etcd/clock_errors.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/etcd/sizes/clock_errors.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "sim/etcd/backup/saver.h"
-#include "sim/etcd/stock_network.h"
+#include "sim/etcd/client/stock_network.h"
 
 namespace sim::etcd {
 

@@ -3,7 +3,7 @@
 
 #include "sim/etcd/backup/backup_oracle.h"
 #include "sim/etcd/backup/backup_plan.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 
 namespace sim::etcd {

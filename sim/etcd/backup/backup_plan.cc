@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/etcd/line_words.h"
-#include "sim/swarm.h"
+#include "sim/etcd/text/line_words.h"
+#include "sim/plan/swarm.h"
 
 namespace sim::etcd {
 

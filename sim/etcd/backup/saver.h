@@ -15,8 +15,8 @@
 #include "core/rpc/client.h"
 #include "sim/etcd/backup/backup_oracle.h"
 #include "sim/etcd/backup/backup_plan.h"
-#include "sim/etcd/client_kind.h"
-#include "sim/etcd/server_choice.h"
+#include "sim/etcd/client/client_kind.h"
+#include "sim/etcd/client/server_choice.h"
 
 namespace sim::etcd {
 

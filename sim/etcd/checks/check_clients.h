@@ -10,7 +10,7 @@
 
 #include "sim/etcd/checks/check_oracle.h"
 #include "sim/etcd/checks/status_oracle.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/lease/caller.h"
 
 namespace sim::etcd {

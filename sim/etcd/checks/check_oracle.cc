@@ -5,7 +5,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/parse.h"
 #include "core/replica/command.h"
-#include "sim/etcd/check_sizes.h"
+#include "sim/etcd/sizes/check_sizes.h"
 
 namespace sim::etcd {
 

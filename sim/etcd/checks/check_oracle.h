@@ -16,7 +16,7 @@
 #include "sim/etcd/checks/version_log.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/members/roster.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

@@ -7,7 +7,7 @@
 #include "core/api/membership.pb.h"
 #include "core/etcd/errors.h"
 #include "core/replica/command.h"
-#include "sim/etcd/check_sizes.h"
+#include "sim/etcd/sizes/check_sizes.h"
 
 namespace sim::etcd {
 namespace {

@@ -12,11 +12,11 @@
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
 #include "core/rpc/client.h"
-#include "sim/etcd/http_answer.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/outcome.h"
-#include "sim/etcd/server_choice.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/client/http_answer.h"
+#include "sim/etcd/client/outcome.h"
+#include "sim/etcd/client/server_choice.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

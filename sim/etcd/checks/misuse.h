@@ -14,8 +14,8 @@
 
 #include "io/sim/decisions.h"
 #include "sim/etcd/checks/misuse_table.h"
-#include "sim/etcd/client_kind.h"
-#include "sim/plan.h"
+#include "sim/etcd/client/client_kind.h"
+#include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

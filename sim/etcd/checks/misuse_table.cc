@@ -3,7 +3,7 @@
 #include "core/api/cluster.pb.h"
 #include "core/api/kv.pb.h"
 #include "core/api/maintenance.pb.h"
-#include "sim/etcd/message_bytes.h"
+#include "sim/etcd/text/message_bytes.h"
 
 namespace sim::etcd {
 

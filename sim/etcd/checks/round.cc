@@ -9,8 +9,8 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/watch.pb.h"
-#include "sim/etcd/message_bytes.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/client/outcome.h"
+#include "sim/etcd/text/message_bytes.h"
 
 namespace sim::etcd {
 

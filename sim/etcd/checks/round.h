@@ -15,9 +15,9 @@
 
 #include "io/clock.h"
 #include "io/sim/decisions.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/lease/caller.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

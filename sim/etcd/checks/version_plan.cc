@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/etcd/line_words.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

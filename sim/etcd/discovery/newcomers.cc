@@ -11,7 +11,7 @@
 #include "core/etcd/ids.h"
 #include "sim/etcd/application/kv.h"
 #include "sim/etcd/application/requests.h"
-#include "sim/etcd/line_words.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

@@ -18,7 +18,7 @@
 
 #include "core/etcd/discovery/cluster_finder.h"
 #include "sim/etcd/application/application.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

@@ -7,7 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/etcd/parse.h"
-#include "sim/etcd/wire_field.h"
+#include "sim/etcd/text/wire_field.h"
 
 namespace sim::etcd {
 

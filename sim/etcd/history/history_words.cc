@@ -4,7 +4,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/base/text.h"
-#include "sim/etcd/request_text.h"
+#include "sim/etcd/text/request_text.h"
 
 namespace sim::etcd {
 

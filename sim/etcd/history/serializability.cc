@@ -11,7 +11,7 @@
 #include "sim/etcd/history/history_facts.h"
 #include "sim/etcd/history/history_replay.h"
 #include "sim/etcd/history/history_words.h"
-#include "sim/etcd/wire_field.h"
+#include "sim/etcd/text/wire_field.h"
 
 namespace sim::etcd {
 

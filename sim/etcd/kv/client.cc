@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/client/outcome.h"
 
 namespace sim::etcd {
 

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/etcd/sizes.h"
-#include "sim/etcd/stock_network.h"
+#include "sim/etcd/client/stock_network.h"
+#include "sim/etcd/sizes/sizes.h"
 
 namespace sim::etcd {
 

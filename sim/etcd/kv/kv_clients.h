@@ -1,7 +1,7 @@
 // sim/etcd/kv/kv_clients.h: the clients of a run that ask for keys and values (operation.h), and what they have not been answered.
 #pragma once
 
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/client.h"
 #include "sim/etcd/kv/kv_oracle.h"
 

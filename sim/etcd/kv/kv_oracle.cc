@@ -10,11 +10,11 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/parse.h"
 #include "core/replica/command.h"
-#include "sim/etcd/answer_text.h"
+#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/model/difference.h"
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/txn_model.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/text/answer_text.h"
 
 namespace sim::etcd {
 

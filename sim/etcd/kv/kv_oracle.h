@@ -34,7 +34,7 @@
 
 #include "core/etcd/command.h"
 #include "core/rpc/status.h"
-#include "sim/committed_log.h"
+#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/kv/foreign_request.h"
 #include "sim/etcd/kv/foreign_writes.h"
 #include "sim/etcd/kv/operation.h"
@@ -46,8 +46,8 @@
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/txn_model.h"
 #include "sim/etcd/model/user_log.h"
-#include "sim/etcd/outcome.h"
-#include "sim/teller.h"
+#include "sim/oracles/committed_log.h"
+#include "sim/report/teller.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

@@ -4,7 +4,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "sim/etcd/kv/store_oracle.h"
-#include "sim/left_log.h"
+#include "sim/oracles/left_log.h"
 #include "storage/sqlite/backend.h"
 
 namespace sim::etcd {

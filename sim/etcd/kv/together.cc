@@ -6,8 +6,8 @@
 
 #include "core/base/assert.h"
 #include "io/random.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/stock_network.h"
+#include "sim/etcd/client/stock_network.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

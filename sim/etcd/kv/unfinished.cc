@@ -7,8 +7,8 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "io/random.h"
-#include "sim/etcd/line_words.h"
-#include "sim/swarm.h"
+#include "sim/etcd/text/line_words.h"
+#include "sim/plan/swarm.h"
 
 namespace sim::etcd {
 

@@ -20,8 +20,8 @@
 #include "core/rpc/client.h"
 #include "io/network.h"
 #include "io/sim/decisions.h"
-#include "sim/etcd/client_kind.h"
-#include "sim/plan.h"
+#include "sim/etcd/client/client_kind.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

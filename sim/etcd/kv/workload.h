@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "io/sim/decisions.h"
-#include "sim/drill.h"
-#include "sim/plan.h"
+#include "sim/plan/drill.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

@@ -13,7 +13,7 @@
 
 #include "core/rpc/client.h"
 #include "io/world.h"
-#include "sim/etcd/server_choice.h"
+#include "sim/etcd/client/server_choice.h"
 
 namespace sim::etcd {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/etcd/client/stock_network.h"
 #include "sim/etcd/kv/kv_clients.h"
-#include "sim/etcd/stock_network.h"
-#include "sim/progress.h"
+#include "sim/oracles/progress.h"
 
 namespace sim::etcd {
 

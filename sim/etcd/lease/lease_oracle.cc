@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/base/assert.h"
-#include "sim/etcd/outcome.h"
-#include "sim/words.h"
+#include "sim/etcd/client/outcome.h"
+#include "sim/report/words.h"
 
 namespace sim::etcd {
 

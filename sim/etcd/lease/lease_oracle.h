@@ -14,10 +14,10 @@
 
 #include "core/api/lease.pb.h"
 #include "core/rpc/status.h"
-#include "sim/etcd/clock_errors.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/lease/lock_oracle.h"
 #include "sim/etcd/lease/queue_oracle.h"
+#include "sim/etcd/sizes/clock_errors.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

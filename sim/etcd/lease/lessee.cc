@@ -7,8 +7,8 @@
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/parse.h"
-#include "sim/etcd/answer_text.h"
-#include "sim/etcd/outcome.h"
+#include "sim/etcd/client/outcome.h"
+#include "sim/etcd/text/answer_text.h"
 
 namespace sim::etcd {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace sim::etcd {
 

@@ -20,7 +20,7 @@
 #include "core/etcd/cluster/member_change.h"
 #include "core/raft/configuration.h"
 #include "core/rpc/status.h"
-#include "sim/committed_log.h"
+#include "sim/oracles/committed_log.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/etcd/member_world.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/sizes.h"
 
 namespace sim::etcd {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/raft/configuration.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/members/member_oracle.h"
 #include "sim/etcd/members/operator.h"
 #include "sim/etcd/members/roster.h"

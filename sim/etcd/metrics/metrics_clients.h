@@ -1,7 +1,7 @@
 // sim/etcd/metrics/metrics_clients.h: the clients of a run that read pages of members (metrics_plan.h), and the oracles that judge these.
 #pragma once
 
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/metrics/metrics_oracle.h"
 #include "sim/etcd/metrics/metrics_plan.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "sim/etcd/http_answer.h"
+#include "sim/etcd/client/http_answer.h"
 
 namespace sim::etcd {
 

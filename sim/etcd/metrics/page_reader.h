@@ -15,7 +15,7 @@
 #include "io/clock.h"
 #include "io/loop.h"
 #include "io/network.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/metrics/metrics_plan.h"
 
 namespace sim::etcd {

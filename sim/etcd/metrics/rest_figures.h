@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "sim/member_figures.h"
+#include "sim/oracles/member_figures.h"
 
 namespace sim::etcd {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/lease/caller.h"
 #include "sim/etcd/room/alarm_oracle.h"
 #include "sim/etcd/room/room_plan.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/etcd/config.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/room/alarm_oracle.h"
 #include "sim/etcd/room/room_operator.h"
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "sim/etcd/kv/operation.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/room_sizes.h"
+#include "sim/etcd/sizes/room_sizes.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

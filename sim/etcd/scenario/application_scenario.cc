@@ -1,10 +1,10 @@
 // The scenario of an application: the cluster of `cluster`, and the plan that the application drafts.
 #include <utility>
 
-#include "sim/draft.h"
 #include "sim/etcd/application/application_run.h"
 #include "sim/etcd/scenario/group.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/plan/draft.h"
 
 namespace sim::etcd {
 

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "sim/etcd/check_sizes.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/pace.h"
-#include "sim/etcd/sizes.h"
-#include "sim/swarm.h"
+#include "sim/etcd/sizes/check_sizes.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/plan/swarm.h"
 
 namespace sim::etcd {
 

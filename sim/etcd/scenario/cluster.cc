@@ -11,7 +11,7 @@
 #include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/checks/version_plan.h"
-#include "sim/etcd/extreme_sizes.h"
+#include "sim/etcd/client/stock_library.h"
 #include "sim/etcd/kv/together.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/kv/workload.h"
@@ -20,11 +20,11 @@
 #include "sim/etcd/room/room_plan.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/pace.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/extreme_sizes.h"
+#include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
-#include "sim/etcd/stock_library.h"
 #include "sim/etcd/watch/watch_plan.h"
-#include "sim/swarm.h"
+#include "sim/plan/swarm.h"
 
 namespace sim::etcd {
 

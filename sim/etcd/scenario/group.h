@@ -5,7 +5,7 @@
 
 #include "core/base/result.h"
 #include "sim/etcd/kv/kv_oracle.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 

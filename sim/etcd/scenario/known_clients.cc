@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "sim/etcd/addresses.h"
-#include "sim/etcd/line_words.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

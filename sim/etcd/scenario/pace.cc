@@ -4,9 +4,9 @@
 #include <chrono>
 
 #include "core/base/assert.h"
-#include "sim/drill.h"
 #include "sim/etcd/kv/workload.h"
-#include "sim/etcd/sizes.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/plan/drill.h"
 
 namespace sim::etcd {
 

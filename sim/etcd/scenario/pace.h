@@ -1,11 +1,11 @@
-// sim/etcd/scenario/pace.h: whether a run of etcd is a long swarm or a short drill (sim/drill.h), and what follows from that.
+// sim/etcd/scenario/pace.h: whether a run of etcd is a long swarm or a short drill (sim/plan/drill.h), and what follows from that.
 #pragma once
 
 #include <cstdint>
 
 #include "core/base/time.h"
 #include "io/sim/decisions.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

@@ -1,5 +1,5 @@
 // The story of a run, of a real group: what is told, and that telling it changes nothing.
-#include "sim/story.h"
+#include "sim/report/story.h"
 
 #include <doctest/doctest.h>
 

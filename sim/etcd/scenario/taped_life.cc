@@ -5,7 +5,7 @@
 
 #include "core/etcd/server/server.h"
 #include "sim/etcd/scenario/simulated_tools.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

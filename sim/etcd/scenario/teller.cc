@@ -1,13 +1,11 @@
 #include "sim/etcd/scenario/teller.h"
 
-#include "sim/etcd/answer_text.h"
 #include "sim/etcd/application/application.h"
 #include "sim/etcd/auth/auth_oracle.h"
 #include "sim/etcd/backup/backup_oracle.h"
 #include "sim/etcd/checks/check_oracle.h"
 #include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/status_oracle.h"
-#include "sim/etcd/command_text.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/lease/lock_oracle.h"
@@ -15,6 +13,8 @@
 #include "sim/etcd/metrics/metrics_oracle.h"
 #include "sim/etcd/room/alarm_oracle.h"
 #include "sim/etcd/scenario/taped_life.h"
+#include "sim/etcd/text/answer_text.h"
+#include "sim/etcd/text/command_text.h"
 #include "sim/etcd/watch/watch_oracle.h"
 
 namespace sim::etcd {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "sim/etcd/kv/kv_oracle.h"
-#include "sim/teller.h"
+#include "sim/report/teller.h"
 
 namespace sim::etcd {
 

@@ -7,7 +7,7 @@
 #include "core/api/level.pb.h"
 #include "core/etcd/command.h"
 #include "core/replica/command.h"
-#include "sim/words.h"
+#include "sim/report/words.h"
 
 namespace sim::etcd {
 

@@ -13,7 +13,7 @@
 
 #include "core/base/log_entry.h"
 #include "core/etcd/level.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {

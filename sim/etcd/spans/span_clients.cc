@@ -11,8 +11,8 @@
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
 #include "sim/etcd/addresses.h"
-#include "sim/etcd/line_words.h"
-#include "sim/etcd/server_choice.h"
+#include "sim/etcd/client/server_choice.h"
+#include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {
 

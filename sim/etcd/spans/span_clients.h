@@ -14,7 +14,7 @@
 
 #include "core/etcd/config.h"
 #include "io/sim/decisions.h"
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/spans/span_oracle.h"

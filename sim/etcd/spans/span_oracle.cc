@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

@@ -8,7 +8,7 @@
 #include "core/api/watch.pb.h"
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "sim/etcd/json_text.h"
+#include "sim/etcd/text/json_text.h"
 
 namespace sim::etcd {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/world.h"
-#include "sim/etcd/http_answer.h"
+#include "sim/etcd/client/http_answer.h"
 
 namespace sim::etcd {
 

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "sim/etcd/sizes.h"
-#include "sim/etcd/stock_network.h"
-#include "sim/progress.h"
+#include "sim/etcd/client/stock_network.h"
+#include "sim/etcd/sizes/sizes.h"
+#include "sim/oracles/progress.h"
 
 namespace sim::etcd {
 

@@ -1,7 +1,7 @@
 // sim/etcd/watch/watch_clients.h: the clients of a run that watch (watch_plan.h), and the oracle that judges what they are told.
 #pragma once
 
-#include "sim/etcd/client_kind.h"
+#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watcher.h"

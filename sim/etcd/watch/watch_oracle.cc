@@ -1,8 +1,8 @@
 #include "sim/etcd/watch/watch_oracle.h"
 
 #include "core/base/assert.h"
+#include "sim/etcd/text/watch_text.h"
 #include "sim/etcd/watch/watch_stream.h"
-#include "sim/etcd/watch_text.h"
 
 namespace sim::etcd {
 

@@ -17,7 +17,7 @@
 
 #include "core/base/result.h"
 #include "io/sim/decisions.h"
-#include "sim/plan.h"
+#include "sim/plan/plan.h"
 
 namespace sim::etcd {
 

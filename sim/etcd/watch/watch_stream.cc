@@ -3,7 +3,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sim/etcd/watch_text.h"
+#include "sim/etcd/text/watch_text.h"
 
 namespace sim::etcd {
 

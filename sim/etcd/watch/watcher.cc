@@ -5,8 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/etcd/parse.h"
-#include "sim/etcd/json_text.h"
-#include "sim/etcd/watch_text.h"
+#include "sim/etcd/text/json_text.h"
+#include "sim/etcd/text/watch_text.h"
 
 namespace sim::etcd {
 

@@ -1,0 +1,18 @@
+#include "apps/lockstep/client/shell_word.h"
+
+namespace lockstep {
+
+std::string shell_word(std::string_view word) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:,=@%+";
+  if (!word.empty() && word.find_first_not_of(kPlain) == std::string_view::npos) {
+    return std::string(word);
+  }
+  std::string out = "'";
+  for (const char letter : word) {
+    if (letter == '\'') out += "'\\''";
+    else out += letter;
+  }
+  return out + "'";
+}
+
+}  // namespace lockstep

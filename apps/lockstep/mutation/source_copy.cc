@@ -1,0 +1,33 @@
+#include "apps/lockstep/mutation/source_copy.h"
+
+#include <cstdlib>
+
+#include "apps/lockstep/client/shell_word.h"
+
+namespace lockstep {
+
+bool shell(const std::string& command, const std::filesystem::path& log) {
+  return std::system(("{ " + command + "; } >>" + shell_word(log.string()) + " 2>&1").c_str()) == 0;
+}
+
+SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work)
+    : source_(std::filesystem::absolute(source)),
+      tree_(std::filesystem::absolute(work) / "source"),
+      build_(tree_ / "build"),
+      log_(std::filesystem::absolute(work) / "log") {
+  std::filesystem::create_directories(tree_);
+}
+
+// Only what differs, and with the time of now. With its own time a file that an earlier call had changed, built and put back would look older
+// than the object that was built of it, and the change would stay in.
+bool SourceCopy::refresh(const std::string& options) const {
+  const std::string copy = "for f; do cmp -s \"$f\" \"$0/$f\" || cp --parents \"$f\" \"$0\" || exit 1; done";
+  if (!shell("cd " + shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + shell_word(copy) + " " +
+                 shell_word(tree_.string()),
+             log_))
+    return false;
+  if (std::filesystem::exists(build_ / "build.ninja")) return true;
+  return shell("meson setup " + options + " " + shell_word(build_.string()) + " " + shell_word(tree_.string()), log_);
+}
+
+}  // namespace lockstep

@@ -1,0 +1,29 @@
+// apps/lockstep/snapshot/backup_source.h: a backup on this machine, opened for reading alone.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "core/base/result.h"
+#include "io/real/descriptor.h"
+#include "storage/bbolt/source.h"
+
+namespace lockstep {
+
+class BackupSource final : public bbolt::Source {
+ public:
+  // An error names the path.
+  static base::Result<BackupSource> open(const std::string& path);
+
+  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override;
+  base::Result<std::uint64_t> size() override;
+
+ private:
+  BackupSource(std::string path, io::real::Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
+
+  std::string path_;
+  io::real::Descriptor file_;
+};
+
+}  // namespace lockstep

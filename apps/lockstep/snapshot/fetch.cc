@@ -1,0 +1,107 @@
+#include "apps/lockstep/snapshot/fetch.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/api/maintenance.pb.h"
+
+namespace lockstep {
+
+namespace {
+
+// Before the first byte a server may read all that it has, to know how much it is.
+constexpr std::chrono::minutes kSnapshotSilence(10);
+constexpr unsigned kSnapshotTriesMax = 4;  // with a token that is refused
+
+// As Go prints bytes: [1 2 3].
+std::string as_numbers(std::string_view bytes) {
+  std::string out = "[";
+  for (const char byte : bytes) out.append(out.size() == 1 ? "" : " ").append(std::to_string(static_cast<unsigned char>(byte)));
+  return out + "]";
+}
+
+}  // namespace
+
+void SnapshotChecksum::add(std::string_view bytes) {
+  bytes_ += bytes.size();
+  if (bytes.size() >= etcd::kChecksumBytes) {
+    sum_.add(last_);
+    sum_.add(bytes.substr(0, bytes.size() - etcd::kChecksumBytes));
+    last_ = bytes.substr(bytes.size() - etcd::kChecksumBytes);
+    return;
+  }
+  last_ += bytes;
+  if (last_.size() <= etcd::kChecksumBytes) return;
+  const std::size_t passed = last_.size() - etcd::kChecksumBytes;
+  sum_.add(std::string_view(last_).substr(0, passed));
+  last_.erase(0, passed);
+}
+
+base::Status SnapshotChecksum::check() const {
+  if (bytes_ % etcd::kChecksumAlignment != etcd::kChecksumBytes) {
+    return base::fail(base::Code::damaged, "sha256 checksum not found [bytes: " + std::to_string(bytes_) + "]");
+  }
+  const std::string sum = sum_.value();
+  if (sum != last_) return base::fail(base::Code::damaged, "expected sha256 " + as_numbers(last_) + ", got " + as_numbers(sum));
+  return {};
+}
+
+SnapshotFetch::SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file)
+    : clock_(world.world().clock),
+      client_(client),
+      address_(client.endpoints.front()),
+      file_(file),
+      session_(world, address_, 0, kSnapshotSilence, *this),
+      channel_(session_.connect()) {}
+
+void SnapshotFetch::set_timeout(std::optional<base::Duration> timeout) {
+  clock_.disarm(*this);
+  if (timeout) clock_.arm(*this, clock_.now() + *timeout);
+}
+
+void SnapshotFetch::on_timer() {
+  session_.fail(base::Code::unavailable,
+                to_text(address_) + (tries_ == 0 ? ": not connected within --dial-timeout" : ": not finished within --command-timeout"));
+}
+
+base::Status SnapshotFetch::perform() {
+  set_timeout(client_.dial_timeout);
+  base::Status done = session_.perform();
+  set_timeout(std::nullopt);
+  progress_.clear();
+  return done;
+}
+
+void SnapshotFetch::ask() {
+  if (++tries_ == 1) set_timeout(client_.command_timeout);
+  channel_.open_stream("/etcdserverpb.Maintenance/Snapshot", session_.call_options(), *this);
+  channel_.send(*this, etcdserverpb::SnapshotRequest().SerializeAsString());
+  channel_.half_close(*this);
+}
+
+void SnapshotFetch::on_message(std::string_view message) {
+  if (session_.is_over()) return;
+  session_.note_progress();
+  has_received_ = true;
+  etcdserverpb::SnapshotResponse response;
+  if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
+    return session_.fail(base::Code::damaged, to_text(address_) + " has sent something that is no part of a snapshot");
+  }
+  version_ = response.version();
+  received_bytes_ += response.blob().size();
+  progress_.show(received_bytes_ / 1000000, (received_bytes_ + response.remaining_bytes()) / 1000000);
+  checksum_.add(response.blob());
+  if (const base::Status written = file_.write(response.blob()); !written) session_.fail(written.error().code, written.error().detail);
+}
+
+void SnapshotFetch::on_status(const rpc::Status& status) {
+  if (session_.is_over()) return;
+  if (!has_received_ && session_.is_stale(status) && tries_ < kSnapshotTriesMax) return session_.log_in();
+  if (status.code != rpc::StatusCode::ok) return session_.fail(base::Code::unavailable, to_text(address_) + ": " + to_text(status));
+  if (const base::Status checked = checksum_.check(); !checked) return session_.fail(checked.error().code, checked.error().detail);
+  session_.finish();
+}
+
+void SnapshotFetch::on_stall() { session_.fail(base::Code::unavailable, to_text(address_) + " has sent nothing for ten minutes"); }
+
+}  // namespace lockstep

@@ -1,0 +1,99 @@
+#include "apps/lockstep/snapshot/new_data_directory.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+#include "apps/lockstepd/etcd_files.h"
+#include "apps/lockstepd/log_directory.h"
+#include "apps/lockstepd/paths.h"
+#include "apps/lockstepd/volume_names.h"
+#include "core/etcd/restore/restore.h"
+
+namespace lockstep {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+tl::unexpected<base::Error> not_possible(std::string text) { return base::fail(base::Code::io, std::move(text)); }
+
+// Storage and killed attempts may have left names that are nobody's data.
+bool is_empty(const std::string& path) {
+  std::error_code error;
+  fs::directory_iterator at(path, error);
+  const auto counts = [](const fs::directory_entry& entry) {
+    const std::string name = entry.path().filename();
+    return name != io::real::kLockFileName && !lockstepd::is_of_volume(name) && !lockstepd::is_marker(entry.path());
+  };
+  return !error && std::none_of(fs::begin(at), fs::end(at), counts);
+}
+
+// Who has it is worth knowing; the lock of a member that is gone is free.
+std::string why_not_empty(const std::string& path) {
+  std::error_code error;
+  const std::string lock = path + "/" + std::string(io::real::kLockFileName);
+  if (fs::exists(path + "/" + std::string(etcd::kUnfinishedRestore), error)) return ": an earlier restore was cut short there, delete it";
+  if (!fs::exists(lock, error)) return "";
+  const base::Result<io::real::DataDirectory> held = io::real::DataDirectory::open(path);
+  return !held && held.error().code == base::Code::unavailable ? ": a running member uses it" : "";
+}
+
+}  // namespace
+
+base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path, const std::string& log_path) {
+  std::error_code error;
+  const bool is_there = fs::exists(fs::symlink_status(path, error));
+  if (is_there && !is_empty(path)) {
+    return base::fail(base::Code::invalid, "data-dir \"" + path + "\" not empty or could not be read" + why_not_empty(path));
+  }
+  const base::Result<std::string> log = lockstepd::log_link_target(path, log_path);
+  if (!log) return base::fail(log.error());
+  if (!log->empty() && fs::exists(fs::symlink_status(*log, error)))
+    return base::fail(base::Code::invalid, "wal-dir \"" + log_path + "\" exists");
+  fs::create_directories(lockstepd::normal_path(path).parent_path(), error);
+  if (error) return not_possible("data-dir \"" + path + "\" cannot be created: " + error.message());
+  base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
+  if (!directory) return base::fail(directory.error());
+  NewDataDirectory made(std::move(*directory), !is_there);
+  if (base::Status prepared = made.prepare(*log); !prepared) return base::fail(prepared.error());
+  return made;
+}
+
+// From here on neither lockstepd nor etcd starts on what a killed restore leaves.
+base::Status NewDataDirectory::prepare(const std::string& log_path) {
+  const fs::path path = directory_.path();
+  std::error_code error;
+  fs::create_directory(path / etcd::kUnfinishedRestore, error);
+  if (error) return not_possible("data-dir \"" + path.string() + "\" is not writable: " + error.message());
+  if (!log_path.empty()) {
+    log_path_ = log_path;
+    if (base::Status made = lockstepd::make_log_directory(log_path); !made) return made;
+    fs::create_directory_symlink(log_path, path / etcd::kUnfinishedLog, error);
+    if (error) return not_possible("data-dir \"" + path.string() + "\" cannot have a link to the log: " + error.message());
+  }
+  return lockstepd::write_marker(directory_);
+}
+
+// restore_member() has cleared away what it made.
+NewDataDirectory::~NewDataDirectory() {
+  if (is_kept_) return;
+  const std::string& path = directory_.path();
+  std::error_code ignored;
+  fs::remove(path + "/" + std::string(etcd::kUnfinishedLog), ignored);
+  fs::remove(path + "/" + std::string(etcd::kUnfinishedRestore), ignored);
+  if (!log_path_.empty()) {
+    // In the data directory its parents are new, too.
+    const fs::path data = lockstepd::resolved_path(path);
+    fs::path log = lockstepd::resolved_path(log_path_);
+    while (fs::remove(log, ignored) && log.parent_path() != data && lockstepd::is_within(log, data)) log = log.parent_path();
+  }
+  for (const std::string_view name : {lockstepd::kEtcdDirectory, lockstepd::kSecondMarker}) {
+    if (const fs::path marker = fs::path(path) / name; lockstepd::is_marker(marker)) fs::remove(marker, ignored);
+  }
+  fs::remove(path + "/" + std::string(io::real::kLockFileName), ignored);
+  if (is_made_here_) fs::remove(path, ignored);
+}
+
+}  // namespace lockstep

@@ -1,0 +1,77 @@
+#include "apps/lockstep/snapshot/part_file.h"
+
+#include <doctest/doctest.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+#include "io/real/test_directory.h"
+
+namespace lockstep {
+
+namespace {
+
+std::string content_of(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+void write_file(const std::string& path, const std::string& text) { std::ofstream(path) << text; }
+
+}  // namespace
+
+TEST_CASE("a file has its name when it is whole, and belongs to its owner alone") {
+  const io::real::TestDirectory directory;
+  const std::string path = directory.path("backup.db");
+  write_file(path, "before");
+  write_file(path + ".part", "what a killed process has left");
+  {
+    base::Result<PartFile> file = PartFile::create(path);
+    REQUIRE(file.has_value());
+    REQUIRE(file->write("hello ").has_value());
+    REQUIRE(file->write("world").has_value());
+    CHECK(content_of(path) == "before");
+    REQUIRE(file->finish().has_value());
+  }
+  CHECK(content_of(path) == "hello world");
+  CHECK_FALSE(std::filesystem::exists(path + ".part"));
+  struct stat found {};
+  REQUIRE(::stat(path.c_str(), &found) == 0);
+  CHECK((found.st_mode & 0777U) == 0600U);
+}
+
+TEST_CASE("what was there stays when the new file does not become whole") {
+  const io::real::TestDirectory directory;
+  const std::string path = directory.path("backup.db");
+  write_file(path, "before");
+  {
+    base::Result<PartFile> file = PartFile::create(path);
+    REQUIRE(file.has_value());
+    REQUIRE(file->write("half").has_value());
+  }
+  CHECK(content_of(path) == "before");
+  CHECK_FALSE(std::filesystem::exists(path + ".part"));
+}
+
+TEST_CASE("two do not write one file") {
+  const io::real::TestDirectory directory;
+  const std::string path = directory.path("backup.db");
+  const base::Result<PartFile> first = PartFile::create(path);
+  REQUIRE(first.has_value());
+  const base::Result<PartFile> second = PartFile::create(path);
+  REQUIRE_FALSE(second.has_value());
+  CHECK(second.error().code == base::Code::unavailable);
+  CHECK(std::filesystem::exists(path + ".part"));
+}
+
+TEST_CASE("a directory is no place for a file's bytes, and one that is missing is named") {
+  const io::real::TestDirectory directory;
+  CHECK_FALSE(PartFile::create(directory.path()).has_value());
+  const base::Result<PartFile> missing = PartFile::create(directory.path("nowhere/backup.db"));
+  REQUIRE_FALSE(missing.has_value());
+  CHECK(missing.error().detail.find("nowhere/backup.db.part (No such file or directory)") != std::string::npos);
+}
+
+}  // namespace lockstep

@@ -1,0 +1,85 @@
+// lockstep snapshot status: whether a backup is whole, and what is in it.
+#include <cstdio>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "apps/lockstep/client/client_flags.h"
+#include "apps/lockstep/client/value_output.h"
+#include "apps/lockstep/snapshot/backup_source.h"
+#include "apps/lockstep/snapshot/commands.h"
+#include "core/base/text.h"
+#include "core/etcd/restore/checksum.h"
+#include "core/etcd/restore/file_hash.h"
+#include "core/etcd/restore/restore.h"
+
+namespace lockstep {
+
+namespace {
+
+constexpr Flag kStatusFlags[] = {
+    {"write-out", "FORM", "simple, json, fields or table", 'w'},
+    {"skip-hash-check", "", "check the file as `restore --skip-hash-check` does"},
+    {"timeout", "TIME", "no effect here: a file in use can be read"},
+};
+
+std::string status_usage() {
+  return "lockstep snapshot status FILE [FLAGS]\n\nChecks all that a restore of the backup checks, and prints its hash, newest revision, keys, size and version. The file stays as it is.\n\n" +
+         help_of(kStatusFlags);
+}
+
+// A database from a data directory of etcd has no checksum, and neither has a backup that lost its end. Only the database has that name, spare
+// pages, or (since etcd 3.5) a list of free pages.
+bool is_from_data_directory(const std::string& path, BackupSource& source, const bbolt::Reader& pages) {
+  const std::uint64_t size = source.size().value_or(1);
+  if (size % pages.meta().page_bytes != 0) return false;
+  return std::filesystem::path(path).filename() == "db" || size > pages.bytes() || pages.meta().freelist != bbolt::kNoFreelist;
+}
+
+base::Result<etcd::FileStatus> checked_status(const std::string& path, BackupSource& source, bool skips_checksum) {
+  const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(source);
+  if (!file) return base::fail(file.error());
+  if (!skips_checksum && !is_from_data_directory(path, source, file->pages())) {
+    if (base::Status whole = etcd::check_checksum(source); !whole) return base::fail(whole.error());
+  }
+  if (base::Status restorable = etcd::check_restorable(*file); !restorable) return base::fail(restorable.error());
+  return etcd::status_of(*file);
+}
+
+base::Result<etcd::FileStatus> read_status(const std::string& path, bool skips_checksum) {
+  base::Result<BackupSource> source = BackupSource::open(path);
+  if (!source) return base::fail(source.error());
+  base::Result<etcd::FileStatus> status = checked_status(path, *source, skips_checksum);
+  if (status || status.error().code != base::Code::damaged) return status;
+  return base::fail(base::Code::damaged, "snapshot file integrity check failed. 1 errors found.\n" + status.error().detail);
+}
+
+std::vector<NamedValue> status_values(const etcd::FileStatus& status) {
+  const std::string revision = std::to_string(status.revision);
+  const std::string keys = std::to_string(status.key_count);
+  return {{"hash", "Hash", "HASH", std::to_string(status.hash), base::hex(status.hash)},
+          {"revision", "Revision", "REVISION", revision, revision},
+          {"totalKey", "Keys", "TOTAL KEYS", keys, keys},
+          {"totalSize", "Size", "TOTAL SIZE", std::to_string(status.bytes), as_size(status.bytes)},
+          {"version", "Version", "VERSION", status.version, status.version, true}};
+}
+
+}  // namespace
+
+int run_snapshot_status(const std::vector<std::string>& arguments) {
+  const base::Result<Flags> flags = parse_with_global_flags(arguments, kStatusFlags);
+  if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
+  if (flags->has("help")) {
+    std::printf("%s", status_usage().c_str());
+    return kSnapshotGood;
+  }
+  if (flags->words().size() != 1) return snapshot_error(kSnapshotBadArguments, "snapshot status requires exactly one argument");
+  const std::string form = flag_or_variable(*flags, "write-out", "simple");
+  if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
+  const base::Result<etcd::FileStatus> status = read_status(flags->words()[0], flags->has("skip-hash-check"));
+  if (!status) return snapshot_error(kSnapshotFailed, status.error().detail);
+  std::printf("%s", write_values(form, status_values(*status))->c_str());
+  return kSnapshotGood;
+}
+
+}  // namespace lockstep

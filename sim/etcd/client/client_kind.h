@@ -1,0 +1,105 @@
+// sim/etcd/client/client_kind.h: the clients of one kind in a run: what they do, who judges them, and what they still wait for.
+//
+// Each client is of one kind. scenario/group.cc makes one ClientKind of each.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/log_entry.h"
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "io/network.h"
+#include "io/sim/node.h"
+#include "sim/etcd/client/stock_library.h"
+#include "sim/plan/plan.h"
+#include "sim/tenant.h"
+
+namespace sim::etcd {
+
+// What every client is told when its process starts.
+struct ClientSetting {
+  std::uint32_t client = 0;
+  std::vector<io::Address> servers;
+  base::Duration request_timeout{};
+  std::set<std::uint32_t> broken;         // servers that nobody has to go by when the faults have ended
+  OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
+  Library library = Library::own;
+  bool speaks_gzip = false;
+};
+
+class ClientKind {
+ public:
+  virtual ~ClientKind() = default;
+
+  // Keeps a line of the plan that a client of this kind does. False: another kind does it. invalid: it looks like one of this kind's, and
+  // is none.
+  virtual base::Result<bool> take(const Operation& line) = 0;
+  // Whether the client has done, or will do, anything of this kind.
+  virtual bool has(std::uint32_t client) const = 0;
+  // Requires: has(setting.client), or no kind has.
+  virtual std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) = 0;
+
+  // The model of keys and values has replayed the entry before. `now` is true time, which no member or client has.
+  virtual void on_committed(const base::Entry& /*entry*/, base::Duration /*now*/) {}
+  virtual void at_end(base::Duration /*now*/) {}
+  // As Tenant has them.
+  virtual std::optional<Tenant::Waiting> unanswered() const { return std::nullopt; }
+  virtual std::optional<Tenant::Waiting> unchanged() const { return std::nullopt; }
+  virtual void add_counts(std::map<std::string, std::uint64_t>& /*counts*/) const {}
+};
+
+// A client that lives as long as its process.
+template <typename Client>
+class ClientProgram final : public io::sim::Program {
+ public:
+  template <typename... Args>
+  explicit ClientProgram(io::sim::Node& node, Args&&... args) : client_(node.world(), std::forward<Args>(args)...) {
+    client_.start();
+  }
+
+ private:
+  Client client_;
+};
+
+// What each client of a kind does, by time. `Line` has a field `at`.
+template <typename Line>
+class ClientLines {
+ public:
+  explicit ClientLines(std::uint32_t clients) : parts_(clients) {}
+  void add(std::uint32_t client, Line line) { parts_[client].lines.push_back(std::move(line)); }
+  const std::vector<Line>& of(std::uint32_t client) const { return parts_[client].lines; }
+  bool has(std::uint32_t client) const { return !of(client).empty(); }
+  bool has_any() const {
+    for (const Part& part : parts_) {
+      if (!part.lines.empty()) return true;
+    }
+    return false;
+  }
+  // The client's to set.
+  bool& is_finished(std::uint32_t client) { return parts_[client].is_finished; }
+
+  // The first client that has lines since `from`, and has not finished.
+  std::optional<std::uint32_t> unfinished(base::Duration from) const {
+    for (std::uint32_t client = 0; client < parts_.size(); ++client) {
+      const Part& part = parts_[client];
+      if (!part.lines.empty() && part.lines.back().at >= from && !part.is_finished) return client;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  struct Part {
+    std::vector<Line> lines;
+    bool is_finished = false;
+  };
+  std::vector<Part> parts_;  // by client
+};
+
+}  // namespace sim::etcd

@@ -1,0 +1,30 @@
+// sim/etcd/client/stock_library.h: which client library a simulated client behaves like (docs/simulator-clients.md).
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/rpc/client.h"
+#include "io/sim/decisions.h"
+#include "sim/plan/plan.h"
+
+namespace sim::etcd {
+
+enum class Library : std::uint8_t {
+  own,     // core/rpc as it is
+  go,      // clientv3 on grpc-go
+  python,  // python-etcd3
+  node,    // etcd3 on grpc-js
+};
+
+// A size of the plan: client 0 has the library of this number, and the others have the next ones in turn. Without it all have `own`.
+inline constexpr std::string_view kFirstLibrary = "first_client_library";
+inline constexpr std::uint32_t kDefaultWindowBytes = 65'535;  // RFC 9113 §6.9.2
+
+// Adds that size in half of the seeds.
+void draw_libraries(io::sim::Decisions& decisions, Plan& plan);
+Library library_of(const Plan& plan, std::uint32_t client);
+
+rpc::ChannelOptions channel_options_of(Library library);
+
+}  // namespace sim::etcd

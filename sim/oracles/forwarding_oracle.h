@@ -1,0 +1,41 @@
+// sim/oracles/forwarding_oracle.h: a proposal that a follower forwards reaches the leader, unless its connection breaks or the follower crashes.
+//
+// Nothing sends a proposal twice, so its client waits for a whole request timeout if the follower drops it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "sim/oracles/oracle.h"
+
+namespace sim {
+
+class ForwardingOracle final : public Oracle {
+ public:
+  static constexpr std::string_view kName = "forwarding";
+  // A connection without receipts is given up after five seconds.
+  static constexpr base::Duration kArrivesWithin = std::chrono::seconds(15);
+
+  // All references outlive the oracle.
+  ForwardingOracle(const Truth& truth, Findings& findings) : truth_(truth), findings_(findings) {}
+
+  void on_event(std::string_view member, const io::Event& event) override;
+  void on_crash(std::string_view member) override;
+  // At the end of a run, for each member that has recovered.
+  void judge(std::string_view member);
+
+ private:
+  struct InFlight {
+    std::string from;
+    base::MemberId to;
+    base::Duration sent_at{};
+  };
+
+  const Truth& truth_;
+  Findings& findings_;
+  std::multimap<std::uint64_t, InFlight> in_flight_;  // by the hash of the command, which includes its request ID
+};
+
+}  // namespace sim
