@@ -15,7 +15,7 @@ FAST_TESTS = ('--no-suite', 'long')
 ASAN_INNER_TESTS = {'tls': 'io/real/tls/tls_test', 'rpc': 'core/rpc/rpc_test', 'peer': 'core/peer/peer_test', 'etcd': 'core/etcd/etcd_test',
                     'wal': 'storage/wal/wal_test', 'sqlite_backend': 'storage/sqlite/sqlite_backend_test', 'mvcc': 'storage/mvcc/mvcc_test',
                     'replica': 'core/replica/replica_test', 'io_real': 'io/real/io_real_test',
-                    'blanking': 'core/etcd/blanking/blanking_test'}
+                    'redaction': 'core/etcd/redaction/redaction_test'}
 ASAN_OPTIONS = ('-Db_sanitize=address,undefined', '-Db_lundef=false', '-Ddassert=true', '-Doptimization=1', '-Dfuzzers=true')
 ASAN_INNER = Build('build of the inner tests with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS, tuple(ASAN_INNER_TESTS.values()))
 ASAN = Build('build with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS)

@@ -14,7 +14,7 @@
 // sync proves anything about them.
 //
 // A call that opens something, or changes or lists names, fails as `overloaded` when the system has no file descriptor or
-// memory for it at the moment. Nothing was done then, and the same call works later: PatientDisk (patient_disk.h) waits for that.
+// memory for it at the moment. Nothing was done then, and the same call works later: RetryingDisk (retrying_disk.h) waits for that.
 #pragma once
 
 #include <cstddef>

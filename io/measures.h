@@ -15,7 +15,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "io/histogram.h"
-#include "io/tally.h"
+#include "io/label_counts.h"
 
 namespace io {
 
@@ -127,8 +127,10 @@ class Measures {
 
   void add(Count what, std::uint64_t count = 1) { counts_[static_cast<std::size_t>(what)] += count; }
   void add(Timed what, base::Duration duration) { times_[static_cast<std::size_t>(what)].add(duration); }
-  void add(Tallied what, const Tally::Words& words) { tallies_[static_cast<std::size_t>(what)].add(words); }
-  void set(Tallied what, const Tally::Words& words, std::uint64_t value) { tallies_[static_cast<std::size_t>(what)].set(words, value); }
+  void add(Tallied what, const LabelCounts::Words& words) { tallies_[static_cast<std::size_t>(what)].add(words); }
+  void set(Tallied what, const LabelCounts::Words& words, std::uint64_t value) {
+    tallies_[static_cast<std::size_t>(what)].set(words, value);
+  }
   void add(TimedByKind what, std::uint8_t kind, bool is_good, base::Duration duration);
   void come(Present what) { ++present_[static_cast<std::size_t>(what)]; }
   void go(Present what) { --present_[static_cast<std::size_t>(what)]; }
@@ -143,7 +145,7 @@ class Measures {
 
   std::uint64_t of(Count what) const { return counts_[static_cast<std::size_t>(what)]; }
   const Histogram& of(Timed what) const { return times_[static_cast<std::size_t>(what)]; }
-  const Tally& of(Tallied what) const { return tallies_[static_cast<std::size_t>(what)]; }
+  const LabelCounts& of(Tallied what) const { return tallies_[static_cast<std::size_t>(what)]; }
   const ByKind& of(TimedByKind what) const { return by_kind_[static_cast<std::size_t>(what)]; }
   std::int64_t of(Present what) const { return present_[static_cast<std::size_t>(what)]; }
   const std::map<base::MemberId, PeerMeasures>& peers() const { return peers_; }
@@ -151,7 +153,7 @@ class Measures {
  private:
   std::array<std::uint64_t, kCountCount> counts_{};
   std::array<Histogram, kTimedCount> times_;
-  std::array<Tally, kTalliedCount> tallies_;
+  std::array<LabelCounts, kTalliedCount> tallies_;
   std::array<ByKind, kTimedByKindCount> by_kind_;
   std::array<std::int64_t, kPresentCount> present_{};
   std::map<base::MemberId, PeerMeasures> peers_;

@@ -29,15 +29,15 @@ TEST_CASE("a duration is counted below the first bound that it does not exceed")
 }
 
 TEST_CASE("words that clients choose fill no memory") {
-  Tally tally;
+  LabelCounts tally;
   for (int i = 0; i < 1000; ++i) {
     tally.add({"unary", std::to_string(i)});
     tally.add({"unary", "0"});
   }
   tally.add({"stream", std::string(1 << 20, 'x')});
-  CHECK_EQ(tally.counts().size(), Tally::kKeysMax + 2);
+  CHECK_EQ(tally.counts().size(), LabelCounts::kKeysMax + 2);
   CHECK_EQ(tally.counts().at({"unary", "0", ""}), 1001);
-  CHECK_EQ(tally.counts().at({"unary", "other", ""}), 1000 - Tally::kKeysMax);
+  CHECK_EQ(tally.counts().at({"unary", "other", ""}), 1000 - LabelCounts::kKeysMax);
   CHECK_EQ(tally.counts().at({"stream", "other", ""}), 1);
   tally.set({"unary", "0"}, 5);
   CHECK_EQ(tally.counts().at({"unary", "0", ""}), 5);

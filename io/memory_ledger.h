@@ -13,7 +13,7 @@
 // bound can be exceeded by one message. So it can be by a request that has begun: what it holds itself does not stand in its way.
 //
 // Nothing waits for memory that only it would free: a large answer that waits to begin holds nothing, and a stream waits only when it has
-// nothing untaken. Clients that take nothing while others wait lose their connection (core/rpc/untaken.h).
+// nothing untaken. Clients that take nothing while others wait lose their connection (core/rpc/unread.h).
 #pragma once
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include <initializer_list>
 #include <string_view>
 
-#include "io/witness.h"
+#include "io/replay_hook.h"
 
 namespace io {
 
@@ -21,7 +21,7 @@ class Random {
   // For what nobody else may learn, such as a token. No tape has it: a replay gets another number.
   virtual std::uint64_t draw_secret(std::string_view purpose, std::initializer_list<std::uint64_t> identity) { return draw(purpose, identity); }
   // Like a draw, its answers do not follow from the rest of what a tape has.
-  virtual Witness& witness() { return no_witness(); }
+  virtual ReplayHook& replay_hook() { return no_replay_hook(); }
 };
 
 // A number in [0, bound) from a draw, without floating point; the bias is below bound / 2^64.

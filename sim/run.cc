@@ -358,7 +358,7 @@ class Engine final : private Truth, private Machines {
     return configurations.committed() == nullptr || is_quorum(configurations.committed()->configuration, ids);
   }
 
-  // --- a healthy group at rest (CalmOracle) ---
+  // --- a healthy group at rest (StabilityOracle) ---
 
   // Whom others do not reach, or who lacks others, has trouble for good.
   bool is_healthy() const {
@@ -379,7 +379,7 @@ class Engine final : private Truth, private Machines {
     }
   }
 
-  MemberFigures figures_of(Member& member) const { return tenant_->figures(*member.node().program()); }
+  MemberStats figures_of(Member& member) const { return tenant_->figures(*member.node().program()); }
 
   void end_rest() {
     for (Member* const member : core()) {
@@ -394,7 +394,7 @@ class Engine final : private Truth, private Machines {
     }
     run_at_most(kLetsGoWithin);
     // A member has work of its own now and then. It does not last: what is held for somebody is held at both looks.
-    std::map<std::string, MemberFigures> first;
+    std::map<std::string, MemberStats> first;
     for (Member* const member : core()) {
       if (member->is_ready()) first.emplace(member->name(), figures_of(*member));
     }
@@ -403,7 +403,7 @@ class Engine final : private Truth, private Machines {
     for (Member* const member : core()) {
       const auto before = first.find(member->name());
       if (before == first.end() || !member->is_ready()) continue;
-      MemberFigures figures = figures_of(*member);
+      MemberStats figures = figures_of(*member);
       for (auto& [name, value] : figures.held) value = std::min(value, before->second.held[name]);
       oracles_->calm().on_left_alone(member->name(), figures);
     }

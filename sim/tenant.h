@@ -13,7 +13,7 @@
 #include "core/base/result.h"
 #include "io/sim/node.h"
 #include "sim/oracles/committed_log.h"
-#include "sim/oracles/member_figures.h"
+#include "sim/oracles/member_stats.h"
 #include "sim/plan/plan.h"
 #include "sim/report/teller.h"
 #include "sim/verdict.h"
@@ -104,8 +104,8 @@ class Tenant {
   // and the host is told on_ready() when all was seen. Not called of a member whose disk is spoilt.
   virtual std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t member, MemberHost& host,
                                                              Findings& findings) = 0;
-  // What a member that serves says of itself now, for CalmOracle. Between turns.
-  virtual MemberFigures figures(const io::sim::Program& program) const {
+  // What a member that serves says of itself now, for StabilityOracle. Between turns.
+  virtual MemberStats figures(const io::sim::Program& program) const {
     static_cast<void>(program);
     return {};
   }

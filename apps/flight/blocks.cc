@@ -41,14 +41,14 @@ std::string_view BlockReader::next() {
   return block_;
 }
 
-std::optional<io::tape::Chunk> TapeReader::next() {
+std::optional<io::recording::Chunk> RecordingReader::next() {
   for (;;) {
     std::string_view rest = std::string_view(bytes_).substr(used_);
-    const std::optional<std::uint64_t> strand = io::tape::take_varint(rest);
-    const std::optional<std::uint64_t> length = io::tape::take_varint(rest);
+    const std::optional<std::uint64_t> strand = io::recording::take_varint(rest);
+    const std::optional<std::uint64_t> length = io::recording::take_varint(rest);
     if (strand && length && *length <= rest.size()) {
       used_ = bytes_.size() - rest.size() + *length;
-      return io::tape::Chunk{*strand, rest.substr(0, *length)};
+      return io::recording::Chunk{*strand, rest.substr(0, *length)};
     }
     const std::string_view block = blocks_.next();
     is_exhausted_ = block.empty();

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "apps/flight/file_calls.h"
-#include "io/tape/medium.h"
-#include "io/tape/record.h"
+#include "io/recording/medium.h"
+#include "io/recording/record.h"
 
 namespace flight {
 
@@ -49,19 +49,20 @@ class BlockReader {
 // On a tape each chunk stands behind its strand and its length, and may go on in the next block.
 class ChunkHead {
  public:
-  explicit ChunkHead(const io::tape::Chunk& chunk)
-      : size_(static_cast<std::size_t>(io::tape::put_varint(io::tape::put_varint(bytes_, chunk.strand), chunk.records.size()) - bytes_)) {}
+  explicit ChunkHead(const io::recording::Chunk& chunk)
+      : size_(static_cast<std::size_t>(io::recording::put_varint(io::recording::put_varint(bytes_, chunk.strand), chunk.records.size()) -
+                                       bytes_)) {}
   std::string_view bytes() const { return {bytes_, size_}; }
 
  private:
-  char bytes_[2 * io::tape::kVarintBytesMax];
+  char bytes_[2 * io::recording::kVarintBytesMax];
   std::size_t size_;
 };
 
-class TapeReader final : public io::tape::Source {
+class RecordingReader final : public io::recording::Source {
  public:
-  TapeReader(Descriptor file, std::uint64_t size) : blocks_(std::move(file), size) {}
-  std::optional<io::tape::Chunk> next() override;
+  RecordingReader(Descriptor file, std::uint64_t size) : blocks_(std::move(file), size) {}
+  std::optional<io::recording::Chunk> next() override;
   const std::string& damage() const { return blocks_.damage(); }
   bool is_exhausted() const { return is_exhausted_; }  // next() has found nothing
 

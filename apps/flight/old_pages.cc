@@ -14,9 +14,9 @@ namespace {
 constexpr std::uint64_t kOldPageBytes = 8192;
 }  // namespace
 
-class KeepingDisk::File final : public io::PageFile {
+class CopyOnWriteDisk::File final : public io::PageFile {
  public:
-  File(KeepingDisk& disk, std::shared_ptr<Linked> linked, std::unique_ptr<io::PageFile> file)
+  File(CopyOnWriteDisk& disk, std::shared_ptr<Linked> linked, std::unique_ptr<io::PageFile> file)
       : disk_(disk), linked_(std::move(linked)), file_(std::move(file)) {}
 
   base::Status write(std::uint64_t offset, std::span<const std::byte> data) override {
@@ -41,12 +41,12 @@ class KeepingDisk::File final : public io::PageFile {
   base::Result<std::uint64_t> size() override { return file_->size(); }
 
  private:
-  KeepingDisk& disk_;
+  CopyOnWriteDisk& disk_;
   const std::shared_ptr<Linked> linked_;
   const std::unique_ptr<io::PageFile> file_;
 };
 
-base::Result<std::vector<KeptFile>> KeepingDisk::keep(const std::string& data_directory, const std::string& recording) {
+base::Result<std::vector<KeptFile>> CopyOnWriteDisk::keep(const std::string& data_directory, const std::string& recording) {
   base::Result<Descriptor> pages = open_file(recording + kOldPagesFile, O_WRONLY | O_CREAT | O_EXCL);
   if (!pages) return base::fail(pages.error());
   pages_.emplace(std::move(*pages));
@@ -71,7 +71,7 @@ base::Result<std::vector<KeptFile>> KeepingDisk::keep(const std::string& data_di
   return kept;
 }
 
-base::Status KeepingDisk::keep_file(const std::string& from, const std::string& to, KeptFile& file, std::uint32_t number) {
+base::Status CopyOnWriteDisk::keep_file(const std::string& from, const std::string& to, KeptFile& file, std::uint32_t number) {
   const base::Result<Descriptor> original = open_file(from, O_RDONLY);
   if (!original) return base::fail(original.error());
   file.size = size_of(original->get());
@@ -83,12 +83,12 @@ base::Status KeepingDisk::keep_file(const std::string& from, const std::string& 
   return copy ? copy_bytes(original->get(), copy->get(), file.size) : base::fail(copy.error());
 }
 
-void KeepingDisk::discard() {
+void CopyOnWriteDisk::discard() {
   const std::lock_guard lock(pages_mutex_);
   pages_.reset();
 }
 
-void KeepingDisk::save(Linked& linked, io::PageFile& file, std::uint64_t begin, std::uint64_t end) {
+void CopyOnWriteDisk::save(Linked& linked, io::PageFile& file, std::uint64_t begin, std::uint64_t end) {
   const std::lock_guard lock(pages_mutex_);
   for (std::uint64_t page = begin / kOldPageBytes; pages_ && page * kOldPageBytes < std::min(end, linked.size); ++page) {
     if (linked.is_saved[page]) continue;
@@ -107,20 +107,20 @@ void KeepingDisk::save(Linked& linked, io::PageFile& file, std::uint64_t begin, 
   }
 }
 
-void KeepingDisk::sync() {
+void CopyOnWriteDisk::sync() {
   const std::lock_guard lock(pages_mutex_);
   if (!pages_ || std::exchange(synced_, pages_->size()) == pages_->size()) return;
   static_cast<void>(::fdatasync(pages_->descriptor()));  // the checksums tell a replay if it failed
 }
 
-std::shared_ptr<KeepingDisk::Linked> KeepingDisk::find(std::string_view path) {
+std::shared_ptr<CopyOnWriteDisk::Linked> CopyOnWriteDisk::find(std::string_view path) {
   const std::lock_guard lock(names_mutex_);
   const auto found = linked_.find(path);
   return found == linked_.end() ? nullptr : found->second;
 }
 
 // The loop will write anywhere in it, so all of it is saved now.
-base::Result<std::unique_ptr<io::LogFile>> KeepingDisk::open_log_file(std::string_view path) {
+base::Result<std::unique_ptr<io::LogFile>> CopyOnWriteDisk::open_log_file(std::string_view path) {
   if (const std::shared_ptr<Linked> linked = find(path)) {
     const base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, io::Open::existing);
     if (!file) return base::fail(file.error());
@@ -130,14 +130,14 @@ base::Result<std::unique_ptr<io::LogFile>> KeepingDisk::open_log_file(std::strin
   return ForwardingDisk::open_log_file(path);
 }
 
-base::Result<std::unique_ptr<io::PageFile>> KeepingDisk::open_page_file(std::string_view path, io::Open mode) {
+base::Result<std::unique_ptr<io::PageFile>> CopyOnWriteDisk::open_page_file(std::string_view path, io::Open mode) {
   base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, mode);
   std::shared_ptr<Linked> linked = find(path);
   if (!file || linked == nullptr) return file;
   return std::make_unique<File>(*this, std::move(linked), std::move(*file));
 }
 
-base::Status KeepingDisk::rename(std::string_view from, std::string_view to) {
+base::Status CopyOnWriteDisk::rename(std::string_view from, std::string_view to) {
   if (base::Status renamed = ForwardingDisk::rename(from, to); !renamed) return renamed;
   const std::lock_guard lock(names_mutex_);
   const auto moved = linked_.extract(std::string(from));
@@ -146,7 +146,7 @@ base::Status KeepingDisk::rename(std::string_view from, std::string_view to) {
   return {};
 }
 
-base::Status KeepingDisk::remove(std::string_view path) {
+base::Status CopyOnWriteDisk::remove(std::string_view path) {
   if (base::Status removed = ForwardingDisk::remove(path); !removed) return removed;
   const std::lock_guard lock(names_mutex_);
   linked_.erase(std::string(path));

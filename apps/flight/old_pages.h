@@ -19,10 +19,11 @@
 
 namespace flight {
 
-class KeepingDisk final : public io::ForwardingDisk {
+class CopyOnWriteDisk final : public io::ForwardingDisk {
  public:
   // `disk` outlives it. A job calls `on_lost` when an old page cannot be saved; the member's write goes on all the same.
-  KeepingDisk(io::Disk& disk, std::function<void(const std::string& why)> on_lost) : ForwardingDisk(disk), on_lost_(std::move(on_lost)) {}
+  CopyOnWriteDisk(io::Disk& disk, std::function<void(const std::string& why)> on_lost)
+      : ForwardingDisk(disk), on_lost_(std::move(on_lost)) {}
 
   // Before the member opens anything. Links the log and the stores into the recording, or copies those of another file system.
   base::Result<std::vector<KeptFile>> keep(const std::string& data_directory, const std::string& recording);

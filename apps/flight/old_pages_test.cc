@@ -24,7 +24,7 @@ TEST_CASE("files come back as they were, whatever the member has done to them") 
     for (int i = 0; i < 2000; ++i) before[path] += path + std::to_string(i);
     REQUIRE(write_file(std::string(data).append("/").append(path), before[path]));
   }
-  KeepingDisk disk(world.disk(), [](const std::string& why) { FAIL(why); });
+  CopyOnWriteDisk disk(world.disk(), [](const std::string& why) { FAIL(why); });
   recording.head.files = disk.keep(data, recording.path).value();
 
   const auto write = [&](std::string_view path, std::uint64_t offset) {

@@ -6,34 +6,34 @@
 #include <filesystem>
 #include <utility>
 
-#include "apps/flight/shelf.h"
-#include "core/etcd/metrics/process_figures.h"
+#include "apps/flight/recording_directory.h"
+#include "core/etcd/metrics/process_stats.h"
 
 namespace flight {
 
 namespace {
 
-class FiguresWithTape final : public etcd::ProcessWatch {
+class StatsWithRecording final : public etcd::ProcessMonitor {
  public:
-  FiguresWithTape(std::shared_ptr<etcd::ProcessWatch> process, std::uint64_t bytes_max, std::optional<TapeWriter>& writer)
+  StatsWithRecording(std::shared_ptr<etcd::ProcessMonitor> process, std::uint64_t bytes_max, std::optional<RecordingWriter>& writer)
       : process_(std::move(process)), bytes_max_(bytes_max), writer_(writer) {}
 
-  etcd::ProcessFigures look() override {
-    etcd::ProcessFigures figures = process_->look();
+  etcd::ProcessStats look() override {
+    etcd::ProcessStats figures = process_->look();
     figures.tape_bytes_max = bytes_max_;
     figures.tape_free_bytes = writer_ ? writer_->free_bytes() : 0;
     return figures;
   }
 
  private:
-  const std::shared_ptr<etcd::ProcessWatch> process_;
+  const std::shared_ptr<etcd::ProcessMonitor> process_;
   const std::uint64_t bytes_max_;
-  std::optional<TapeWriter>& writer_;
+  std::optional<RecordingWriter>& writer_;
 };
 
 }  // namespace
 
-Recorder::Recorder(Surroundings real, const RecorderOptions& options)
+Recorder::Recorder(RecordedEnvironment real, const RecorderOptions& options)
     : real_(std::move(real)),
       path_(options.shelf + kCurrent),
       disk_(real_.world.disk,
@@ -51,7 +51,7 @@ Recorder::Recorder(Surroundings real, const RecorderOptions& options)
             {{"recording", (*kept)->path}, {"end", to_words((*kept)->end)}, {"see", "lockstep replay " + (*kept)->path}});
   }
   if (options.bytes_max == 0) return;
-  real_.config.process = std::make_shared<FiguresWithTape>(real_.config.process, options.bytes_max, writer_);
+  real_.config.process = std::make_shared<StatsWithRecording>(real_.config.process, options.bytes_max, writer_);
   std::error_code ignored;  // the next call says what is wrong
   if (std::filesystem::create_directories(options.shelf, ignored)) {
     std::filesystem::permissions(options.shelf, std::filesystem::perms::owner_all, ignored);
@@ -80,12 +80,12 @@ base::Status Recorder::begin(const RecorderOptions& options) {
   head.files = std::move(*files);
   if (base::Status written = write_head(path_, head); !written) return written;
 
-  writer_.emplace(std::move(*tape), std::move(*end), TapeWriter::Options{path_, options.bytes_max, [this] { discard(); }});
-  recording_.emplace(below_, *writer_, io::tape::RecordingOptions{.is_complete = false, .blanking = &blanking_});
+  writer_.emplace(std::move(*tape), std::move(*end), RecordingWriter::Options{path_, options.bytes_max, [this] { discard(); }});
+  recording_.emplace(below_, *writer_, io::recording::RecordingOptions{.is_complete = false, .redaction = &redaction_});
   lookups_.emplace(*recording_, *real_.names, real_.finder);
   const io::World& world = recording_->world();
-  taped_.emplace(Surroundings{world, with_taped_process(real_.config, world.random.witness(), recording_->observer()), &*lookups_,
-                              head.has_finder ? &*lookups_ : nullptr});
+  taped_.emplace(RecordedEnvironment{world, with_taped_process(real_.config, world.random.replay_hook(), recording_->observer()),
+                                     &*lookups_, head.has_finder ? &*lookups_ : nullptr});
   CrashListener& listener = *this;
   signals_.emplace(listener);
   return {};
@@ -123,8 +123,8 @@ void Recorder::end(End how) {
 void Recorder::on_crash(std::string_view text, bool is_from_outside) {
   // A thread of the world below has no strand, and the loop's is in use.
   const bool has_strand = std::this_thread::get_id() == loop_thread_ || recording_->is_in_job();
-  writer_->write_last_words(has_strand ? recording_->unwritten() : io::tape::Chunk(), is_from_outside ? EndKind::aborted : EndKind::crashed,
-                            text);
+  writer_->write_last_words(has_strand ? recording_->unwritten() : io::recording::Chunk(),
+                            is_from_outside ? EndKind::aborted : EndKind::crashed, text);
 }
 
 }  // namespace flight

@@ -9,12 +9,12 @@
 #include <string>
 #include <thread>
 
+#include "apps/flight/external_inputs.h"
 #include "apps/flight/fatal_signals.h"
 #include "apps/flight/old_pages.h"
-#include "apps/flight/outside.h"
-#include "apps/flight/tape_writer.h"
-#include "core/etcd/blanking/blanking.h"
-#include "io/tape/world.h"
+#include "apps/flight/recording_writer.h"
+#include "core/etcd/redaction/redaction.h"
+#include "io/recording/world.h"
 
 namespace flight {
 
@@ -26,7 +26,7 @@ struct RecorderOptions {
 };
 
 // What a server is made with.
-struct Surroundings {
+struct RecordedEnvironment {
   io::World world;
   etcd::ServerConfig config;
   etcd::HostNames* names = nullptr;
@@ -36,12 +36,12 @@ struct Surroundings {
 class Recorder final : private CrashListener {
  public:
   // On the loop's thread, before its first turn. Deals with the recording of the process before. All of `real` outlives the recorder.
-  Recorder(Surroundings real, const RecorderOptions& options);
+  Recorder(RecordedEnvironment real, const RecorderOptions& options);
   Recorder(const Recorder&) = delete;
   Recorder& operator=(const Recorder&) = delete;
 
   // The real ones, if nothing is recorded.
-  const Surroundings& surroundings() const { return taped_ ? *taped_ : real_; }
+  const RecordedEnvironment& surroundings() const { return taped_ ? *taped_ : real_; }
 
   // Right before the server is started or stopped, and right after the level of the log has changed.
   void mark(Mark mark);
@@ -53,16 +53,16 @@ class Recorder final : private CrashListener {
   void discard();
   void on_crash(std::string_view text, bool is_from_outside) override;
 
-  Surroundings real_;
+  RecordedEnvironment real_;
   const std::string path_;
   const std::thread::id loop_thread_ = std::this_thread::get_id();
-  KeepingDisk disk_;
+  CopyOnWriteDisk disk_;
   const io::World below_;
-  etcd::blanking::Blanking blanking_{etcd::blanking::Scope::secrets};
-  std::optional<TapeWriter> writer_;
-  std::optional<io::tape::Recording> recording_;
-  std::optional<TapedLookups> lookups_;
-  std::optional<Surroundings> taped_;
+  etcd::redaction::Redaction redaction_{etcd::redaction::Scope::secrets};
+  std::optional<RecordingWriter> writer_;
+  std::optional<io::recording::Recording> recording_;
+  std::optional<RecordedLookups> lookups_;
+  std::optional<RecordedEnvironment> taped_;
   std::optional<FatalSignals> signals_;
   bool has_told_end_ = false;
 };

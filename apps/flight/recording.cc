@@ -45,8 +45,8 @@ std::optional<Head> head_of(const json& all) {
                         read_field(all, "default_host", Type::string, head.default_host) &&
                         read_field(all, "machine_memory_bytes", Type::number_unsigned, head.machine_memory_bytes) &&
                         read_field(all, "has_finder", Type::boolean, head.has_finder) &&
-                        read_field(all, "has_fillers", Type::boolean, head.has_fillers) && read_field(all, "flags", Type::object, flags) &&
-                        read_field(all, "files", Type::array, files);
+                        read_field(all, "has_fillers", Type::boolean, head.has_placeholders) &&
+                        read_field(all, "flags", Type::object, flags) && read_field(all, "files", Type::array, files);
   if (!is_whole) return std::nullopt;
   for (const auto& flag : flags.items()) {
     if (!flag.value().is_string()) return std::nullopt;
@@ -139,7 +139,7 @@ base::Status write_head(const std::string& path, const Head& head) {
               {"default_host", head.default_host},
               {"machine_memory_bytes", head.machine_memory_bytes},
               {"has_finder", head.has_finder},
-              {"has_fillers", head.has_fillers},
+              {"has_fillers", head.has_placeholders},
               {"flags", head.flags},
               {"files", json::array()}};
   for (const KeptFile& file : head.files) all["files"].push_back({{"path", file.path}, {"size", file.size}});

@@ -35,8 +35,8 @@ struct Head {
   std::map<std::string, std::string, std::less<>> flags;  // that were set, without secrets
   std::string default_host;
   std::uint64_t machine_memory_bytes = 0;
-  bool has_finder = false;   // of its cluster
-  bool has_fillers = false;  // in place of values
+  bool has_finder = false;        // of its cluster
+  bool has_placeholders = false;  // in place of values
   std::vector<KeptFile> files;
 };
 

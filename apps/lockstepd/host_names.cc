@@ -9,12 +9,12 @@ SystemHostNames::~SystemHostNames() {
   for (const std::unique_ptr<Waiting>& one : waiting_) resolver_.cancel(*one);
 }
 
-void SystemHostNames::look_up(const std::string& host, etcd::HostAnswer& answer) {
+void SystemHostNames::look_up(const std::string& host, etcd::ResolvedHost& answer) {
   waiting_.push_back(std::make_unique<Waiting>(*this, answer));
   resolver_.resolve({host, 0}, *waiting_.back());
 }
 
-void SystemHostNames::cancel(etcd::HostAnswer& answer) {
+void SystemHostNames::cancel(etcd::ResolvedHost& answer) {
   const auto found = std::find_if(waiting_.begin(), waiting_.end(), [&answer](const auto& one) { return &one->answer == &answer; });
   if (found == waiting_.end()) return;
   resolver_.cancel(**found);
@@ -26,7 +26,7 @@ void SystemHostNames::Waiting::on_resolved(base::Result<std::vector<io::real::So
   if (addresses) {
     for (const io::real::SocketAddress& address : *addresses) hosts.push_back(address.address().host);
   }
-  etcd::HostAnswer& to = answer;
+  etcd::ResolvedHost& to = answer;
   std::erase_if(names.waiting_, [this](const auto& one) { return one.get() == this; });  // this is gone
   to.on_addresses(std::move(hosts));
 }

@@ -16,16 +16,16 @@ class SystemHostNames final : public etcd::HostNames {
   explicit SystemHostNames(io::real::RealLoop& loop) : resolver_(loop) {}
   ~SystemHostNames() override;
 
-  void look_up(const std::string& host, etcd::HostAnswer& answer) override;
-  void cancel(etcd::HostAnswer& answer) override;
+  void look_up(const std::string& host, etcd::ResolvedHost& answer) override;
+  void cancel(etcd::ResolvedHost& answer) override;
 
  private:
   struct Waiting final : io::real::Lookup {
-    Waiting(SystemHostNames& of, etcd::HostAnswer& to) : names(of), answer(to) {}
+    Waiting(SystemHostNames& of, etcd::ResolvedHost& to) : names(of), answer(to) {}
     void on_resolved(base::Result<std::vector<io::real::SocketAddress>> addresses) override;
 
     SystemHostNames& names;
-    etcd::HostAnswer& answer;
+    etcd::ResolvedHost& answer;
   };
 
   io::real::Resolver resolver_;

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/flight/shelf.h"
+#include "apps/flight/recording_directory.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/paths.h"
 #include "apps/lockstepd/volume_names.h"

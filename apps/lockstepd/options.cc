@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "apps/flight/shelf.h"
+#include "apps/flight/recording_directory.h"
 #include "apps/lockstepd/auth_options.h"
 #include "apps/lockstepd/compaction_options.h"
 #include "apps/lockstepd/feature_gates.h"

@@ -46,7 +46,7 @@ double boot_time(const std::string& path) {
 }
 
 // Two lines tell of IP: `IpExt: InNoRoutes … InOctets OutOctets …` and `IpExt: 0 … 123 456 …`.
-void read_network(const std::string& path, etcd::ProcessFigures& figures) {
+void read_network(const std::string& path, etcd::ProcessStats& figures) {
   constexpr std::string_view kIp = "IpExt:";
   std::ifstream file(path);
   std::string names;
@@ -65,7 +65,7 @@ void read_network(const std::string& path, etcd::ProcessFigures& figures) {
 }
 
 // The log may have a disk of its own: there `wal` is a link.
-void read_room(const std::string& data_directory, etcd::ProcessFigures& figures) {
+void read_room(const std::string& data_directory, etcd::ProcessStats& figures) {
   if (data_directory.empty()) return;
   for (const std::string& folder : {data_directory, data_directory + "/wal"}) {
     struct statvfs about {};
@@ -79,8 +79,8 @@ void read_room(const std::string& data_directory, etcd::ProcessFigures& figures)
 
 }  // namespace
 
-etcd::ProcessFigures ProcessFiles::look() {
-  etcd::ProcessFigures figures;
+etcd::ProcessStats ProcessFiles::look() {
+  etcd::ProcessStats figures;
   if (!boot_time_) boot_time_ = boot_time(root_ + "stat");
   std::ifstream file(root_ + "self/stat");
   std::string line;

@@ -5,17 +5,17 @@
 #include <string>
 #include <utility>
 
-#include "core/etcd/metrics/process_figures.h"
+#include "core/etcd/metrics/process_stats.h"
 
 namespace lockstepd {
 
-class ProcessFiles final : public etcd::ProcessWatch {
+class ProcessFiles final : public etcd::ProcessMonitor {
  public:
   // Files below it are read; a test has its own. Without a data directory nothing is told of disks.
   explicit ProcessFiles(std::string root = "/proc/", std::string data_directory = {})
       : root_(std::move(root)), data_directory_(std::move(data_directory)) {}
   // What cannot be read is 0.
-  etcd::ProcessFigures look() override;
+  etcd::ProcessStats look() override;
 
  private:
   const std::string root_;

@@ -7,7 +7,7 @@
 namespace lockstepd {
 
 TEST_CASE("a process knows of itself what the kernel knows") {
-  const etcd::ProcessFigures figures = ProcessFiles().look();
+  const etcd::ProcessStats figures = ProcessFiles().look();
   CHECK_GE(figures.descriptors, 3);
   CHECK_GE(figures.descriptors_max, figures.descriptors);
   CHECK_GT(figures.resident_bytes, 1U << 20U);
@@ -20,14 +20,14 @@ TEST_CASE("a process knows of itself what the kernel knows") {
 }
 
 TEST_CASE("the room on the disk of the data directory is known") {
-  const etcd::ProcessFigures figures = ProcessFiles("/proc/", "/").look();
+  const etcd::ProcessStats figures = ProcessFiles("/proc/", "/").look();
   CHECK_GT(figures.disk_bytes, 0);
   CHECK_LE(figures.disk_free_bytes, figures.disk_bytes);
   CHECK_EQ(ProcessFiles("/proc/", "/no/such/folder").look().disk_bytes, 0);
 }
 
 TEST_CASE("without these files there are no figures, and no harm") {
-  const etcd::ProcessFigures figures = ProcessFiles("no/such/folder/").look();
+  const etcd::ProcessStats figures = ProcessFiles("no/such/folder/").look();
   CHECK_EQ(figures.resident_bytes, 0);
   CHECK_EQ(figures.descriptors, 0);
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "apps/runs/lucky_marks.h"
+#include "apps/runs/rare_probes.h"
 
 namespace runs {
 

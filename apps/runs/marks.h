@@ -20,7 +20,7 @@ class MarkTotals {
   std::uint64_t times(base::Mark mark) const { return times_[mark]; }
   std::uint64_t runs(base::Mark mark) const { return runs_[mark]; }  // that have
 
-  // `marks: 57 of 60 reached; never: a, b; not in so few runs: c; in one run only: d`, of which c takes luck (lucky_marks.h)
+  // `marks: 57 of 60 reached; never: a, b; not in so few runs: c; in one run only: d`, of which c takes luck (rare_probes.h)
   std::string to_text() const;
 
  private:

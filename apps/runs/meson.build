@@ -16,7 +16,7 @@ page_assets = custom_target('page_assets',
   depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', '../../docs/glossary.md', '../../core/base/mark.h') + page_script_files)
 progress_lib = static_library('lockstep_progress', 'progress_line.cc', kwargs: judge_settings)
 progress_dep = declare_dependency(link_with: progress_lib, include_directories: root_inc)
-runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'guided_batch.cc', 'isolated_run.cc', 'lucky_marks.cc', 'marks.cc', 'program.cc', 'report_command.cc',
+runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'guided_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
   'report_data.cc', 'report_page.cc', 'sim_command.cc', 'stderr_tap.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [progress_dep, cxxopts_dep])
 runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [progress_dep])
 

@@ -12,8 +12,8 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/etcd/bounds.h"
 #include "core/etcd/level.h"
+#include "core/etcd/limits.h"
 #include "core/etcd/token_provider.h"
 #include "core/peer/options.h"
 #include "io/network.h"
@@ -70,7 +70,7 @@ struct Tuning {
   base::Duration state_check_interval = std::chrono::seconds(5);  // between comparisons of the members' states; 0: there are none
   base::Duration auto_compaction_interval = std::chrono::minutes(5);  // of the mode `revision`; behaviour reference §8.4
   std::int64_t quota_bytes_default = kQuotaBytesDefault;
-  Bounds bounds;
+  Limits limits;
   peer::Options peer;
 };
 
@@ -99,7 +99,7 @@ struct TracingConfig {
   std::uint32_t samples_per_million = 0;  // of calls whose clients say nothing of traces
 };
 
-class ProcessWatch;
+class ProcessMonitor;
 class ProcessTools;
 
 struct FeatureGate {
@@ -146,7 +146,7 @@ struct ServerConfig {
   base::Duration grpc_keepalive_interval = std::chrono::hours(2);
   base::Duration grpc_keepalive_timeout = std::chrono::seconds(20);
 
-  std::shared_ptr<ProcessWatch> process;  // for metrics; null: nobody knows
+  std::shared_ptr<ProcessMonitor> process;  // for metrics; null: nobody knows
   bool times_calls = false;               // --metrics=extensive: how long each kind of call takes
   std::vector<FeatureGate> feature_gates;  // for metrics: all that there are
   std::shared_ptr<ProcessTools> tools;    // for the pages below /debug/ (debug/process_tools.h); null: there are none

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/bounds.h"
+#include "core/etcd/limits.h"
 #include "io/slice.h"
 
 namespace etcd {
@@ -19,10 +19,10 @@ class TxnDecoder {
  public:
   enum class Outcome : std::uint8_t { more, whole, malformed };
 
-  explicit TxnDecoder(std::uint64_t piece_bytes = Bounds().large_txn_piece_bytes) : piece_bytes_(piece_bytes) {}
+  explicit TxnDecoder(std::uint64_t piece_bytes = Limits().large_txn_piece_bytes) : piece_bytes_(piece_bytes) {}
 
   // Too large for parse(), which does it in one go. Looks at no more than `few_fields`.
-  static bool is_large(std::string_view bytes, std::uint64_t few_fields = Bounds().large_txn_fields);
+  static bool is_large(std::string_view bytes, std::uint64_t few_fields = Limits().large_txn_fields);
 
   // Both outlive the parser's work. Requires: `request` is empty.
   void begin(std::string_view bytes, etcdserverpb::TxnRequest& request);

@@ -8,7 +8,7 @@
 namespace peer {
 
 MessageReceiver::MessageReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello, Lane lane)
-    : Incoming(acceptor, call, hello, lane), reader_(hello.salt(lane), acceptor.options().message_bytes_max, acceptor.world().random.witness()) {
+    : Incoming(acceptor, call, hello, lane), reader_(hello.salt(lane), acceptor.options().message_bytes_max, acceptor.world().random.replay_hook()) {
   acknowledge();  // nothing: it is let in
 }
 

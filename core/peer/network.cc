@@ -6,9 +6,9 @@
 
 namespace peer {
 
-class Door::Listener final : public io::Listener {
+class ListeningNetwork::Listener final : public io::Listener {
  public:
-  Listener(Door& door, io::ListenHandler& handler, std::unique_ptr<io::Listener> outer)
+  Listener(ListeningNetwork& door, io::ListenHandler& handler, std::unique_ptr<io::Listener> outer)
       : door_(door), handler_(handler), outer_(std::move(outer)) {}
   ~Listener() override {
     if (door_.listener_ == &handler_) door_.listener_ = nullptr;
@@ -16,19 +16,19 @@ class Door::Listener final : public io::Listener {
   io::Address address() const override { return outer_->address(); }
 
  private:
-  Door& door_;
+  ListeningNetwork& door_;
   io::ListenHandler& handler_;
   const std::unique_ptr<io::Listener> outer_;
 };
 
-base::Result<std::unique_ptr<io::Listener>> Door::listen(const io::Address& address, io::ListenHandler& handler) {
+base::Result<std::unique_ptr<io::Listener>> ListeningNetwork::listen(const io::Address& address, io::ListenHandler& handler) {
   base::Result<std::unique_ptr<io::Listener>> outer = outer_.listen(address, handler);
   if (!outer) return outer;
   listener_ = &handler;
   return std::make_unique<Listener>(*this, handler, std::move(*outer));
 }
 
-void Door::on_accept(std::unique_ptr<io::Stream> stream) {
+void ListeningNetwork::on_accept(std::unique_ptr<io::Stream> stream) {
   if (listener_ != nullptr) listener_->on_accept(std::move(stream));
 }
 

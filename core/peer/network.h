@@ -12,19 +12,19 @@
 namespace peer {
 
 // Another way than to dial.
-class Detour {
+class AlternateRoute {
  public:
   // Null: there is none, and no need of one.
   virtual std::unique_ptr<io::Stream> connect_around(const io::Address& address, io::StreamHandler& handler) = 0;
 
  protected:
-  ~Detour() = default;
+  ~AlternateRoute() = default;
 };
 
 // Where the peers' server listens.
-class Door final : public io::Network, public io::ListenHandler {
+class ListeningNetwork final : public io::Network, public io::ListenHandler {
  public:
-  explicit Door(io::Network& outer) : outer_(outer) {}
+  explicit ListeningNetwork(io::Network& outer) : outer_(outer) {}
   base::Result<std::unique_ptr<io::Listener>> listen(const io::Address& address, io::ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override {
     return outer_.connect(address, handler);
@@ -49,19 +49,19 @@ class Network final : public io::Network {
   const io::World& world() const { return world_; }
   // `outer` with the door: for the peers' server.
   const io::World& server_world() const { return server_world_; }
-  Door& door() { return door_; }
+  ListeningNetwork& door() { return door_; }
   // Null: there is none. Connections live on.
-  void set_detour(Detour* detour) { detour_ = detour; }
+  void set_detour(AlternateRoute* detour) { detour_ = detour; }
 
   base::Result<std::unique_ptr<io::Listener>> listen(const io::Address& address, io::ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override;
 
  private:
   io::Network& outer_;
-  Door door_;
+  ListeningNetwork door_;
   const io::World world_;
   const io::World server_world_;
-  Detour* detour_ = nullptr;
+  AlternateRoute* detour_ = nullptr;
 };
 
 }  // namespace peer

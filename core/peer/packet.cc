@@ -140,7 +140,7 @@ base::Result<Content> PacketReader::read(std::string_view packet) {
   const std::uint64_t checksum = reader.u64();
   if (!reader.ok() || seal != kChecksumTag) return base::fail(base::Code::invalid, "a packet that does not begin with its checksum");
   std::string_view body = packet.substr(kSealBytes);
-  if (witness_.verdict(checksum_of(body, salt_) != checksum)) return base::fail(base::Code::invalid, "a packet whose checksum is wrong");
+  if (replay_hook_.verdict(checksum_of(body, salt_) != checksum)) return base::fail(base::Code::invalid, "a packet whose checksum is wrong");
   if (body.empty()) return Content();
 
   const auto tag = static_cast<std::uint8_t>(body.front());

@@ -13,7 +13,7 @@
 
 #include "core/base/result.h"
 #include "core/raft/message.h"
-#include "io/witness.h"
+#include "io/replay_hook.h"
 
 namespace peer {
 
@@ -69,14 +69,14 @@ class PacketReader {
  public:
   // A message or a piece of more than `message_bytes_max` bytes is refused, and no more than that is kept of one.
   // `witness` outlives the reader, and has the last word on checksums.
-  PacketReader(std::uint64_t salt, std::size_t message_bytes_max, io::Witness& witness = io::no_witness())
-      : witness_(witness), salt_(salt), message_bytes_max_(message_bytes_max) {}
+  PacketReader(std::uint64_t salt, std::size_t message_bytes_max, io::ReplayHook& replay_hook = io::no_replay_hook())
+      : replay_hook_(replay_hook), salt_(salt), message_bytes_max_(message_bytes_max) {}
 
   // After an error nothing more can be read.
   base::Result<Content> read(std::string_view packet);
 
  private:
-  io::Witness& witness_;
+  io::ReplayHook& replay_hook_;
   const std::uint64_t salt_;
   const std::size_t message_bytes_max_;
   int parts_field_ = 0;  // of the whole that they are parts of

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 
 namespace peer {
 
@@ -53,7 +53,7 @@ base::Status SeenPeers::read() {
   const base::Result<bool> has_wal = wal::exists(world_.disk, work_.wal);
   if (!has_wal) return base::fail(has_wal.error());
   work_.has_wal = *has_wal;
-  io::PatientDisk disk(world_.disk);
+  io::RetryingDisk disk(world_.disk);
   const base::Result<bool> exists = disk.exists(kDirectory);
   if (!exists) return base::fail(exists.error());
   if (!*exists) return {};

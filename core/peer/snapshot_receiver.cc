@@ -14,7 +14,7 @@ namespace peer {
 
 SnapshotReceiver::SnapshotReceiver(Acceptor& acceptor, rpc::StreamCall& call, const Hello& hello)
     : Incoming(acceptor, call, hello, Lane::snapshots),
-      reader_(hello.salt(Lane::snapshots), acceptor.options().message_bytes_max, acceptor.world().random.witness()),
+      reader_(hello.salt(Lane::snapshots), acceptor.options().message_bytes_max, acceptor.world().random.replay_hook()),
       heard_at_(acceptor.world().clock.now()) {
   acknowledge();  // nothing: it is let in
   acceptor_.world().clock.arm(*this, receipt_at_ + acceptor_.options().keep_alive_interval);

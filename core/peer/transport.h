@@ -51,7 +51,7 @@ class Transport final : public replica::Transport,
                         private OutgoingOwner,
                         private SnapshotSenderOwner,
                         private AcceptorOwner,
-                        private Detour,
+                        private AlternateRoute,
                         private io::EndOfTurn {
  public:
   // `server` is the one that the other members call (server_options()), before it listens. It may outlive the transport and then turns

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 
 namespace replica {
 
@@ -38,7 +38,7 @@ std::string encode_file(const base::StoreMark& mark, const std::string& state) {
 
 // In a job. There is the old file or the new one at any time, whole.
 base::Status write_file(io::Disk& disk_now, base::StoreGeneration generation, std::string_view bytes) {
-  io::PatientDisk disk(disk_now);
+  io::RetryingDisk disk(disk_now);
   const std::string path = path_of(generation);
   const std::string new_path = path + ".new";
   {
@@ -143,7 +143,7 @@ void FileMachine::finished() {
 // Leaves the state in file_.
 base::Status FileMachine::read_file() {
   file_.clear();
-  io::PatientDisk disk(world_.disk);
+  io::RetryingDisk disk(world_.disk);
   if (base::Status done = remove_others(disk, generation_); !done) return done;
   const auto damaged = [this](std::string_view what) { return base::fail(replica::damaged(generation_, what)); };
   const auto file = disk.open_page_file(path_of(generation_), io::Open::existing);

@@ -17,7 +17,7 @@ constexpr std::uint32_t kDoublingsMax = 4;  // 16 ticks: one or two seconds
 // Says how far it is, and when it goes, which is when all of it has been read or the attempt is over.
 class CountedSource final : public SnapshotSource {
  public:
-  CountedSource(std::unique_ptr<SnapshotSource> source, std::shared_ptr<std::size_t> count, std::shared_ptr<Recipient::Reading> reading)
+  CountedSource(std::unique_ptr<SnapshotSource> source, std::shared_ptr<std::size_t> count, std::shared_ptr<LaggingFollower::Reading> reading)
       : source_(std::move(source)), count_(std::move(count)), reading_(std::move(reading)) {
     ++*count_;
     reading_->progress = source_->progress();
@@ -39,7 +39,7 @@ class CountedSource final : public SnapshotSource {
  private:
   const std::unique_ptr<SnapshotSource> source_;
   const std::shared_ptr<std::size_t> count_;
-  const std::shared_ptr<Recipient::Reading> reading_;
+  const std::shared_ptr<LaggingFollower::Reading> reading_;
 };
 
 }  // namespace
@@ -69,7 +69,7 @@ base::Status OutgoingSnapshots::begin(base::MemberId to, const raft::Raft& raft)
   sent_.insert(to);
   // What it got before was not enough.
   if (const auto before = recipients_.find(to); before != recipients_.end()) forget(before, "it needs another snapshot");
-  const Recipient& recipient = recipients_.try_emplace(to, snapshot.last.index, world_.clock.now()).first->second;
+  const LaggingFollower& recipient = recipients_.try_emplace(to, snapshot.last.index, world_.clock.now()).first->second;
   world_.observer.on_event(io::SnapshotBegun{to, snapshot.last});
   world_.observer.measures().peer(to).sent_snapshots.begin(world_.clock.now());
   world_.observer.log(io::Level::info, "sending database snapshot",
@@ -165,7 +165,7 @@ void OutgoingSnapshots::on_log_cut(base::LogIndex lost_through) {
   }
 }
 
-std::optional<Rate> OutgoingSnapshots::pace(base::LogIndex last, const LogRoom& room) {
+std::optional<Rate> OutgoingSnapshots::pace(base::LogIndex last, const WalSpace& room) {
   std::optional<Rate> least;
   for (const auto& [member, recipient] : recipients_) {
     const std::optional<Rate> pace = recipient.pace(world_.clock.now(), last, room);
@@ -182,7 +182,7 @@ void OutgoingSnapshots::on_slowed() {
                       {{"member", std::string_view(base::to_text(slowest_))}});
 }
 
-OutgoingSnapshots::Recipients::iterator OutgoingSnapshots::forget(Recipients::iterator recipient, std::string_view why) {
+OutgoingSnapshots::LaggingFollowers::iterator OutgoingSnapshots::forget(LaggingFollowers::iterator recipient, std::string_view why) {
   if (slowed_for_.erase(recipient->first) > 0) {
     world_.observer.log(io::Level::info, "writes are no longer slowed for a member",
                         {{"member", std::string_view(base::to_text(recipient->first))}, {"reason", why}});

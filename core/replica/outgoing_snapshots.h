@@ -4,7 +4,7 @@
 // arrived, some ticks later when it did not come to anything: the more there were in a row, the later, for the member may be busy for long
 // with the one that it has. Then raft looks again at what the member needs.
 //
-// A member that has got one needs the log behind it as well. Until it has caught up it stays here as a recipient (recipient.h).
+// A member that has got one needs the log behind it as well. Until it has caught up it stays here as a recipient (lagging_follower.h).
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/raft/raft.h"
-#include "core/replica/recipient.h"
+#include "core/replica/lagging_follower.h"
 #include "core/replica/state_machine.h"
 #include "core/replica/transport.h"
 #include "io/world.h"
@@ -43,31 +43,31 @@ class OutgoingSnapshots {
   // Once a tick: how far they are. Who has caught up is none any more.
   void look(const raft::Raft& raft);
   // Those who are getting one, and those who have got one and not caught up.
-  const std::map<base::MemberId, Recipient>& recipients() const { return recipients_; }
+  const std::map<base::MemberId, LaggingFollower>& recipients() const { return recipients_; }
   // The log is needed from behind this on.
   std::optional<base::LogIndex> oldest() const;
   // What it had up to there is gone all the same: what they are getting will not be enough.
   void on_log_cut(base::LogIndex lost_through);
 
   // How fast the log may grow, so that it lasts for all of them. None: as fast as anybody likes.
-  std::optional<Rate> pace(base::LogIndex last, const LogRoom& room);
+  std::optional<Rate> pace(base::LogIndex last, const WalSpace& room);
   // Proposals wait for that. The operator hears of it once for each of them, and again when it is over.
   void on_slowed();
 
  private:
-  using Recipients = std::map<base::MemberId, Recipient>;
+  using LaggingFollowers = std::map<base::MemberId, LaggingFollower>;
   struct Failures {
     std::uint32_t count = 0;       // in a row
     std::uint32_t ticks_left = 0;  // until raft hears of the last one; 0: it has
   };
-  Recipients::iterator forget(Recipients::iterator recipient, std::string_view why);
+  LaggingFollowers::iterator forget(LaggingFollowers::iterator recipient, std::string_view why);
 
   const io::World& world_;
   StateMachine& machine_;
   Transport* const transport_;
   const std::size_t count_max_;
   std::set<base::MemberId> sent_;                  // they have one on its way
-  Recipients recipients_;
+  LaggingFollowers recipients_;
   base::MemberId slowest_;                 // of these: it sets the pace
   std::set<base::MemberId> slowed_for_;    // of these: the operator was told
   std::shared_ptr<std::size_t> open_ = std::make_shared<std::size_t>(0);  // sources that are not read to their end; they may outlive this

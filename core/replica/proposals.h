@@ -16,7 +16,7 @@
 #include "core/base/result.h"
 #include "core/raft/message.h"
 #include "core/raft/raft.h"
-#include "core/replica/places.h"
+#include "core/replica/proposal_quota.h"
 
 namespace replica {
 
@@ -40,7 +40,7 @@ class Proposal : public ProposalTicket {
   virtual void on_applied(std::string response) = 0;
   // not_leader: certainly without effect. outcome_unknown: perhaps it takes effect later.
   virtual void on_refused(const base::Error& error) = 0;
-  // Whose share of the gate's places it takes (places.h); 0: nobody's.
+  // Whose share of the gate's places it takes (proposal_quota.h); 0: nobody's.
   virtual std::uint64_t connection() const { return 0; }
 
  protected:
@@ -105,7 +105,7 @@ class Proposals {
 
   std::uint64_t next_request_id_ = 0;
   std::map<std::uint64_t, Proposal*> waiting_;  // by request id
-  Places places_;                               // of those
+  ProposalQuota places_;                               // of those
   std::vector<QueuedCommand> queued_;           // by request id: of this turn, or until there is a leader that takes them
   std::uint64_t queued_count_ = 0;              // of those that are not abandoned
   std::uint64_t queued_bytes_ = 0;              // of their records

@@ -398,7 +398,7 @@ void Replica::flush_proposals() {
   if (proposals_.has_passed_on() && has_leader && !raft_->is_handing_over()) step(proposals_.take_passed_on());
   while (!proposals_.is_queue_empty() && !is_refused_ && raft_->leader() != base::MemberId::none) {
     const bool leads = raft_->role() == raft::Role::leader;
-    const Rate room = leads ? room_for_proposals() : Rate{Pace::kAny, options_.forward_bytes_max};
+    const Rate room = leads ? room_for_proposals() : Rate{RateLimiter::kAny, options_.forward_bytes_max};
     if (room.entries == 0) return;
     is_refused_ = !propose_queued(room);
   }

@@ -29,13 +29,13 @@
 #include "core/replica/incoming_snapshot.h"
 #include "core/replica/log_writer.h"
 #include "core/replica/outgoing_snapshots.h"
-#include "core/replica/pace.h"
 #include "core/replica/proposals.h"
+#include "core/replica/rate_limiter.h"
 #include "core/replica/reads.h"
-#include "core/replica/recalls.h"
 #include "core/replica/state_machine.h"
 #include "core/replica/timeline.h"
 #include "core/replica/transport.h"
+#include "core/replica/wal_read_queue.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
 
@@ -103,7 +103,7 @@ struct Status {
 
 class Replica final : private io::EndOfTurn, private io::Timer, private StateMachineListener,
                       private BootListener, private LogWriterListener, private TransportListener,
-                      private IncomingSnapshotListener, private RecallsListener {
+                      private IncomingSnapshotListener, private WalReadListener {
  public:
   // All references outlive the replica. `transport` may be null for a group of one; it is started right after on_started(),
   // in which the tenant tells it of the others, and stopped with the replica.
@@ -258,11 +258,11 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   };
 
   Proposals proposals_{options_.unapplied_entries_max};
-  Pace pace_;
+  RateLimiter pace_;
   PaceTimer pace_timer_{*this};
   Reads reads_;
   OutgoingSnapshots outgoing_;
-  Recalls recalls_;
+  WalReadQueue recalls_;
   IncomingSnapshot incoming_;
   DiskWatch disk_watch_;
   base::Instant ticked_at_;        // the last time,

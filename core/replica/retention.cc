@@ -82,7 +82,7 @@ void Replica::look_after_recipients() {
   keep_for_recipients();
   const raft::Log& log = raft_->log();
   const wal::Wal::Kept kept = writer_->log().kept();
-  const LogRoom room{kept.bytes, kept.bytes_max, log.size_bytes() / std::max<std::uint64_t>(log.entry_count(), 1)};
+  const WalSpace room{kept.bytes, kept.bytes_max, log.size_bytes() / std::max<std::uint64_t>(log.entry_count(), 1)};
   pace_.set(outgoing_.pace(log.last().index, room), world_.clock.now());
   if (!incoming_.is_installing()) truncate_log();
 }

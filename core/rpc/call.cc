@@ -167,7 +167,7 @@ void Call::on_headers_end() {
   waiting_ = receiver_;
 }
 
-bool Call::is_awaited() const { return stage_ == Stage::open && route_->unary != nullptr && !has_request_ && !is_unpacking(); }
+bool Call::is_awaited() const { return stage_ == Stage::open && route_->unary != nullptr && !has_request_ && !is_decompressing(); }
 
 void Call::on_data(std::string_view bytes) {
   if (is_awaited() && connection_->memory().is_full_beside(noted_bytes())) {
@@ -178,7 +178,7 @@ void Call::on_data(std::string_view bytes) {
     if (!connection_->park(*this)) return consume(bytes.size());
     stage_ = Stage::parked;
   }
-  if (stage_ == Stage::parked || is_unpacking()) {
+  if (stage_ == Stage::parked || is_decompressing()) {
     const std::size_t own = noted_bytes() + parked_counted_;
     if (!connection_->memory().has_room_for_request(own, own + bytes.size())) {
       consume(bytes.size());
@@ -269,16 +269,16 @@ void Call::on_overdue(base::Duration patience) {
 }
 
 bool Call::is_held_back() const {
-  return stage_ != Stage::open || is_unpacking() || paused_ || queue_.size() > kStreamWindowBytes || connection_->is_holding_back();
+  return stage_ != Stage::open || is_decompressing() || paused_ || queue_.size() > kStreamWindowBytes || connection_->is_holding_back();
 }
 
 // --- compressed requests ---
 
 bool Call::unpack(std::string_view packed) {
-  Packing& packing = connection_->core().packing;
-  const Gunzip::Outcome outcome = packing.unpack(packed, connection_->core().options.receive_bytes_max, *this, packing_job_);
+  Compression& compression = connection_->core().compression;
+  const Gunzip::Outcome outcome = compression.unpack(packed, connection_->core().options.receive_bytes_max, *this, compression_job_);
   if (outcome != Gunzip::Outcome::more) {
-    take_unpacked(outcome, packing.message());
+    take_unpacked(outcome, compression.message());
     return true;
   }
   return !keep_unfinished(packed.size());
@@ -302,8 +302,8 @@ void Call::take_unpacked(Gunzip::Outcome outcome, std::string_view message) {
 }
 
 void Call::on_unpacked(Gunzip::Outcome outcome, std::string_view message) {
-  ASSERT(is_unpacking());
-  packing_job_.reset();
+  ASSERT(is_decompressing());
+  compression_job_.reset();
   connection_->unfinished().remove(*this);
   connection_->wake();
   // There may be too much output by now. Then it waits as it would have done when it came, but as the message that it stands for.
@@ -323,7 +323,7 @@ void Call::on_unpacked(Gunzip::Outcome outcome, std::string_view message) {
 
 void Call::on_half_close() {
   half_closed_ = true;
-  if (stage_ != Stage::open || has_request_ || is_unpacking()) return;
+  if (stage_ != Stage::open || has_request_ || is_decompressing()) return;
   if (!reader_.at_boundary()) return abort({StatusCode::internal, "unexpected EOF"});
   if (receiver_ != nullptr) return receiver_->on_half_close();
   abort({StatusCode::internal, "cardinality violation: received no request message from non-client-streaming RPC"});
@@ -344,20 +344,20 @@ void Call::go_on() {
 }
 
 // What it would have become was counted as output.
-void Call::give_up_packing() {
-  if (packing_job_ == nullptr) return;
-  if (stage_ == Stage::packing) {
-    connection_->note_packed(packing_job_->size());
-    connection_->note_dequeued(use_, packing_job_->size());
+void Call::cancel_compression() {
+  if (compression_job_ == nullptr) return;
+  if (stage_ == Stage::compression) {
+    connection_->note_packed(compression_job_->size());
+    connection_->note_dequeued(use_, compression_job_->size());
   }
-  packing_job_.reset();
+  compression_job_.reset();
 }
 
 void Call::on_gone() {
   if (stage_ == Stage::open) watched_.end(as_unary(), path_, {StatusCode::cancelled, "context canceled"}, connection_->core().world.clock.now());
   if (stage_ == Stage::open || stage_ == Stage::parked) count_end(StatusCode::cancelled);
-  if (stage_ == Stage::packing) count_end(StatusCode::ok);  // its handler has done its part
-  give_up_packing();
+  if (stage_ == Stage::compression) count_end(StatusCode::ok);  // its handler has done its part
+  cancel_compression();
   stage_ = Stage::gone;
   connection_->core().world.clock.disarm(*this);
   connection_->note_dequeued(use_, queue_.size());
@@ -405,7 +405,7 @@ void Call::respond(std::string_view message) {
   if (message.size() > kLargeAnswerBytes) use_ = io::MemoryUse::answers;
   route_->counts.send(message.size());
   watched_.answer(message.size() > kLargeAnswerBytes ? std::string_view() : message, message.size());
-  if (answers_in_gzip() && Packing::is_large(message.size())) return pack_answer({std::string(message)});
+  if (answers_in_gzip() && Compression::is_large(message.size())) return pack_answer({std::string(message)});
   push({message});
   answer({});
 }
@@ -427,17 +427,17 @@ void Call::respond(std::vector<std::string> parts) {
 
 void Call::pack_answer(std::vector<std::string> parts) {
   watched_.end(as_unary(), path_, {}, connection_->core().world.clock.now());  // what follows is no work of its handler's
-  stage_ = Stage::packing;
+  stage_ = Stage::compression;
   waiting_ = nullptr;
   if (is_armed()) connection_->core().world.clock.disarm(*this);
-  packing_job_ = connection_->core().packing.pack_large(std::move(parts), *this);
-  connection_->note_queued(use_, packing_job_->size());
-  connection_->note_packing(packing_job_->size());
+  compression_job_ = connection_->core().compression.pack_large(std::move(parts), *this);
+  connection_->note_queued(use_, compression_job_->size());
+  connection_->note_compression(compression_job_->size());
 }
 
 void Call::on_packed(std::vector<std::string> parts) {
-  ASSERT(stage_ == Stage::packing);
-  give_up_packing();
+  ASSERT(stage_ == Stage::compression);
+  cancel_compression();
   stage_ = Stage::open;
   connection_->note_queued(use_, queue_.push(std::move(parts), true));
   answer({});
@@ -505,7 +505,7 @@ void Call::count_end(StatusCode code) {
 
 void Call::push(std::initializer_list<std::string_view> parts) {
   if (answers_in_gzip()) {
-    if (const std::optional<std::string_view> packed = connection_->core().packing.pack(parts)) {
+    if (const std::optional<std::string_view> packed = connection_->core().compression.pack(parts)) {
       connection_->note_queued(use_, queue_.push_packed(*packed));
       return;
     }
@@ -545,7 +545,7 @@ void Call::answer(const Status& status) {
   count_end(status.code);
   watched_.end(as_unary(), path_, status, connection_->core().world.clock.now());
   connection_->unfinished().remove(*this);
-  packing_job_.reset();
+  compression_job_.reset();
   stop_building();
   MemoryWaiter::unlink();
   if (!parked_input_.empty()) base::release(parked_input_);

@@ -18,11 +18,11 @@
 #include <string_view>
 #include <vector>
 
-#include "core/rpc/call_watch.h"
+#include "core/rpc/call_observer.h"
+#include "core/rpc/compression.h"
 #include "core/rpc/exchange.h"
 #include "core/rpc/message_reader.h"
 #include "core/rpc/metadata.h"
-#include "core/rpc/packing.h"
 #include "core/rpc/routes.h"
 #include "core/rpc/send_queue.h"
 #include "core/rpc/server.h"
@@ -33,7 +33,7 @@ namespace rpc {
 
 class Connection;
 
-class Call final : public Exchange, public UnaryCall, public StreamCall, public UnfinishedRequest, private io::MemoryWaiter, private PackingListener,
+class Call final : public Exchange, public UnaryCall, public StreamCall, public UnfinishedRequest, private io::MemoryWaiter, private CompressionListener,
                    private io::Timer {
  public:
   Call();
@@ -83,7 +83,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
 
  private:
   const UnaryCall& as_unary() const { return *this; }
-  enum class Stage : std::uint8_t { idle, headers, open, parked, packing, answered, gone };
+  enum class Stage : std::uint8_t { idle, headers, open, parked, compression, answered, gone };
 
   // What is wrong with the request as its headers have it; nothing when it can be served.
   std::optional<Status> refusal(std::string_view& http_status) const;
@@ -94,7 +94,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void note_unfinished();
   bool keep_unfinished(std::size_t bytes);  // false: that would be too much, and the call has been refused
   bool unpack(std::string_view packed);  // false: that goes on, and the rest of the input waits
-  bool is_unpacking() const { return stage_ == Stage::open && packing_job_ != nullptr; }
+  bool is_decompressing() const { return stage_ == Stage::open && compression_job_ != nullptr; }
   void take_unpacked(Gunzip::Outcome outcome, std::string_view message);
   void on_message(std::string_view message);
   // Ends the call for a reason of ours: the client gets `status`, and whoever keeps the call is told.
@@ -119,7 +119,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   bool is_held_back() const override;
   void on_unpacked(Gunzip::Outcome outcome, std::string_view message) override;
   void on_packed(std::vector<std::string> parts) override;
-  void give_up_packing();
+  void cancel_compression();
 
   Connection* connection_ = nullptr;
   std::int32_t stream_id_ = 0;
@@ -146,7 +146,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   std::size_t parked_unconsumed_ = 0;  // of these bytes, those for which no window was opened again
   std::size_t parked_counted_ = 0;     // likewise, those that the ledger knows from here
 
-  std::unique_ptr<PackingJob> packing_job_;  // of a request while open, of an answer while packing
+  std::unique_ptr<CompressionJob> compression_job_;  // of a request while open, of an answer while packing
 
   // The answer.
   CallCancelled* waiting_ = nullptr;    // unary: who is told; streams: the receiver
@@ -157,7 +157,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   bool wants_room_ = false;  // the receiver waits for on_room()
   bool headers_sent_ = false;
   Status status_;  // once answered
-  WatchedCall watched_;
+  ObservedCall watched_;
 };
 
 // Idle calls, used again.

@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/mark.h"
 #include "core/base/release.h"
-#include "core/rpc/http2_page.h"
+#include "core/rpc/http2_exchange.h"
 #include "core/rpc/protocol.h"
 #include "core/rpc/server_core.h"
 #include "io/slice.h"
@@ -359,21 +359,21 @@ void Connection::limit_page(const HttpRequest& request, HttpResponse& response) 
 // After each write.
 void Connection::count_kept(std::size_t unsent_bytes, std::uint64_t written_bytes) {
   memory_->change(io::MemoryUse::output, kept_bytes_, unsent_bytes);
-  if (queued_bytes_ - packing_bytes_ + kept_bytes_ > 0) {
+  if (queued_bytes_ - compression_bytes_ + kept_bytes_ > 0) {
     core_.untaken.note(*this, written_bytes);
   } else {
     core_.untaken.remove(*this);
   }
 }
 
-void Connection::on_untaken() {
+void Connection::on_unread() {
   core_.world.observer.reached(base::Mark::connection_ended_for_memory);
   die();
 }
 
 bool Connection::is_in_the_way() const {
   const io::MemoryLedger& memory = *memory_;
-  const bool has_answer = queued_for(io::MemoryUse::answers) > packing_bytes_;
+  const bool has_answer = queued_for(io::MemoryUse::answers) > compression_bytes_;
   return (has_answer && (memory.has_waiting_answer() || memory.is_exceeded())) || memory.has_waiting_stream() || memory.is_full();
 }
 
@@ -494,7 +494,7 @@ void Connection::on_call_headers_end(std::int32_t stream_id) {
   if (std::unique_ptr<Http2Request> request = std::move(page_request_); request != nullptr && !request->is_for_grpc()) {
     on_call_end(*find(stream_id));
     if (!has_had_request_) count_as_http();
-    add(*new Http2Page(*this, stream_id, std::move(request)));
+    add(*new Http2Exchange(*this, stream_id, std::move(request)));
   }
   has_had_request_ = true;
   if (header_bytes_) count_exchange(*find(stream_id));  // not for trailers

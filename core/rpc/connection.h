@@ -25,7 +25,7 @@
 #include "core/rpc/reset_limiter.h"
 #include "core/rpc/server.h"
 #include "core/rpc/unfinished.h"
-#include "core/rpc/untaken.h"
+#include "core/rpc/unread.h"
 #include "io/network.h"
 #include "io/slice.h"
 
@@ -36,7 +36,7 @@ struct ServerCore;
 // The server's callbacks, for every session of it.
 CallbacksPtr make_server_callbacks();
 
-class Connection final : public io::StreamHandler, private UntakenOutput, private io::Timer {
+class Connection final : public io::StreamHandler, private UnreadOutput, private io::Timer {
  public:
   Connection(ServerCore& core, std::uint64_t number, std::unique_ptr<io::Stream> stream, Traffic traffic);
   Connection(const Connection&) = delete;
@@ -72,8 +72,8 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   void change_backlog(HttpBacklog& counted, HttpBacklog backlog);
   void note_queued(io::MemoryUse use, std::size_t size);
   void note_dequeued(io::MemoryUse use, std::size_t size);
-  void note_packing(std::size_t size) { packing_bytes_ += size; }  // of what is queued
-  void note_packed(std::size_t size) { packing_bytes_ -= size; }
+  void note_compression(std::size_t size) { compression_bytes_ += size; }  // of what is queued
+  void note_packed(std::size_t size) { compression_bytes_ -= size; }
   void note_deadline(Exchange& call) { new_deadlines_.push_back(call.stream_id()); }
   void ask_room(Exchange& call);  // give_room() on a later turn
   bool has_too_much_output() const;
@@ -130,7 +130,7 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   bool has_too_many_frames() const;
   std::size_t read_bytes_max() const;
   bool is_in_the_way() const override;
-  void on_untaken() override;
+  void on_unread() override;
 
   ServerCore& core_;
   io::MemoryLedger* memory_;
@@ -157,7 +157,7 @@ class Connection final : public io::StreamHandler, private UntakenOutput, privat
   std::unique_ptr<Http2Request> page_request_;  // what the headers that are being read ask for, unless they are those of a call
   std::size_t queued_bytes_ = 0;  // in the queues of all calls
   std::array<std::size_t, io::kMemoryUseCount> queued_for_{};  // of them, by use
-  std::size_t packing_bytes_ = 0;  // likewise, of answers that are being compressed
+  std::size_t compression_bytes_ = 0;  // likewise, of answers that are being compressed
   std::size_t kept_bytes_ = 0;     // as the ledger has it: what the stream did not take
   std::vector<std::int32_t> new_deadlines_;
   std::vector<std::int32_t> wanting_room_;

@@ -3,8 +3,8 @@
 
 #include "core/rpc/gzip.h"
 #include "core/rpc/message_reader.h"
-#include "core/rpc/test_answers.h"
 #include "core/rpc/test_programs.h"
+#include "core/rpc/test_responses.h"
 
 namespace rpc::testing {
 namespace {

@@ -1,6 +1,6 @@
 // core/rpc/exchange.h: a request and its answer on an HTTP/2 connection of the server (RFC 9113 §8.1), as the connection sees them.
 //
-// It is a call (call.h) or a request for a page (http2_page.h).
+// It is a call (call.h) or a request for a page (http2_exchange.h).
 #pragma once
 
 #include <nghttp2/nghttp2.h>

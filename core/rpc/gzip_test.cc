@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "core/rpc/packing.h"
+#include "core/rpc/compression.h"
 #include "io/sim/simulation.h"
 #include "property_tests/property.h"
 
@@ -80,7 +80,7 @@ TEST_CASE("several members of one file are one message") {
 
 namespace {
 
-struct Waiting final : PackingListener {
+struct Waiting final : CompressionListener {
   void on_unpacked(Outcome with, std::string_view bytes) override {
     job.reset();
     outcome = with;
@@ -90,7 +90,7 @@ struct Waiting final : PackingListener {
     job.reset();
     for (const std::string& part : parts) packed += part;
   }
-  std::unique_ptr<PackingJob> job;
+  std::unique_ptr<CompressionJob> job;
   Outcome outcome = Outcome::more;
   std::size_t size = 0;
   std::string packed;
@@ -100,13 +100,13 @@ struct Waiting final : PackingListener {
 
 TEST_CASE("a turn unpacks a bounded number of bytes, whoever sent them, and all have their turn") {
   io::sim::Simulation sim(1);
-  Packing packing(sim.add_node("server").world().loop);
+  Compression compression(sim.add_node("server").world().loop);
   constexpr std::size_t kSizeMax = 2U << 20U;
   const std::string bomb = packed(std::string(10'000'000, '\0'));
   const std::string fits = packed(std::string(kSizeMax, 'x'));
   std::deque<Waiting> waiting(40);
   for (std::size_t i = 0; i < waiting.size(); ++i) {
-    CHECK_EQ(packing.unpack(i % 2 == 0 ? bomb : fits, kSizeMax, waiting[i], waiting[i].job), Outcome::more);
+    CHECK_EQ(compression.unpack(i % 2 == 0 ? bomb : fits, kSizeMax, waiting[i], waiting[i].job), Outcome::more);
   }
   waiting[0].job.reset();  // in the middle of it
   waiting[5].job.reset();
@@ -129,32 +129,32 @@ TEST_CASE("a turn unpacks a bounded number of bytes, whoever sent them, and all 
 
 TEST_CASE("an answer is packed while its turn has room for that") {
   io::sim::Simulation sim(1);
-  Packing packing(sim.add_node("server").world().loop);
+  Compression compression(sim.add_node("server").world().loop);
   const std::string message(10'000, 'x');
   int count = 0;
-  while (packing.pack({message})) ++count;
+  while (compression.pack({message})) ++count;
   CHECK_EQ(count, 4);
   sim.run_for(1ms);
-  CHECK(packing.pack({message}).has_value());
-  CHECK_FALSE(packing.pack({""}).has_value());  // nothing is as short as can be
+  CHECK(compression.pack({message}).has_value());
+  CHECK_FALSE(compression.pack({""}).has_value());  // nothing is as short as can be
 }
 
 TEST_CASE("a packed answer is as long as the witness says") {
-  struct Replayed final : io::Witness {
+  struct Replayed final : io::ReplayHook {
     std::uint64_t number(std::uint64_t /*found*/) override { return 77; }
-  } witness;
+  } replay_hook;
   io::sim::Simulation sim(1);
-  Packing packing(sim.add_node("server").world().loop, witness);
-  CHECK_EQ(packing.pack({"a value"}).value().size(), 77);
+  Compression compression(sim.add_node("server").world().loop, replay_hook);
+  CHECK_EQ(compression.pack({"a value"}).value().size(), 77);
 }
 
 TEST_CASE("a large answer is packed over several turns, and others after it") {
   io::sim::Simulation sim(1);
-  Packing packing(sim.add_node("server").world().loop);
+  Compression compression(sim.add_node("server").world().loop);
   std::deque<Waiting> waiting(3);
   std::string whole;
   for (std::int64_t i = 0; i < 300'000; ++i) whole += std::to_string(i * 7919 % 1'000'003);  // about two megabytes that do not pack well
-  for (Waiting& each : waiting) each.job = packing.pack_large({whole.substr(0, 1'000'000), "", whole.substr(1'000'000)}, each);
+  for (Waiting& each : waiting) each.job = compression.pack_large({whole.substr(0, 1'000'000), "", whole.substr(1'000'000)}, each);
   for (int i = 0; i < 10; ++i) sim.step();
   waiting[0].job.reset();  // in the middle of it
   int turns = 0;

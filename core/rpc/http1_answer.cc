@@ -1,7 +1,7 @@
 #include "core/rpc/http1_answer.h"
 
 #include "core/base/text.h"
-#include "core/rpc/http_answer.h"
+#include "core/rpc/response_headers.h"
 
 namespace rpc {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "core/rpc/http1_answer.h"
 #include "core/rpc/http1_parser.h"
-#include "core/rpc/http_answer.h"
+#include "core/rpc/response_headers.h"
 #include "property_tests/property.h"
 
 namespace rpc {

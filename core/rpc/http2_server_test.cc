@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/rpc/http_syntax.h"
-#include "core/rpc/test_answers.h"
 #include "core/rpc/test_programs.h"
+#include "core/rpc/test_responses.h"
 #include "property_tests/property.h"
 
 namespace rpc::testing {

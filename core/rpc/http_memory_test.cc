@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/rpc/test_answers.h"
 #include "core/rpc/test_programs.h"
+#include "core/rpc/test_responses.h"
 
 namespace rpc::testing {
 namespace {

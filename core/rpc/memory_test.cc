@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/rpc/test_answers.h"
 #include "core/rpc/test_programs.h"
+#include "core/rpc/test_responses.h"
 
 namespace rpc::testing {
 namespace {

@@ -21,7 +21,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/rpc/call_counts.h"
-#include "core/rpc/call_watch.h"
+#include "core/rpc/call_observer.h"
 #include "core/rpc/send_queue.h"
 #include "core/rpc/status.h"
 #include "io/memory_ledger.h"
@@ -179,7 +179,7 @@ struct ServerOptions {
   bool times_calls = false;                        // CallCounts::times
   HttpLimits http;
   HttpAccess* http_access = nullptr;  // is asked before each page; null: nobody is
-  CallWatch* watch = nullptr;         // outlives the server; null: nobody watches
+  CallObserver* watch = nullptr;         // outlives the server; null: nobody watches
   std::size_t parked_calls_max = 1000;  // of a connection, that wait for their turn or for room; beyond: REFUSED_STREAM
   std::size_t overdue_per_turn = 500;   // unfinished requests of a connection that one turn ends
 };

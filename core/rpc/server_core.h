@@ -5,13 +5,13 @@
 #include <string>
 
 #include "core/rpc/call.h"
+#include "core/rpc/compression.h"
 #include "core/rpc/h2.h"
-#include "core/rpc/packing.h"
-#include "core/rpc/pages.h"
+#include "core/rpc/http_router.h"
+#include "core/rpc/leavings.h"
 #include "core/rpc/routes.h"
 #include "core/rpc/server.h"
-#include "core/rpc/leavings.h"
-#include "core/rpc/untaken.h"
+#include "core/rpc/unread.h"
 #include "io/memory_ledger.h"
 
 namespace rpc {
@@ -33,19 +33,19 @@ struct ServerCore {
   const ServerOptions options;
   Attention& attention;
   Routes routes;
-  Pages pages;
+  HttpRouter pages;
   CallPool calls;
   CallbacksPtr callbacks;
   OptionPtr option;
   std::string input;    // of one read
   std::string scratch;  // of one flush
-  Packing packing;
+  Compression compression;
   Leavings leavings{world.loop};
   io::MemoryLedger own_memory{world.loop};  // for who was given none
   io::MemoryLedger& memory = options.memory != nullptr ? *options.memory : own_memory;
   io::MemoryLedger own_http_memory{world.loop};
   io::MemoryLedger& http_memory = options.http_memory != nullptr ? *options.http_memory : own_http_memory;
-  UntakenOutputs untaken{world.clock, options.take_timeout};
+  UnreadOutputs untaken{world.clock, options.take_timeout};
 };
 
 }  // namespace rpc

@@ -79,7 +79,7 @@ RealListener::RealListener(const Devices& devices, Descriptor socket, SocketFile
 
 RealListener::~RealListener() {
   devices_.clock.disarm(*this);
-  devices_.seats.forget(*this);
+  devices_.limiter.forget(*this);
   loop_.retire(id_);
 }
 
@@ -87,8 +87,8 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
   RealLoop& loop = loop_;
   const SourceId id = id_;
   for (int i = 0; i < kAcceptCountPerTurn; ++i) {
-    if (!devices_.seats.has_free(*taken_)) {
-      devices_.seats.wait(*this);
+    if (!devices_.limiter.has_free(*taken_)) {
+      devices_.limiter.wait(*this);
       return pause("this process may open no more files");
     }
     sockaddr_storage storage{};
@@ -107,7 +107,7 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
     }
     // Callers of a unix socket have no name. They are known by that of the socket.
     const SocketAddress caller = peer->sa_family == AF_UNIX ? SocketAddress::of_socket(socket_.get()) : SocketAddress(peer, size);
-    handler_.on_accept(std::make_unique<RealStream>(loop_, std::move(socket), caller, Seat(devices_.seats, taken_)));
+    handler_.on_accept(std::make_unique<RealStream>(loop_, std::move(socket), caller, ConnectionSlot(devices_.limiter, taken_)));
     if (!loop.is_enrolled(id)) return;  // the handler destroyed this listener
   }
 }
@@ -119,7 +119,7 @@ void RealListener::pause(std::string_view why) {
   const std::string text = to_text(address());
   devices_.observer.log(Level::warn, "new connections wait until others end; raise the limit on open files (ulimit -n, LimitNOFILE)",
                         {{"address", std::string_view(text)},
-                         {"open", static_cast<std::int64_t>(devices_.seats.taken())},
+                         {"open", static_cast<std::int64_t>(devices_.limiter.taken())},
                          {"reason", why}});
 }
 

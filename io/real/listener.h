@@ -10,22 +10,22 @@
 #include "io/clock.h"
 #include "io/network.h"
 #include "io/observer.h"
+#include "io/real/connection_limiter.h"
 #include "io/real/descriptor.h"
 #include "io/real/loop.h"
-#include "io/real/seats.h"
 #include "io/real/socket_address.h"
 #include "io/real/socket_file.h"
 
 namespace io::real {
 
-class RealListener final : public io::Listener, private Source, private Timer, private SeatListener {
+class RealListener final : public io::Listener, private Source, private Timer, private ConnectionSlotListener {
  public:
   // All of them outlive it.
   struct Devices {
     RealLoop& loop;
     io::Clock& clock;
     io::Observer& observer;
-    Seats& seats;
+    ConnectionLimiter& limiter;
     bool shares_ports = false;  // with other processes that do so as well: each gets some of the connections
   };
 
@@ -40,7 +40,7 @@ class RealListener final : public io::Listener, private Source, private Timer, p
  private:
   void on_ready(std::uint32_t events) override;
   void on_timer() override { listen_again(); }
-  void on_seat_free() override { listen_again(); }
+  void on_slot_free() override { listen_again(); }
   // Others are left to the kernel's backlog meanwhile.
   void pause(std::string_view why);
   void listen_again();

@@ -6,9 +6,9 @@
 #include "io/clock.h"
 #include "io/network.h"
 #include "io/observer.h"
+#include "io/real/connection_limiter.h"
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
-#include "io/real/seats.h"
 
 namespace io::real {
 
@@ -18,7 +18,7 @@ class RealNetwork final : public io::Network {
  public:
   // From here on the process may open as many files as its hard limit says.
   RealNetwork(RealLoop& loop, io::Clock& clock, io::Observer& observer)
-      : loop_(loop), clock_(clock), observer_(observer), seats_(raise_descriptor_limit()), resolver_(loop) {}
+      : loop_(loop), clock_(clock), observer_(observer), limiter_(raise_descriptor_limit()), resolver_(loop) {}
 
   // Before listen(): other processes may listen on the same ports (SO_REUSEPORT).
   void share_ports() { shares_ports_ = true; }
@@ -30,7 +30,7 @@ class RealNetwork final : public io::Network {
   RealLoop& loop_;
   io::Clock& clock_;
   io::Observer& observer_;
-  Seats seats_;
+  ConnectionLimiter limiter_;
   Resolver resolver_;
   bool shares_ports_ = false;
 };

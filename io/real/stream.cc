@@ -29,8 +29,8 @@ bool is_would_block(int error_number) { return error_number == EAGAIN || error_n
 
 }  // namespace
 
-RealStream::RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, Seat seat)
-    : loop_(loop), id_(loop.enroll(*this)), seat_(std::move(seat)), socket_(std::move(socket)), peer_(peer.address()), stage_(Stage::open) {
+RealStream::RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, ConnectionSlot slot)
+    : loop_(loop), id_(loop.enroll(*this)), slot_(std::move(slot)), socket_(std::move(socket)), peer_(peer.address()), stage_(Stage::open) {
   if (!loop_.try_watch(id_, socket_.get(), kEverything)) become_failed(error_of(errno, "watch " + to_text(peer_)));
 }
 

@@ -11,10 +11,10 @@
 
 #include "io/clock.h"
 #include "io/network.h"
+#include "io/real/connection_limiter.h"
 #include "io/real/descriptor.h"
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
-#include "io/real/seats.h"
 #include "io/real/socket_address.h"
 
 namespace io::real {
@@ -22,7 +22,7 @@ namespace io::real {
 class RealStream final : public io::Stream, private Source, private Lookup, private Timer {
  public:
   // An accepted connection, on its seat.
-  RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, Seat seat);
+  RealStream(RealLoop& loop, Descriptor socket, const SocketAddress& peer, ConnectionSlot slot);
   // A connection to be made; `clock` and `resolver` outlive the stream. Of the addresses of a name one is tried after the other.
   RealStream(RealLoop& loop, io::Clock& clock, Resolver& resolver, const Address& address, StreamHandler& handler);
   ~RealStream() override;
@@ -54,7 +54,7 @@ class RealStream final : public io::Stream, private Source, private Lookup, priv
   Resolver* resolver_ = nullptr;  // likewise
   StreamHandler* handler_ = nullptr;
   SourceId id_;
-  const Seat seat_;  // given back once the descriptor is closed
+  const ConnectionSlot slot_;  // given back once the descriptor is closed
   Descriptor socket_;
   Address peer_;  // the name asked for, then the IP address it came to
   Stage stage_;

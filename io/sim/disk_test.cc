@@ -3,7 +3,7 @@
 #include <chrono>
 #include <set>
 
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 #include "io/sim/simulation.h"
 #include "io/sim/test_programs.h"
 #include "property_tests/property.h"
@@ -231,7 +231,7 @@ TEST_CASE("without a file descriptor opens fail for a while, and what is open wo
   CHECK(disk.exists("f"));
   CHECK_EQ(sim.counters()[FaultKind::no_descriptor], 3);
   // Whoever can wait does not hear of it.
-  io::PatientDisk patient(disk);
+  io::RetryingDisk patient(disk);
   CHECK(patient.open_page_file("f", Open::existing));
   CHECK(disk.list(""));
 }

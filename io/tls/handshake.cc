@@ -107,7 +107,7 @@ void Handshake::on_step(Step& step) {
   step_ = nullptr;
   session_ = std::move(step.session);
   const Session::Step result = step.result;
-  for (const Complaint& complaint : step.complaints) listener_.on_complaint(complaint.message, complaint.error);
+  for (const HandshakeFailure& complaint : step.complaints) listener_.on_complaint(complaint.message, complaint.error);
   if (session_ != nullptr) send();
   if (result == Session::Step::failed) return listener_.on_refused({base::Code::invalid, step.why});
   stream_->pause_reading(false);

@@ -55,11 +55,11 @@ class Session {
 };
 
 // What an operator should know although handshakes go on.
-struct Complaint {
+struct HandshakeFailure {
   std::string_view message;
   std::string error;
 };
-using Complaints = std::vector<Complaint>;
+using Complaints = std::vector<HandshakeFailure>;
 
 // What this machine shows on one side, that of clients or that of members, and whom it lets in there. Asked in jobs, by several at once.
 class Trust {

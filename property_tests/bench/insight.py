@@ -4,7 +4,7 @@
 usage: insight.py LOCKSTEPD [CALLS]      under valgrind, which runs some fifty times slower
 
 Traces of one call in a hundred cost a hundredth of what the last row has more than the one before. What looking for slow requests costs is
-the part of the first row that callgrind_annotate shows for call_watch.h, timeline.h and request_watch.h.
+the part of the first row that callgrind_annotate shows for call_observer.h, timeline.h and request_observer.h.
 """
 import os
 import sys

@@ -69,7 +69,7 @@ void read_all(bbolt::Source& source, std::uint64_t file_bytes) {
   }
 }
 
-struct Rows final : etcd::RowTaker {
+struct Rows final : etcd::RowConsumer {
   base::Status take(const sqlite::RowView& row) override {
     const bool is_in_order = row.bucket != last.bucket ? row.bucket > last.bucket : row.id > last.id || count == 0;
     ASSERT(is_in_order);

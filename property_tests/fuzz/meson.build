@@ -5,7 +5,7 @@
 fuzzers = {
   # name: dependencies, how the short test runs
   'backup': [[etcd_dep, bbolt_dep], ['--runs', '50000']],
-  'blanking': [[blanking_dep], ['--runs', '200000']],
+  'redaction': [[redaction_dep], ['--runs', '200000']],
   'command': [[etcd_dep, replica_dep], ['--runs', '300000']],
   'grpc': [[rpc_dep, io_sim_dep], ['--runs', '3000']],
   'history': [[sim_etcd_dep], ['--runs', '20000']],

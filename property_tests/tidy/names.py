@@ -12,7 +12,7 @@ DETERMINISTIC = ['core', 'storage', 'sim', 'io', 'apps/examples']
 # The named exemptions: the shared index's lock and file table, which two threads touch, its stress test, and the VFS,
 # which notes per thread whose call SQLite is performing. A tape notes likewise whose job a thread runs.
 THREADS_ALLOWED = {'storage/sqlite/shm.cc': '', 'storage/sqlite/shm.h': '', 'storage/sqlite/shm_stress_test.cc': '',
-                   'storage/sqlite/vfs.cc': 'thread_local', 'io/tape/log.h': 'thread_local'}  # path: the one word allowed, or all
+                   'storage/sqlite/vfs.cc': 'thread_local', 'io/recording/log.h': 'thread_local'}  # path: the one word allowed, or all
 
 
 def _words(*words):

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/oracles/calm_oracle.h"
 #include "sim/oracles/committed_log.h"
 #include "sim/oracles/configuration_oracle.h"
 #include "sim/oracles/configurations.h"
@@ -15,6 +14,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/ledger.h"
 #include "sim/oracles/raft_oracle.h"
+#include "sim/oracles/stability_oracle.h"
 #include "sim/oracles/state_oracle.h"
 #include "sim/oracles/timer_oracle.h"
 #include "sim/oracles/vote_oracle.h"
@@ -47,7 +47,7 @@ class Oracles {
   void at_end();
 
   Ledger& ledger() { return ledger_; }
-  CalmOracle& calm() { return calm_; }
+  StabilityOracle& calm() { return calm_; }
   ForwardingOracle& forwarding() { return forwarding_; }
   const RaftOracle& raft() const { return raft_; }
   const Configurations& configurations() const { return configurations_; }
@@ -69,7 +69,7 @@ class Oracles {
   StateOracle state_;
   TimerOracle timer_;
   VoteOracle votes_;
-  CalmOracle calm_;
+  StabilityOracle calm_;
   ForwardingOracle forwarding_;
   SnapshotCounts snapshots_;
   const std::vector<Oracle*> all_;

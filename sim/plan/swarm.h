@@ -37,7 +37,7 @@ void draw_damage(io::sim::Decisions& decisions, Plan& plan);
 // the others are down, and they come back in any order. Adds to plan.actions.
 void draw_wiped_member(io::sim::Decisions& decisions, Plan& plan);
 
-// Parts of draw_faults(), which drills (drill.h) have too.
+// Parts of draw_faults(), which drills (leader_faults.h) have too.
 void draw_turn_cost(io::sim::Decisions& decisions, Plan& plan);
 // Who stays broken when the faults end: often nobody, often all whom a quorum can do without. Requires: a group.
 void draw_broken(io::sim::Decisions& decisions, Plan& plan);

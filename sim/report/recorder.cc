@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/mark.h"
-#include "sim/report/told_event.h"
+#include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
 namespace sim {
@@ -55,7 +55,7 @@ void Recorder::add(std::uint32_t lane, StoryKind kind, base::EntryId entry, std:
 
 void Recorder::on_event(std::uint32_t member, const io::Event& event) {
   if (const base::MemberId self = self_in(event); self != base::MemberId::none) lane_by_id_[self] = member;
-  for (ToldEvent& told : told_events(event)) {
+  for (DescribedEvent& told : told_events(event)) {
     const bool changes_state = told.kind == StoryKind::applied || told.kind == StoryKind::installed;
     if (changes_state && teller_ != nullptr) told.text = teller_->state_words(told.entry.index);
     add(member, told.kind, told.entry, lane_of(told.other), std::move(told.text));

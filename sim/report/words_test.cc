@@ -9,7 +9,7 @@ namespace sim {
 
 TEST_CASE("whatever may find something has a promise that it watches over") {
   for (const std::string_view oracle : {GroupLog::kName, Configurations::kName, CommittedLog::kName, ConfigurationOracle::kName, DurabilityOracle::kName,
-                                        RaftOracle::kName, StateOracle::kName, TimerOracle::kName, VoteOracle::kName, CalmOracle::kName, ForwardingOracle::kName, std::string_view("recovery"),
+                                        RaftOracle::kName, StateOracle::kName, TimerOracle::kName, VoteOracle::kName, StabilityOracle::kName, ForwardingOracle::kName, std::string_view("recovery"),
                                         std::string_view("progress"), std::string_view("turns"), std::string_view("process")}) {
     CHECK_MESSAGE(!promise_of(oracle).empty(), oracle);
   }

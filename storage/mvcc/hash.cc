@@ -108,7 +108,7 @@ base::Status HashScan::add(const sqlite::RowView& row) {
 KvHash HashScan::result() const {
   ASSERT(begun_count_ > 0);
   const std::uint32_t found = keeps_something_ ? crc_.value() : crc_if_nothing_is_kept_.value();
-  return {static_cast<std::uint32_t>(backend_.witness().number(found)), compacted_,
+  return {static_cast<std::uint32_t>(backend_.replay_hook().number(found)), compacted_,
           requested_ < 0 ? requested_ : to_signed(revision_)};
 }
 

@@ -153,7 +153,7 @@ class Store {
 
   // Of the turn. Reads and changes pay for themselves.
   io::Budget& budget() const { return backend_.budget(); }
-  io::Witness& witness() const { return backend_.witness(); }
+  io::ReplayHook& replay_hook() const { return backend_.replay_hook(); }
 
   RowId last_row() const { return last_row_; }  // of the newest change; 0: none was ever made
   std::size_t key_count() const { return index_.key_count(); }

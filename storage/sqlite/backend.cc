@@ -12,9 +12,9 @@
 #include "storage/sqlite/jobs.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/recent_rows.h"
-#include "storage/sqlite/room.h"
 #include "storage/sqlite/scrub.h"
 #include "storage/sqlite/sources.h"
+#include "storage/sqlite/space_guard.h"
 #include "storage/sqlite/tail.h"
 #include "storage/sqlite/vfs.h"
 
@@ -76,7 +76,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   // With `wait`: as Backend::read_at_once().
   base::Result<std::optional<RowView>> read(Bucket bucket, std::uint64_t id, RowWait* wait = nullptr);
   io::Budget& budget() const { return world_.loop.budget(); }
-  io::Witness& witness() const { return world_.random.witness(); }
+  io::ReplayHook& replay_hook() const { return world_.random.replay_hook(); }
   base::Result<Step> step_to(Bucket bucket, std::uint64_t from, base::Duration work_max);
   bool is_closing() const { return closed_ != nullptr; }
   const base::StoreMark& durable_mark() const { return durable_; }
@@ -175,7 +175,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   base::StoreMark durable_;
   base::LogIndex stored_;  // the last entry in the store's files
   Sizes sizes_;            // as of the last job
-  Room room_{options_};    // likewise
+  SpaceGuard room_{options_};    // likewise
   bool refuses_data_ = false;       // for want of room; the operator was told
   bool must_begin_wal_anew_ = false;  // a batch found no room behind the last one: there may be some in front
 
@@ -709,7 +709,7 @@ void Backend::discard(Bucket bucket, std::uint64_t id) {
 }
 
 io::Budget& Backend::budget() const { return impl_->budget(); }
-io::Witness& Backend::witness() const { return impl_->witness(); }
+io::ReplayHook& Backend::replay_hook() const { return impl_->replay_hook(); }
 
 base::Result<std::optional<std::string_view>> Backend::read(Bucket bucket, std::uint64_t id) {
   const base::Result<std::optional<RowView>> row = impl_->read(bucket, id);

@@ -225,7 +225,7 @@ class Backend {
   // Of the turn; read() pays.
   io::Budget& budget() const;
   // For what is decided by the bytes of a value.
-  io::Witness& witness() const;
+  io::ReplayHook& replay_hook() const;
 
   // Changes of one log entry. `replaced` is the hash of the row that goes away, if there was one.
   void put(Row row, const base::Hash128* replaced);

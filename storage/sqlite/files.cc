@@ -171,7 +171,7 @@ base::Status WalFile::check_frame(std::uint64_t frame, std::span<const std::byte
     store().set_frame(frame, hash_of(page));
     return {};
   }
-  if (store().witness().verdict(known && *known == hash_of(page))) return {};
+  if (store().replay_hook().verdict(known && *known == hash_of(page))) return {};
   return base::fail(base::Code::damaged,
                     path() + ": the page in frame " + std::to_string(frame) + " is not what was written");
 }

@@ -72,7 +72,7 @@ base::Status OpenJob::open_connections() {
   if (base::Status done = writer_->check_structure(*store_); !done) return done;
   const base::Result<base::Hash128> rows = writer_->visit(request.visitor);
   if (!rows) return base::fail(rows.error());
-  if (store_->witness().verdict(*rows != writer_->meta().rows)) {
+  if (store_->replay_hook().verdict(*rows != writer_->meta().rows)) {
     return base::fail(base::Code::damaged, store_->directory() + ": the rows add up to " + base::to_text(*rows) +
                                                ", but were written with the sum " +
                                                base::to_text(writer_->meta().rows));

@@ -32,7 +32,7 @@ struct Store::Region {
 };
 
 Store::Store(io::Disk& disk, io::Random& random, std::string directory, base::StoreGeneration generation)
-    : disk_(disk), patient_disk_(disk), random_(random), witness_(random.witness()), directory_(std::move(directory)), generation_(generation) {
+    : disk_(disk), retrying_disk_(disk), random_(random), replay_hook_(random.replay_hook()), directory_(std::move(directory)), generation_(generation) {
   const std::lock_guard lock(table().mutex);
   name_ = "store" + std::to_string(++table().opened);
   table().stores.emplace(name_, this);
@@ -52,17 +52,17 @@ Store* Store::find(std::string_view name) {
 
 bool Store::is_intact(ConstPage page, PageNumber number) {
   const bool is_damaged = !is_sealed(page, number, generation_);
-  return !witness_.verdict(is_damaged) && !is_damaged;
+  return !replay_hook_.verdict(is_damaged) && !is_damaged;
 }
 
 void Store::join_index() {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   const std::lock_guard lock(mutex_);
   ++joined_;
 }
 
 void Store::leave_index(IndexLocks& held) {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   unlock_index(held, 0, kIndexLockCount);
   const std::lock_guard lock(mutex_);
   ASSERT(joined_ > 0);
@@ -72,7 +72,7 @@ void Store::leave_index(IndexLocks& held) {
 }
 
 volatile void* Store::index_region(int region, bool extend) {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   ASSERT(region >= 0);
   const std::lock_guard lock(mutex_);
   const auto wanted = static_cast<std::size_t>(region);
@@ -82,7 +82,7 @@ volatile void* Store::index_region(int region, bool extend) {
 }
 
 bool Store::lock_index(IndexLocks& held, int first, int count, bool exclusive) {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   ASSERT(first >= 0 && count > 0 && first + count <= kIndexLockCount);
   const unsigned mask = mask_of(first, count);
   const std::lock_guard lock(mutex_);
@@ -100,7 +100,7 @@ bool Store::lock_index(IndexLocks& held, int first, int count, bool exclusive) {
 }
 
 void Store::unlock_index(IndexLocks& held, int first, int count) {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   ASSERT(first >= 0 && count > 0 && first + count <= kIndexLockCount);
   const std::lock_guard lock(mutex_);
   for (int slot = first; slot < first + count; ++slot) {
@@ -137,7 +137,7 @@ void Store::forget_frames_from(std::uint64_t frame) {
 }
 
 void Store::fail(const base::Error& error) {
-  const io::OrderedSection section(witness_);
+  const io::OrderedSection section(replay_hook_);
   const std::lock_guard lock(mutex_);
   if (failed_.load()) return;  // the first one tells the story
   failure_ = error;
@@ -145,8 +145,8 @@ void Store::fail(const base::Error& error) {
 }
 
 base::Status Store::check_not_failed() {
-  if (!witness_.verdict(failed_.load())) return {};
-  const io::OrderedSection section(witness_);
+  if (!replay_hook_.verdict(failed_.load())) return {};
+  const io::OrderedSection section(replay_hook_);
   const std::lock_guard lock(mutex_);
   return base::fail(failure_);
 }

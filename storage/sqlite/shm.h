@@ -20,8 +20,8 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "io/disk.h"
-#include "io/patient_disk.h"
 #include "io/random.h"
+#include "io/retrying_disk.h"
 #include "storage/sqlite/page.h"
 
 namespace sqlite {
@@ -47,10 +47,10 @@ class Store {
   static Store* find(std::string_view name);
 
   const std::string& name() const { return name_; }  // unique in the process; a path of SQLite's is `<name>/<file>`
-  io::Disk& disk() { return patient_disk_; }  // for jobs
+  io::Disk& disk() { return retrying_disk_; }  // for jobs
   io::Disk& disk_now() { return disk_; }      // for the loop, which cannot wait for descriptors
   io::Random& random() { return random_; }
-  io::Witness& witness() { return witness_; }
+  io::ReplayHook& replay_hook() { return replay_hook_; }
   const std::string& directory() const { return directory_; }
   base::StoreGeneration generation() const { return generation_; }
   std::string path(std::string_view file) const { return directory_ + "/" + std::string(file); }
@@ -80,9 +80,9 @@ class Store {
   struct Region;
 
   io::Disk& disk_;
-  io::PatientDisk patient_disk_;
+  io::RetryingDisk retrying_disk_;
   io::Random& random_;
-  io::Witness& witness_;
+  io::ReplayHook& replay_hook_;
   const std::string directory_;
   const base::StoreGeneration generation_;
   std::string name_;

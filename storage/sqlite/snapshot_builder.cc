@@ -82,7 +82,7 @@ base::Status SnapshotBuilder::finish() {
 
 base::Status SnapshotBuilder::check_whole() {
   if (!parser_.has_ended()) return base::fail(base::Code::damaged, "a snapshot ends too early");
-  if (store_->witness().verdict(rows_ != parser_.header()->rows)) {
+  if (store_->replay_hook().verdict(rows_ != parser_.header()->rows)) {
     return base::fail(base::Code::damaged, "the rows of a snapshot add up to " + base::to_text(rows_) + ", and were sent with the sum " +
                                                base::to_text(parser_.header()->rows));
   }
@@ -97,7 +97,7 @@ base::Status SnapshotBuilder::check_written() {
   NoVisitor visitor;
   const base::Result<base::Hash128> rows = writer_->visit(visitor);
   if (!rows) return base::fail(rows.error());
-  if (store_->witness().verdict(*rows == writer_->meta().rows)) return {};
+  if (store_->replay_hook().verdict(*rows == writer_->meta().rows)) return {};
   return base::fail(base::Code::damaged, store_->directory() + ": the rows are not what was written");
 }
 

@@ -11,8 +11,8 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "io/disk.h"
-#include "io/patient_disk.h"
 #include "io/random.h"
+#include "io/retrying_disk.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/shm.h"
 #include "storage/sqlite/snapshot_format.h"
@@ -41,7 +41,7 @@ class SnapshotBuilder {
   base::Status check_written();
   base::Status invalid(const std::string& what) const;
 
-  io::PatientDisk disk_;
+  io::RetryingDisk disk_;
   const BackendOptions& options_;
   const base::StoreMark mark_;
   std::unique_ptr<Store> store_;    // outlives its connection

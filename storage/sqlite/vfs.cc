@@ -282,7 +282,7 @@ void Call::wait() {
 }
 
 void Call::order_invocation() {
-  if (is_invoking_ && !section_) section_.emplace(store_.witness());
+  if (is_invoking_ && !section_) section_.emplace(store_.replay_hook());
 }
 
 Invocation::Invocation(Begins begins) {

@@ -65,7 +65,7 @@ class Call {
 };
 
 // One function of SQLite's, within a Call. Threads read and write the header of the shared index without a lock, and what they see there
-// decides which pages they read. So a recording has to know their order (io/witness.h).
+// decides which pages they read. So a recording has to know their order (io/replay_hook.h).
 //
 // SQLite uses that header when a transaction begins, and in a checkpoint. Within a transaction it does so only after it has taken a lock or
 // written to a file. So most steps need no section, and the loop reads rows while a job writes others.

@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
-#include "storage/sqlite/room.h"
+#include "storage/sqlite/space_guard.h"
 #include "storage/sqlite/tail.h"
 
 namespace sqlite {

@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 #include "io/world.h"
 #include "storage/wal/housekeeping.h"
 #include "storage/wal/segments.h"
@@ -60,7 +60,7 @@ class Archive {
   void let_go();
 
   io::Observer& observer_;
-  io::PatientDisk disk_;  // for the job
+  io::RetryingDisk disk_;  // for the job
   const Options& options_;
   Housekeeping& housekeeping_;
   std::optional<base::LogIndex> behind_;  // none: nobody needs any

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 #include "io/world.h"
 #include "storage/wal/segments.h"
 
@@ -90,7 +90,7 @@ class Housekeeping {
   void submit_retire();
 
   io::Observer& observer_;
-  io::PatientDisk disk_;  // for jobs
+  io::RetryingDisk disk_;  // for jobs
   io::Random& random_;
   HousekeepingListener& listener_;
   const Options options_;

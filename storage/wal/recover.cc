@@ -9,7 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/mark.h"
-#include "io/patient_disk.h"
+#include "io/retrying_disk.h"
 #include "storage/wal/judge.h"
 #include "storage/wal/replay.h"
 #include "storage/wal/segments.h"
@@ -292,7 +292,7 @@ Recovered& Recovered::operator=(Recovered&&) noexcept = default;
 Recovered::~Recovered() = default;
 
 base::Result<Recovered> recover(io::Disk& disk_now, io::Random& random, const Options& options, const State& initial) {
-  io::PatientDisk disk(disk_now);
+  io::RetryingDisk disk(disk_now);
   base::Result<Listing> listing = list_log(disk, options.directory);
   if (!listing) return base::fail(listing.error());
   if (!listing->is_log()) return create(disk, random, options, initial, listing->junk);
@@ -301,7 +301,7 @@ base::Result<Recovered> recover(io::Disk& disk_now, io::Random& random, const Op
 }
 
 base::Result<bool> exists(io::Disk& disk_now, const Options& options) {
-  io::PatientDisk disk(disk_now);
+  io::RetryingDisk disk(disk_now);
   const base::Result<Listing> listing = list_log(disk, options.directory);
   if (!listing) return base::fail(listing.error());
   return listing->is_log();

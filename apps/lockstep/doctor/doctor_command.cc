@@ -39,7 +39,7 @@ std::string doctor_usage() {
 }
 
 struct DoctorOptions {
-  Question question;
+  GatherOptions question;
   std::string tool = "etcdctl";
   std::string bundle;
   bool is_json = false;
@@ -56,7 +56,7 @@ base::Result<DoctorOptions> doctor_options(const Flags& flags) {
   if (client->endpoints.empty()) return bad_doctor("name a member: lockstep doctor HOST:PORT");
   if (flags.has("auth-jwt-token")) return bad_doctor("doctor does not take --auth-jwt-token; log in with --user");
   for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
-  const Patience usual;
+  const Timeouts usual;
   DoctorOptions out;
   out.question = {client->endpoints,
                   client->tls,

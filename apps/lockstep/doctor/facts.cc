@@ -20,15 +20,15 @@ bool is_same_url(const std::string& one, const std::string& other) {
 }
 
 // Figures come from the addresses that have pages; where several do, from the one that was named.
-bool tells_more(const Answer& one, const Answer& other) {
+bool tells_more(const ProbeResult& one, const ProbeResult& other) {
   if (one.figures.is_empty() != other.figures.is_empty()) return other.figures.is_empty();
   return one.is_given && !other.is_given;
 }
 
-MemberFacts facts_of(const ListedMember& listed, const std::vector<Answer>& answers) {
+MemberFacts facts_of(const ListedMember& listed, const std::vector<ProbeResult>& answers) {
   MemberFacts facts;
   facts.listed = listed;
-  for (const Answer& answer : answers) {
+  for (const ProbeResult& answer : answers) {
     if (answer.failure.empty() && answer.status.member == listed.id) {
       if (!facts.answer || tells_more(answer, *facts.answer)) facts.answer = answer;
       continue;
@@ -42,9 +42,9 @@ MemberFacts facts_of(const ListedMember& listed, const std::vector<Answer>& answ
 
 }  // namespace
 
-std::vector<MemberFacts> members_of(const std::vector<Answer>& answers) {
-  const Answer* newest = nullptr;
-  for (const Answer& answer : answers) {
+std::vector<MemberFacts> members_of(const std::vector<ProbeResult>& answers) {
+  const ProbeResult* newest = nullptr;
+  for (const ProbeResult& answer : answers) {
     if (!answer.failure.empty() || answer.members.empty()) continue;
     if (newest == nullptr || answer.status.applied > newest->status.applied) newest = &answer;
   }
@@ -54,10 +54,10 @@ std::vector<MemberFacts> members_of(const std::vector<Answer>& answers) {
   return members;
 }
 
-std::vector<MemberFacts> members_without_list(const std::vector<Answer>& answers) {
+std::vector<MemberFacts> members_without_list(const std::vector<ProbeResult>& answers) {
   std::vector<MemberFacts> members;
   bool is_anybody_there = false;
-  for (const Answer& answer : answers) {
+  for (const ProbeResult& answer : answers) {
     MemberFacts member;
     member.listed = {answer.status.member, answer.url, {}, {answer.url}, answer.status.is_learner};
     if (answer.failure.empty()) member.answer = answer;

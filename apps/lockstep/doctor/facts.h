@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/doctor/figures.h"
+#include "apps/lockstep/doctor/metrics.h"
 #include "io/real/tls/pem.h"
 
 namespace lockstep {
@@ -42,7 +42,7 @@ struct StatusFacts {
 };
 
 // What came from one address.
-struct Answer {
+struct ProbeResult {
   std::string url;
   bool is_given = false;    // by who asks; otherwise a member is said to answer there
   std::string failure;      // why nobody answers; empty: somebody does
@@ -66,9 +66,9 @@ struct Answer {
 // A member with all that is known of it.
 struct MemberFacts {
   ListedMember listed;
-  std::optional<Answer> answer;  // its own, by whatever address
-  std::vector<Answer> silent;    // its addresses where nobody answers
-  std::vector<Answer> foreign;   // its addresses where another member answers
+  std::optional<ProbeResult> answer;  // its own, by whatever address
+  std::vector<ProbeResult> silent;    // its addresses where nobody answers
+  std::vector<ProbeResult> foreign;   // its addresses where another member answers
 
   bool is_started() const { return !listed.name.empty(); }
 };
@@ -76,7 +76,7 @@ struct MemberFacts {
 struct ClusterFacts {
   std::vector<MemberFacts> members;  // as the one lists them who has applied most; empty: nobody answers
   bool has_list = true;              // or nobody may see who belongs to the cluster: these are the addresses that were named
-  std::vector<Answer> answers;       // all of them
+  std::vector<ProbeResult> answers;  // all of them
   std::int64_t now = 0;              // seconds since 1970
   std::vector<io::real::tls::Validity> own_certificates;
   bool shows_certificate = false;  // to members
@@ -84,9 +84,9 @@ struct ClusterFacts {
 };
 
 // Who belongs to the cluster, and what each of them has said. Empty: nobody lists them.
-std::vector<MemberFacts> members_of(const std::vector<Answer>& answers);
+std::vector<MemberFacts> members_of(const std::vector<ProbeResult>& answers);
 // One for each address. Empty: nobody answers.
-std::vector<MemberFacts> members_without_list(const std::vector<Answer>& answers);
+std::vector<MemberFacts> members_without_list(const std::vector<ProbeResult>& answers);
 
 // The same as Status tells, as far as a page of metrics has it.
 std::optional<StatusFacts> status_in(const Metrics& figures);

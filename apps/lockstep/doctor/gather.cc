@@ -20,7 +20,7 @@ constexpr base::Duration kElection = std::chrono::seconds(3);
 
 class Gathering {
  public:
-  Gathering(BenchWorld& world, const Question& question, io::tls::Side& pages) : world_(world), question_(question), pages_(pages) {
+  Gathering(BenchWorld& world, const GatherOptions& question, io::tls::Side& pages) : world_(world), question_(question), pages_(pages) {
     login_.use(question.user);
     has_plain_ = std::any_of(question.endpoints.begin(), question.endpoints.end(),
                              [](const io::Address& address) { return address.security == io::Security::none; });
@@ -37,8 +37,8 @@ class Gathering {
     return {};
   }
 
-  std::vector<Answer> take_answers() {
-    std::vector<Answer> answers;
+  std::vector<ProbeResult> take_answers() {
+    std::vector<ProbeResult> answers;
     for (const auto& probe : probes_) answers.push_back(probe->take_answer());
     return answers;
   }
@@ -66,7 +66,7 @@ class Gathering {
   }
 
   BenchWorld& world_;
-  const Question& question_;
+  const GatherOptions& question_;
   io::tls::Side& pages_;
   Login login_;
   bool has_plain_ = false;  // the operator has named an address without TLS
@@ -116,7 +116,7 @@ class AskingWorld {
 
 }  // namespace
 
-base::Result<ClusterFacts> gather(const Question& question) {
+base::Result<ClusterFacts> gather(const GatherOptions& question) {
   AskingWorld asking(question.tls);
   BenchWorld& world = asking.bench();
   if (const base::Status secured = world.secure(question.tls); !secured) return base::fail(secured.error());

@@ -16,14 +16,14 @@
 
 namespace lockstep {
 
-struct Question {
+struct GatherOptions {
   std::vector<io::Address> endpoints;
   io::real::tls::Settings tls;
   User user;
-  Patience patience;
+  Timeouts patience;
 };
 
 // Fails where the operator interrupts, or the files for TLS are no good.
-base::Result<ClusterFacts> gather(const Question& question);
+base::Result<ClusterFacts> gather(const GatherOptions& question);
 
 }  // namespace lockstep

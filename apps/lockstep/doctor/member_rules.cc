@@ -24,14 +24,14 @@ std::vector<std::string> start_commands(const ClusterFacts& facts) {
 
 std::string why_silent(const MemberFacts& member) {
   std::vector<std::string> texts;
-  for (const Answer& one : member.silent) {
+  for (const ProbeResult& one : member.silent) {
     texts.push_back(one.url + ": " + (one.is_mute ? "takes connections, and says nothing" : one.failure));
   }
   return texts.empty() ? "it tells no address for clients" : joined(texts, "; ");
 }
 
 bool is_mute(const MemberFacts& member) {
-  return std::any_of(member.silent.begin(), member.silent.end(), [](const Answer& one) { return one.is_mute; });
+  return std::any_of(member.silent.begin(), member.silent.end(), [](const ProbeResult& one) { return one.is_mute; });
 }
 
 // Another member says that it answers.
@@ -222,7 +222,7 @@ void judge_nobody(const ClusterFacts& facts, Findings& findings) {
   bool is_any_mute = false;
   bool wants_user = false;
   bool is_taken = false;
-  for (const Answer& answer : facts.answers) {
+  for (const ProbeResult& answer : facts.answers) {
     wants_user = wants_user || answer.wants_user;
     is_taken = is_taken || answer.is_taken;
     seen.push_back(answer.url + ": " + (answer.is_mute ? "takes connections, and says nothing" : answer.failure));
@@ -251,7 +251,7 @@ void judge_nobody(const ClusterFacts& facts, Findings& findings) {
 
 void judge_clusters(const ClusterFacts& facts, Findings& findings) {
   std::map<std::uint64_t, std::vector<std::string>> urls;  // of each cluster
-  for (const Answer& answer : facts.answers) {
+  for (const ProbeResult& answer : facts.answers) {
     if (answer.failure.empty()) urls[answer.status.cluster].push_back(answer.url);
   }
   if (urls.size() < 2) return;

@@ -42,7 +42,7 @@ std::vector<std::string> words_in(const std::string& page) {
 }  // namespace
 
 Probe::Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Address& address, bool is_given, bool may_have_token,
-             const Patience& patience)
+             const Timeouts& patience)
     : world_(world),
       address_(address),
       patience_(patience),
@@ -177,7 +177,7 @@ void Probe::take_pages() {
   }
   if (variables_.is_over() && variables_.failure().empty()) answer_.command_line = words_in(variables_.page().body);
   answer_.has_profiles = profiles_.is_over() && profiles_.failure().empty();
-  for (const PageFetch* const page : {&metrics_, &variables_, &profiles_}) {
+  for (const HttpFetch* const page : {&metrics_, &variables_, &profiles_}) {
     if (page->clock_offset()) answer_.clock_offset = page->clock_offset();
     if (!page->certificates().empty()) answer_.certificates = page->certificates();
   }

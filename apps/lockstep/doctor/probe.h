@@ -13,12 +13,12 @@
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/login.h"
 #include "apps/lockstep/doctor/facts.h"
-#include "apps/lockstep/doctor/page_fetch.h"
+#include "apps/lockstep/doctor/http_fetch.h"
 #include "core/rpc/client.h"
 
 namespace lockstep {
 
-struct Patience {
+struct Timeouts {
   base::Duration dial = std::chrono::seconds(2);     // until the other side has said its first word
   base::Duration command = std::chrono::seconds(5);  // until it has answered
 };
@@ -28,7 +28,7 @@ class Probe final : private rpc::ChannelListener {
   // `world`, `pages` and `login` outlive it. `is_given`: the operator has named the address, so it may see the password. Others get the token that
   // `login` has, where they `may_have_token`.
   Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Address& address, bool is_given, bool may_have_token,
-        const Patience& patience);
+        const Timeouts& patience);
 
   // After each turn of the loop: takes the next step, where one is due.
   void advance();
@@ -37,7 +37,7 @@ class Probe final : private rpc::ChannelListener {
   // Who belongs to the cluster; empty: nobody has said it yet.
   const std::vector<ListedMember>& members() const { return answer_.members; }
   // Requires: is_over().
-  Answer take_answer() { return std::move(answer_); }
+  ProbeResult take_answer() { return std::move(answer_); }
 
  private:
   struct Call final : rpc::ClientCall {
@@ -69,10 +69,10 @@ class Probe final : private rpc::ChannelListener {
 
   BenchWorld& world_;
   const io::Address address_;
-  const Patience patience_;
+  const Timeouts patience_;
   const base::Instant deadline_;
   const bool may_have_token_;
-  Answer answer_;
+  ProbeResult answer_;
   Login& login_;
   LoggedIn logged_in_;
   LoginCall login_call_{login_};
@@ -83,9 +83,9 @@ class Probe final : private rpc::ChannelListener {
   Call users_;
   Stage stage_ = Stage::asking;
   bool has_token_ = false;  // was sent with the questions
-  PageFetch metrics_;
-  PageFetch variables_;
-  PageFetch profiles_;
+  HttpFetch metrics_;
+  HttpFetch variables_;
+  HttpFetch profiles_;
   rpc::Channel channel_;  // goes first: it has the calls
 };
 

@@ -89,7 +89,7 @@ void judge_syncs(const MemberFacts& member, Findings& findings) {
 }
 
 // As its command line says it. A variable or a file may say something else.
-double heartbeat_of(const Answer& answer) {
+double heartbeat_of(const ProbeResult& answer) {
   constexpr std::string_view kFlag = "-heartbeat-interval";
   for (std::size_t i = 0; i < answer.command_line.size(); ++i) {
     std::string_view word = answer.command_line[i];

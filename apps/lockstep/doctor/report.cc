@@ -94,7 +94,7 @@ std::string scope(const ClusterFacts& facts) {
   std::string out = "\nLooked at " + std::string(kLookedAt) + ".\n";
   std::vector<std::string> given;
   std::vector<std::string> found;
-  for (const Answer& answer : facts.answers) (answer.is_given ? given : found).push_back(answer.url);
+  for (const ProbeResult& answer : facts.answers) (answer.is_given ? given : found).push_back(answer.url);
   out += "Asked " + printable(joined(given)) + (found.empty() ? "" : "; and, as listed there, " + printable(joined(found))) + ".\n";
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || member.answer->pages_failure.empty()) continue;
@@ -105,7 +105,7 @@ std::string scope(const ClusterFacts& facts) {
   return out;
 }
 
-Json json_of(const Answer& answer) {
+Json json_of(const ProbeResult& answer) {
   Json out{{"url", answer.url}};
   if (!answer.failure.empty()) {
     out["failure"] = answer.is_mute ? "takes connections, and says nothing" : answer.failure;
@@ -166,7 +166,7 @@ Json json_of(const ClusterFacts& facts) {
              {"clientURLs", member.listed.client_urls},
              {"answers", member.answer.has_value()}};
     if (member.answer) one["status"] = json_of(*member.answer);
-    for (const Answer& silent : member.silent) one["silent"].push_back(json_of(silent));
+    for (const ProbeResult& silent : member.silent) one["silent"].push_back(json_of(silent));
     out.push_back(std::move(one));
   }
   return out;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "apps/lockstep/doctor/bundle.h"
-#include "apps/lockstep/doctor/page_fetch.h"
+#include "apps/lockstep/doctor/http_fetch.h"
 #include "apps/lockstep/doctor/rules.h"
 #include "apps/lockstep/doctor/test_facts.h"
 
@@ -60,7 +60,7 @@ TEST_CASE("a tar file has a header for each file, and whole blocks") {
 }
 
 TEST_CASE("an answer by HTTP has a status, a date and a body") {
-  const Page page = page_in("HTTP/1.0 200 OK\r\nDate: Mon, 21 Dec 2026 02:57:48 GMT\r\nX: y\r\n\r\nhello\n");
+  const HttpResult page = page_in("HTTP/1.0 200 OK\r\nDate: Mon, 21 Dec 2026 02:57:48 GMT\r\nX: y\r\n\r\nhello\n");
   CHECK_EQ(page.status, 200);
   CHECK_EQ(page.date, 1797821868);
   CHECK_EQ(page.body, "hello\n");

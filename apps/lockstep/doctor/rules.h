@@ -24,7 +24,7 @@ void judge_process(const ClusterFacts& facts, Findings& findings);       // what
 void judge_agreement(const ClusterFacts& facts, Findings& findings);     // versions and clocks
 void judge_speed(const ClusterFacts& facts, Findings& findings);         // disks and links
 void judge_certificates(const ClusterFacts& facts, Findings& findings);  // how long they are good
-void judge_doors(const ClusterFacts& facts, Findings& findings);         // who may come in
+void judge_listeners(const ClusterFacts& facts, Findings& findings);     // who may come in
 
 // For the rules.
 
@@ -34,7 +34,7 @@ std::string all_endpoints(const ClusterFacts& facts);  // of those that answer
 std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
 // This is lockstepd, and not etcd.
-bool is_ours(const Answer& answer);
+bool is_ours(const ProbeResult& answer);
 // As systemd calls the members.
 std::string service_of(const ClusterFacts& facts);
 // The highest index of the log that is committed, as far as anybody knows.

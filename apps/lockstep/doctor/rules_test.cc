@@ -19,7 +19,7 @@ std::string causes_of(const ClusterFacts& facts) {
   return joined(words, " ");
 }
 
-Answer& answer_of(ClusterFacts& facts, std::size_t index) { return *facts.members[index].answer; }
+ProbeResult& answer_of(ClusterFacts& facts, std::size_t index) { return *facts.members[index].answer; }
 
 void have_figures(ClusterFacts& facts, std::size_t index, const std::string& page) { answer_of(facts, index).figures = Metrics(page); }
 
@@ -171,7 +171,7 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
        "wrong-address"},
       {"a member is advertised where nobody answers", 3,
        [](ClusterFacts& facts) {
-         const Answer one = answer_of(facts, 1);
+         const ProbeResult one = answer_of(facts, 1);
          silence(facts, 1);
          facts.members[1].answer = one;
        },

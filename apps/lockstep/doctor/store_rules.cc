@@ -52,21 +52,21 @@ const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
 }
 
 // What the quota is compared with: etcd counts free pages, too.
-std::uint64_t counted_bytes(const Answer& answer) { return is_ours(answer) ? answer.status.used_bytes : answer.status.store_bytes; }
+std::uint64_t counted_bytes(const ProbeResult& answer) { return is_ours(answer) ? answer.status.used_bytes : answer.status.store_bytes; }
 
 // Earlier versions of etcd tell it among their figures alone.
-double quota_of(const Answer& answer) {
+double quota_of(const ProbeResult& answer) {
   if (answer.status.quota_bytes != 0) return static_cast<double>(answer.status.quota_bytes);
   return answer.figures.value("etcd_server_quota_backend_bytes").value_or(0);
 }
 
-double share_of_quota(const Answer& answer) {
+double share_of_quota(const ProbeResult& answer) {
   const double quota = quota_of(answer);
   return quota <= 0 ? 0 : static_cast<double>(counted_bytes(answer)) / quota;
 }
 
-const Answer* fullest(const ClusterFacts& facts) {
-  const Answer* found = nullptr;
+const ProbeResult* fullest(const ClusterFacts& facts) {
+  const ProbeResult* found = nullptr;
   for (const MemberFacts& member : facts.members) {
     if (member.answer && (found == nullptr || share_of_quota(*member.answer) > share_of_quota(*found))) found = &*member.answer;
   }
@@ -74,7 +74,7 @@ const Answer* fullest(const ClusterFacts& facts) {
 }
 
 // Of old versions, if those of a key are as large as its newest. Each change since the last compaction has left one behind at most.
-std::uint64_t history_bytes(const Answer& answer) {
+std::uint64_t history_bytes(const ProbeResult& answer) {
   const double keys = answer.figures.value("etcd_debugging_mvcc_keys_total").value_or(0);
   const double compacted = std::max(answer.figures.value("etcd_debugging_mvcc_compact_revision").value_or(0), 0.0);
   const double changes = static_cast<double>(answer.status.revision) - std::max(compacted, 1.0);
@@ -85,19 +85,19 @@ std::uint64_t history_bytes(const Answer& answer) {
 
 std::string size_text(double bytes) { return as_size(bytes <= 0 ? 0 : static_cast<std::uint64_t>(bytes)); }
 
-std::string use_text(const Answer& answer) {
+std::string use_text(const ProbeResult& answer) {
   const std::uint64_t free_pages = answer.status.store_bytes - std::min(answer.status.used_bytes, answer.status.store_bytes);
   return format("%s of %s (%.0f %%); a compaction frees about %s, and a defragmentation %s of the file that are free already",
                 as_size(counted_bytes(answer)).c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer),
                 as_size(history_bytes(answer)).c_str(), as_size(free_pages).c_str());
 }
 
-std::vector<std::string> room_commands(const ClusterFacts& facts, const Answer& answer) {
+std::vector<std::string> room_commands(const ClusterFacts& facts, const ProbeResult& answer) {
   return {command(facts, "compact " + std::to_string(answer.status.revision)), command(facts, "defrag", all_endpoints(facts))};
 }
 
 void judge_no_space(const ClusterFacts& facts, Findings& findings) {
-  const Answer* const answer = fullest(facts);
+  const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr) return;
   Finding finding{Cause::no_space, "The store is full: puts are refused until somebody ends the alarm NOSPACE"};
   for (const Alarm& alarm : alarms_of(facts)) {
@@ -150,7 +150,7 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
     if (alarm.kind == "CORRUPT") judge_corrupt(facts, alarm, findings);
   }
   if (has_no_space) return judge_no_space(facts, findings);
-  const Answer* const answer = fullest(facts);
+  const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr || share_of_quota(*answer) < kQuotaNearly) return;
   Finding finding{Cause::quota_nearly_full, format("The store has %.0f %% of its quota", 100 * share_of_quota(*answer))};
   for (const MemberFacts& member : facts.members) {
@@ -165,7 +165,7 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
 
 // etcd does not tell it.
 void judge_disk(const MemberFacts& member, Findings& findings) {
-  const Answer& answer = *member.answer;
+  const ProbeResult& answer = *member.answer;
   const std::optional<double> room = answer.figures.value("lockstep_disk_free_bytes");
   if (!room) return;
   const std::string name = name_of(member.listed);

@@ -18,7 +18,7 @@ inline ClusterFacts healthy_cluster(std::size_t size) {
     MemberFacts member;
     const std::string url = "http://127.0.0.1:" + std::to_string(1000 + i);
     member.listed = {i, "m" + std::to_string(i), {"http://127.0.0.1:" + std::to_string(2000 + i)}, {url}, false};
-    Answer answer;
+    ProbeResult answer;
     answer.url = url;
     answer.is_given = i == 1;
     answer.status.cluster = 77;
@@ -43,7 +43,7 @@ inline ClusterFacts healthy_cluster(std::size_t size) {
 
 // The member does not run any more.
 inline void silence(ClusterFacts& facts, std::size_t index, const std::string& failure = "connection refused", bool is_mute = false) {
-  Answer none;
+  ProbeResult none;
   none.url = facts.members[index].listed.client_urls[0];
   none.failure = failure;
   none.is_mute = is_mute;

@@ -3,10 +3,10 @@
 #include <optional>
 #include <string>
 
-#include "apps/lockstep/flight/blank_files.h"
+#include "apps/lockstep/flight/redact_files.h"
 #include "core/base/codec.h"
 #include "core/base/hash.h"
-#include "core/etcd/blanking/message.h"
+#include "core/etcd/redaction/message.h"
 #include "storage/wal/batch.h"
 
 namespace lockstep {
@@ -23,7 +23,7 @@ void put_word(std::span<char> at, std::uint64_t value) {
   std::ranges::copy(bytes, at.begin());
 }
 
-void blank_records(std::span<char> records, etcd::blanking::Filler& filler) {
+void redact_records(std::span<char> records, etcd::redaction::Placeholder& placeholder) {
   base::ByteReader in({records.data(), records.size()});
   while (in.ok() && !in.at_end()) {
     const std::uint8_t kind = in.u8();
@@ -31,13 +31,13 @@ void blank_records(std::span<char> records, etcd::blanking::Filler& filler) {
     if (kind != kEntryRecord || body.size() <= kEntryKindOffset) continue;
     if (static_cast<base::EntryKind>(body[kEntryKindOffset]) != base::EntryKind::command) continue;
     const std::span<char> record = records.subspan(static_cast<std::size_t>(body.data() - records.data()), body.size());
-    etcd::blanking::FieldBlanker(filler, etcd::blanking::Schema::command).feed(record.subspan(kEntryKindOffset + 1));
+    etcd::redaction::FieldRedactor(placeholder, etcd::redaction::Schema::command).feed(record.subspan(kEntryKindOffset + 1));
   }
 }
 
 }  // namespace
 
-void blank_segment(std::span<char> file, etcd::blanking::Filler& filler) {
+void redact_segment(std::span<char> file, etcd::redaction::Placeholder& placeholder) {
   const std::string_view text(file.data(), file.size());
   if (file.size() < wal::kSectorBytes) return;
   const base::Result<wal::SegmentHeader> header = wal::decode_header(text.substr(0, wal::kSectorBytes));
@@ -50,7 +50,7 @@ void blank_segment(std::span<char> file, etcd::blanking::Filler& filler) {
     offset += place.size();
     wipe(place.subspan(kept));
     if (!batch) continue;
-    blank_records(place.first(kept).subspan(wal::kBatchHeaderBytes), filler);
+    redact_records(place.first(kept).subspan(wal::kBatchHeaderBytes), placeholder);
     if (const auto before = new_checksums.find(batch->place.chain); before != new_checksums.end())
       put_word(place.subspan(kChainOffset), before->second);
     const std::uint64_t checksum = base::hash64({place.data() + 8, kept - 8}, header->salt);

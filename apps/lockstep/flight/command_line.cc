@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "apps/flight/shelf.h"
+#include "apps/flight/recording_directory.h"
 #include "apps/lockstep/flight/incident.h"
 #include "apps/runs/arguments.h"
 
@@ -55,13 +55,13 @@ base::Result<flight::Recording> recording_named(const Flags& flags) {
   return std::move(all->front());
 }
 
-base::Result<std::vector<Chronicle>> incident_named(const Flags& flags) {
+base::Result<std::vector<IncidentLog>> incident_named(const Flags& flags) {
   const base::Result<std::vector<flight::Recording>> recordings = recordings_named(flags);
   const base::Result<std::uint64_t> until = positive_flag(flags, "until");
   if (!recordings || !until) return base::fail(recordings ? until.error() : recordings.error());
-  base::Result<std::vector<Chronicle>> chronicles = chronicles_of(*recordings, *until);
-  if (chronicles) align_clocks(*chronicles);
-  return chronicles;
+  base::Result<std::vector<IncidentLog>> incident_logs = incident_logs_of(*recordings, *until);
+  if (incident_logs) align_clocks(*incident_logs);
+  return incident_logs;
 }
 
 base::Result<std::uint64_t> positive_flag(const Flags& flags, std::string_view name) {

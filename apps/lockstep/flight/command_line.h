@@ -10,7 +10,7 @@
 
 #include "apps/flight/recording.h"
 #include "apps/lockstep/client/flags.h"
-#include "apps/lockstep/flight/chronicle.h"
+#include "apps/lockstep/flight/incident_log.h"
 
 namespace lockstep {
 
@@ -22,7 +22,7 @@ int run_with_flags(std::span<const std::string> arguments, std::span<const Flag>
 base::Result<std::vector<flight::Recording>> recordings_named(const Flags& flags);
 base::Result<flight::Recording> recording_named(const Flags& flags);
 // Replayed, up to --until, and with their clocks aligned.
-base::Result<std::vector<Chronicle>> incident_named(const Flags& flags);
+base::Result<std::vector<IncidentLog>> incident_named(const Flags& flags);
 // Where the recordings of this data directory are, or else the path itself.
 std::string shelf_at(const std::string& path);
 

@@ -11,10 +11,10 @@
 
 #include "apps/flight/blocks.h"
 #include "apps/lockstep/client/value_output.h"
-#include "apps/lockstep/flight/blank_files.h"
 #include "apps/lockstep/flight/player.h"
+#include "apps/lockstep/flight/redact_files.h"
 #include "apps/runs/arguments.h"
-#include "core/etcd/blanking/blanking.h"
+#include "core/etcd/redaction/redaction.h"
 
 namespace lockstep {
 
@@ -66,7 +66,8 @@ struct Unmap {
   void operator()(char* bytes) const { ::munmap(bytes, size); }
 };
 
-base::Status blank_kept_files(const std::string& directory, const std::vector<flight::KeptFile>& files, etcd::blanking::Filler& filler) {
+base::Status redact_kept_files(const std::string& directory, const std::vector<flight::KeptFile>& files,
+                               etcd::redaction::Placeholder& placeholder) {
   struct Store {
     std::span<char> db;
     std::span<char> wal;
@@ -85,38 +86,38 @@ base::Status blank_kept_files(const std::string& directory, const std::vector<fl
     const bool is_of_store = runs::parse_number(folder.substr(folder.find('-') + 1), generation);
     if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
     else if (is_of_store && kept.path.ends_with("/db-wal")) stores[generation].wal = bytes;
-    else if (folder == "wal" && kept.path.ends_with(".log")) blank_segment(bytes, filler);
+    else if (folder == "wal" && kept.path.ends_with(".log")) redact_segment(bytes, placeholder);
     else wipe(bytes);  // a start removes it unread
   }
   for (const auto& [generation, store] : stores) {
-    if (base::Status done = blank_store(store.db, store.wal, base::StoreGeneration(generation), filler); !done) return done;
+    if (base::Status done = redact_store(store.db, store.wal, base::StoreGeneration(generation), placeholder); !done) return done;
   }
   return {};
 }
 
 // Hashes of what the member wrote go too.
-base::Status blank_tape(flight::TapeReader from, flight::BlockWriter to, io::Blanking& blanking) {
-  using io::tape::Entry;
-  std::map<std::uint64_t, std::unique_ptr<io::Blanker>> streams;
-  io::tape::RecordBuffer records;
+base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter to, io::Redaction& redaction) {
+  using io::recording::Entry;
+  std::map<std::uint64_t, std::unique_ptr<io::Redactor>> streams;
+  io::recording::RecordBuffer records;
   std::string unwritten;
-  while (std::optional<io::tape::Chunk> chunk = from.next()) {
+  while (std::optional<io::recording::Chunk> chunk = from.next()) {
     records.clear();
     while (!chunk->records.empty()) {
-      std::optional<io::tape::Record> record = io::tape::take_record(chunk->records);
+      std::optional<io::recording::Record> record = io::recording::take_record(chunk->records);
       if (!record) return base::fail(base::Code::damaged, "the tape has a record that cannot be read");
-      if (record->entry == Entry::connect) streams[record->object] = blanking.open(io::Blanking::Origin::dialled);
+      if (record->entry == Entry::connect) streams[record->object] = redaction.open(io::Redaction::Origin::dialled);
       if (record->entry == Entry::close) streams.erase(record->object);
       record->content = 0;
       records.add(*record, [&](std::span<char> bytes) {
         if (record->entry != Entry::read) return;
-        std::unique_ptr<io::Blanker>& stream = streams[record->object];
-        if (stream == nullptr) stream = blanking.open(io::Blanking::Origin::accepted);
+        std::unique_ptr<io::Redactor>& stream = streams[record->object];
+        if (stream == nullptr) stream = redaction.open(io::Redaction::Origin::accepted);
         stream->feed(bytes);
       });
     }
-    if (!blanking.obstacle().empty())
-      return base::fail(base::Code::invalid, std::string(blanking.obstacle()) + "; only --keep-values can export that");
+    if (!redaction.obstacle().empty())
+      return base::fail(base::Code::invalid, std::string(redaction.obstacle()) + "; only --keep-values can export that");
     unwritten.append(flight::ChunkHead({chunk->strand, records.bytes()}).bytes()).append(records.bytes());
     if (unwritten.size() >= flight::kBlockBytesMax && !to.write(std::exchange(unwritten, {})))
       return flight::system_failure("write the tape");
@@ -136,15 +137,15 @@ base::Status save_recording(const flight::Recording& recording, const std::strin
   return copy.finish();
 }
 
-base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::blanking::Scope scope) {
-  etcd::blanking::Blanking blanking(scope);
+base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::redaction::Scope scope) {
+  etcd::redaction::Redaction redaction(scope);
   const UnfinishedCopy copy(to);
   base::Result<UnfinishedCopy::Tapes> tapes = copy.begin(recording);
   if (!tapes) return base::fail(tapes.error());
   flight::Head head = recording.head;
-  head.has_fillers = head.has_fillers || blanking.filler().blanks_values();
-  base::Status done = blank_kept_files(copy.path() + flight::kFilesDirectory, head.files, blanking.filler());
-  if (done) done = blank_tape({std::move(tapes->from), recording.tape_bytes}, flight::BlockWriter(std::move(tapes->to)), blanking);
+  head.has_placeholders = head.has_placeholders || redaction.placeholder().redacts_values();
+  base::Status done = redact_kept_files(copy.path() + flight::kFilesDirectory, head.files, redaction.placeholder());
+  if (done) done = redact_recording({std::move(tapes->from), recording.tape_bytes}, flight::BlockWriter(std::move(tapes->to)), redaction);
   if (done) done = write_head(copy.path(), head);
   if (!done) return base::fail(done.error());
   const base::Result<flight::Recording> filled = flight::open_recording(copy.path());

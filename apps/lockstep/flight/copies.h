@@ -4,7 +4,7 @@
 #include <string>
 
 #include "apps/flight/recording.h"
-#include "core/etcd/blanking/filler.h"
+#include "core/etcd/redaction/placeholder.h"
 
 namespace lockstep {
 
@@ -17,6 +17,6 @@ struct Exported {
 };
 
 // With fillers, on the tape and in the files. The copy is replayed, and is kept only if that ends as the replay of the recording does.
-base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::blanking::Scope scope);
+base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::redaction::Scope scope);
 
 }  // namespace lockstep

@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "apps/lockstep/flight/onlooker.h"
+#include "apps/lockstep/flight/replay_observer.h"
 
 namespace lockstep {
 
-class Finder final : public Onlooker {
+class Finder final : public ReplayObserver {
  public:
   explicit Finder(std::string wanted) : wanted_(std::move(wanted)) {}
 

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "apps/flight/shelf.h"
+#include "apps/flight/recording_directory.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/command_line.h"
 #include "apps/lockstep/flight/commands.h"
@@ -44,12 +44,12 @@ base::Result<int> list_with(const Flags& flags) {
                     {"began", began},
                     {"tape_bytes", one.tape_bytes},
                     {"files_bytes", one.files_bytes()},
-                    {"has_fillers", one.head.has_fillers},
+                    {"has_fillers", one.head.has_placeholders},
                     {"end", to_text(one.end.kind)},
                     {"message", to_words(one.end)}});
     text += one.path + "\n  member " + one.head.member + " from " + began + " on: " + as_size(one.tape_bytes) + " of tape, " +
-            as_size(one.files_bytes()) + " of files" + (one.head.has_fillers ? ", fillers for values" : "") + "\n  " + to_words(one.end) +
-            "\n";
+            as_size(one.files_bytes()) + " of files" + (one.head.has_placeholders ? ", fillers for values" : "") + "\n  " +
+            to_words(one.end) + "\n";
   }
   if (flags.has("json")) text = rows.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   std::fputs(text.c_str(), stdout);
@@ -66,7 +66,7 @@ base::Result<int> save_with(const Flags& flags) {
 }
 
 base::Result<int> export_with(const Flags& flags) {
-  using etcd::blanking::Scope;
+  using etcd::redaction::Scope;
   const base::Result<flight::Recording> recording = recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());

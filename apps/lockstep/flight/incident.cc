@@ -18,7 +18,7 @@ constexpr std::int64_t kUnderWayMax = 1'000'000'000;  // an older message that w
 
 // Each message that `to` has read and `from` has sent: {sent, read}. Both count the messages of a connection alike. Of several connections
 // with the same message at the same place, the nearest in time is meant.
-std::vector<std::pair<const Note*, const Note*>> passages(const Chronicle& from, const Chronicle& to) {
+std::vector<std::pair<const Note*, const Note*>> passages(const IncidentLog& from, const IncidentLog& to) {
   using Key = std::tuple<std::uint64_t, std::uint64_t, std::string_view>;
   std::multimap<Key, const Note*> sent;
   for (const Note& note : from.notes) {
@@ -39,7 +39,7 @@ std::vector<std::pair<const Note*, const Note*>> passages(const Chronicle& from,
 }
 
 // Not the shortest: a note has the time at which its turn began, and a turn may be long.
-std::optional<std::int64_t> short_delay(const Chronicle& from, const Chronicle& to) {
+std::optional<std::int64_t> short_delay(const IncidentLog& from, const IncidentLog& to) {
   std::vector<std::int64_t> delays;
   for (const auto& [sent, read] : passages(from, to)) delays.push_back(read->at - sent->at);
   if (delays.empty()) return std::nullopt;
@@ -49,24 +49,24 @@ std::optional<std::int64_t> short_delay(const Chronicle& from, const Chronicle& 
 
 class StoryWriter {
  public:
-  explicit StoryWriter(const std::vector<Chronicle>& chronicles) : chronicles_(chronicles), members_(members_in(chronicles)) {
+  explicit StoryWriter(const std::vector<IncidentLog>& incident_logs) : incident_logs_(incident_logs), members_(members_in(incident_logs)) {
     for (const std::uint64_t id : members_) story_.lanes.push_back({to_text(base::MemberId(id)).substr(0, 6), true});
-    for (const Chronicle& one : chronicles_) {
+    for (const IncidentLog& one : incident_logs_) {
       story_.lanes[lane_of(one.self)].name = one.recording.head.member;
       if (!one.notes.empty()) origin_ = std::min(origin_, one.notes.front().at);
       detail_from_ = std::max(detail_from_, one.detail_from);
-      for (const Chronicle& other : chronicles_) {
+      for (const IncidentLog& other : incident_logs_) {
         for (const auto& [sent, read] : passages(one, other)) read_as_[sent] = *was_sent_.insert(read).first;
       }
     }
   }
 
   sim::Story write() {
-    for (const Chronicle& one : chronicles_) {
+    for (const IncidentLog& one : incident_logs_) {
       open_.clear();
       for (const Note& note : one.notes) tell(lane_of(one.self), note);
     }
-    story_.end = moment(0, end_, chronicles_.front().played.turn);
+    story_.end = moment(0, end_, incident_logs_.front().played.turn);
     story_.detail_from = base::Duration(std::max(detail_from_, origin_) - origin_);
     story_.subject.member = story_.lanes.front().name;
     number_turns();
@@ -125,7 +125,7 @@ class StoryWriter {
     const std::uint32_t other = lane_of(note.other);
     sim::StoryMessage message = one_sided(lane, other, note, note.kind == Note::Kind::sent, static_cast<sim::MessageKind>(note.code));
     const bool has_recording =
-        std::any_of(chronicles_.begin(), chronicles_.end(), [&](const Chronicle& one) { return one.self == note.other; });
+        std::any_of(incident_logs_.begin(), incident_logs_.end(), [&](const IncidentLog& one) { return one.self == note.other; });
     if (const auto read = read_as_.find(&note); read != read_as_.end()) {
       message.ended = moment(other, *read->second);
       message.ended.at = std::max(message.ended.at, message.sent.at);
@@ -164,9 +164,9 @@ class StoryWriter {
     }
   }
 
-  const std::vector<Chronicle>& chronicles_;
+  const std::vector<IncidentLog>& incident_logs_;
   const std::vector<std::uint64_t> members_;
-  const std::int64_t end_ = chronicles_.front().end;
+  const std::int64_t end_ = incident_logs_.front().end;
   std::int64_t origin_ = end_;
   std::int64_t detail_from_ = 0;
   std::map<const Note*, const Note*> read_as_;
@@ -179,11 +179,11 @@ class StoryWriter {
 
 }  // namespace
 
-void align_clocks(std::vector<Chronicle>& chronicles) {
+void align_clocks(std::vector<IncidentLog>& incident_logs) {
   // Followers do not speak to each other, so one may be reached by way of the leader.
-  std::vector<Chronicle*> aligned = {&chronicles.front()};
+  std::vector<IncidentLog*> aligned = {&incident_logs.front()};
   for (std::size_t i = 0; i < aligned.size(); ++i) {
-    for (Chronicle& other : chronicles) {
+    for (IncidentLog& other : incident_logs) {
       if (std::find(aligned.begin(), aligned.end(), &other) != aligned.end()) continue;
       const std::optional<std::int64_t> there = short_delay(*aligned[i], other);
       const std::optional<std::int64_t> back = short_delay(other, *aligned[i]);
@@ -195,16 +195,16 @@ void align_clocks(std::vector<Chronicle>& chronicles) {
       other.end -= ahead;
     }
   }
-  for (Chronicle& one : chronicles) std::erase_if(one.notes, [&](const Note& note) { return note.at > chronicles.front().end; });
+  for (IncidentLog& one : incident_logs) std::erase_if(one.notes, [&](const Note& note) { return note.at > incident_logs.front().end; });
 }
 
-std::vector<std::uint64_t> members_in(const std::vector<Chronicle>& chronicles) {
+std::vector<std::uint64_t> members_in(const std::vector<IncidentLog>& incident_logs) {
   std::vector<std::uint64_t> ids;
   const auto add = [&ids](std::uint64_t id) {
     if (std::find(ids.begin(), ids.end(), id) == ids.end()) ids.push_back(id);
   };
-  for (const Chronicle& one : chronicles) add(one.self);
-  for (const Chronicle& one : chronicles) {
+  for (const IncidentLog& one : incident_logs) add(one.self);
+  for (const IncidentLog& one : incident_logs) {
     for (const Note& note : one.notes) {
       if (note.kind == Note::Kind::sent || note.kind == Note::Kind::read || (note.kind == Note::Kind::event && note.other != 0))
         add(note.other);
@@ -213,6 +213,6 @@ std::vector<std::uint64_t> members_in(const std::vector<Chronicle>& chronicles) 
   return ids;
 }
 
-sim::Story story_of(const std::vector<Chronicle>& chronicles) { return StoryWriter(chronicles).write(); }
+sim::Story story_of(const std::vector<IncidentLog>& incident_logs) { return StoryWriter(incident_logs).write(); }
 
 }  // namespace lockstep

@@ -7,7 +7,7 @@ namespace lockstep {
 TEST_CASE("messages show how wrong the clocks are, also of a member that the first never spoke to") {
   constexpr std::int64_t kMillisecond = 1'000'000;
   const std::int64_t clocks[] = {5000 * kMillisecond, 5300 * kMillisecond, 4200 * kMillisecond};
-  std::vector<Chronicle> all(3);
+  std::vector<IncidentLog> all(3);
   std::int64_t now = 0;
   const auto send = [&](std::size_t from, std::size_t to, std::uint64_t ordinal) {
     all[from].notes.push_back({.kind = Note::Kind::sent, .index = ordinal, .other = to + 1, .turn = ordinal, .at = clocks[from] + now});

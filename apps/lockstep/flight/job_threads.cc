@@ -8,7 +8,7 @@
 namespace lockstep {
 
 void JobThreads::start(std::uint64_t strand, std::function<void()> job) {
-  auto idle = std::find_if(threads_.begin(), threads_.end(), [](const Runner& one) { return one.strand == io::tape::kLoopStrand; });
+  auto idle = std::find_if(threads_.begin(), threads_.end(), [](const Runner& one) { return one.strand == io::recording::kLoopStrand; });
   if (idle == threads_.end()) {
     idle = threads_.emplace(idle);
     io::real::start_thread("job", [this, runner = &*idle] { serve(*runner); }).detach();
@@ -42,7 +42,7 @@ void JobThreads::serve(Runner& runner) {
   }
   for (;;) {
     runner.job();
-    runner.strand = io::tape::kLoopStrand;
+    runner.strand = io::recording::kLoopStrand;
     suspend();
   }
 }

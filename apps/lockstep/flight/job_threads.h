@@ -7,12 +7,12 @@
 #include <list>
 #include <mutex>
 
-#include "io/tape/medium.h"
+#include "io/recording/medium.h"
 
 namespace lockstep {
 
 // Lives until its process ends: a tape may end in the middle of a job.
-class JobThreads final : public io::tape::JobStacks {
+class JobThreads final : public io::recording::JobStacks {
  public:
   void start(std::uint64_t strand, std::function<void()> job) override;
   bool resume(std::uint64_t strand) override;
@@ -20,7 +20,7 @@ class JobThreads final : public io::tape::JobStacks {
 
  private:
   struct Runner {
-    std::uint64_t strand = io::tape::kLoopStrand;  // of its job; the loop's while it has none
+    std::uint64_t strand = io::recording::kLoopStrand;  // of its job; the loop's while it has none
     std::function<void()> job;
     std::condition_variable has_baton;
   };

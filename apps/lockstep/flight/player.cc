@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "apps/flight/blocks.h"
+#include "apps/flight/external_inputs.h"
 #include "apps/flight/fatal_signals.h"
-#include "apps/flight/outside.h"
 #include "apps/lockstep/flight/job_threads.h"
+#include "apps/lockstep/flight/replayed_state.h"
 #include "apps/lockstep/flight/scratch_files.h"
-#include "apps/lockstep/flight/standing.h"
 #include "apps/lockstep/replay/child_text.h"
 #include "apps/lockstepd/recorded_flags.h"
 #include "core/base/mark.h"
@@ -37,7 +37,7 @@ std::string packed_json(const nlohmann::json& value) {
 
 // Does with its member what lockstepd::Daemon did. The tape may end in the middle of any call, so the player ends its process there.
 class Player final : public flight::CrashListener,
-                     private io::tape::Driver,
+                     private io::recording::Driver,
                      private io::Observer,
                      private etcd::ServerListener,
                      private io::Completion {
@@ -53,10 +53,10 @@ class Player final : public flight::CrashListener,
     base::Result<flight::Descriptor> tape = flight::open_file(recording_.path + flight::kTapeFile, O_RDONLY);
     if (!tape) return tape.error();
     tape_.emplace(std::move(*tape), recording_.tape_bytes);
-    io::tape::Playback playback(*tape_, *this, {&files_, &threads_, this, options_.onlooker});
+    io::recording::Playback playback(*tape_, *this, {&files_, &threads_, this, options_.replay_observer});
     playback_ = &playback;
     etcd::Server server(playback.world(),
-                        flight::with_taped_process(std::move(*config), playback.world().random.witness(), playback.observer()), *this,
+                        flight::with_taped_process(std::move(*config), playback.world().random.replay_hook(), playback.observer()), *this,
                         &lookups_, recording_.head.has_finder ? &lookups_ : nullptr);
     server_ = &server;
     playback.play();
@@ -76,7 +76,7 @@ class Player final : public flight::CrashListener,
  private:
   std::string turn_text() const { return "turn " + std::to_string(now_.turn); }
   void tell(sim::StoryKind what, std::string_view text = {}) {
-    if (options_.onlooker != nullptr) options_.onlooker->on_process(what, text);
+    if (options_.replay_observer != nullptr) options_.replay_observer->on_process(what, text);
   }
 
   [[noreturn]] void finish(Played::End end, const std::string& words) {
@@ -85,14 +85,14 @@ class Player final : public flight::CrashListener,
     Played played{end, words, now_.turn, now_.at.count(), standing_.text(), to_text(standing_.state()), "", ""};
     if (trap_turn_) ::_exit(played.is_faithful() ? 0 : 1);
     for (const std::string& line : last_lines_) played.last_lines += "  " + line;
-    if (options_.onlooker != nullptr) played.findings = options_.onlooker->findings();
+    if (options_.replay_observer != nullptr) played.findings = options_.replay_observer->findings();
     end_child_with(packed_json(played));
   }
 
   void on_turn(std::uint64_t turn, base::Instant now) override {
     const sim::StoryMoment next{now.since_start(), turn};
-    const bool is_enough =
-        (options_.until_turn != 0 && turn > options_.until_turn) || (options_.onlooker != nullptr && !options_.onlooker->on_turn(next));
+    const bool is_enough = (options_.until_turn != 0 && turn > options_.until_turn) ||
+                           (options_.replay_observer != nullptr && !options_.replay_observer->on_turn(next));
     if (is_enough) finish(Played::End::early, "replayed to the end of " + turn_text());
     now_ = next;
     if (turn == trap_turn_) std::raise(SIGTRAP);
@@ -131,7 +131,7 @@ class Player final : public flight::CrashListener,
 
   void on_event(const io::Event& event) override {
     standing_.on_event(event);
-    if (options_.onlooker != nullptr) options_.onlooker->on_event(event);
+    if (options_.replay_observer != nullptr) options_.replay_observer->on_event(event);
   }
   void reached(base::Mark mark) override { tell(sim::StoryKind::rare_branch, to_text(mark)); }
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
@@ -150,12 +150,12 @@ class Player final : public flight::CrashListener,
   const std::optional<std::uint64_t> trap_turn_;
   ScratchFiles files_;
   JobThreads threads_;
-  flight::TapedLookups lookups_;
-  std::optional<flight::TapeReader> tape_;
-  io::tape::Playback* playback_ = nullptr;
+  flight::RecordedLookups lookups_;
+  std::optional<flight::RecordingReader> tape_;
+  io::recording::Playback* playback_ = nullptr;
   etcd::Server* server_ = nullptr;
   sim::StoryMoment now_;
-  Standing standing_;
+  ReplayedState standing_;
   std::deque<std::string> last_lines_;
 };
 

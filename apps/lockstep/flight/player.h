@@ -5,14 +5,14 @@
 #include <string>
 
 #include "apps/flight/recording.h"
-#include "apps/lockstep/flight/onlooker.h"
+#include "apps/lockstep/flight/replay_observer.h"
 
 namespace lockstep {
 
 struct PlayOptions {
   std::uint64_t until_turn = 0;  // it ends behind this one; 0: at the end of the tape
   bool prints_log = false;
-  Onlooker* onlooker = nullptr;
+  ReplayObserver* replay_observer = nullptr;
 };
 
 struct Played {

@@ -23,18 +23,18 @@ constexpr Flag kReportFlags[] = {
 base::Result<int> report_with(const Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   if (!to) return base::fail(to.error());
-  const base::Result<std::vector<Chronicle>> chronicles = incident_named(flags);
-  if (!chronicles) return base::fail(chronicles.error());
-  const Chronicle& first = chronicles->front();
+  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
+  if (!incident_logs) return base::fail(incident_logs.error());
+  const IncidentLog& first = incident_logs->front();
   std::string about;
   std::vector<std::string> paths;
   bool are_faithful = true;
-  for (const Chronicle& one : *chronicles) {
+  for (const IncidentLog& one : *incident_logs) {
     about += one.recording.head.member + ", " + one.recording.path + ": " + one.played.words + "\n";
     paths.push_back(one.recording.path);
     are_faithful = are_faithful && one.played.is_faithful();
   }
-  const sim::Story story = story_of(*chronicles);
+  const sim::Story story = story_of(*incident_logs);
   const sim::Trace no_trace;
   sim::Outcome outcome;
   const bool has_crashed = first.played.end == Played::End::recorded && first.recording.end.kind == flight::EndKind::crashed;

@@ -9,11 +9,11 @@
 #include <string_view>
 
 #include "apps/flight/recording.h"
-#include "io/tape/medium.h"
+#include "io/recording/medium.h"
 
 namespace lockstep {
 
-class ScratchFiles final : public io::tape::FileCopies {
+class ScratchFiles final : public io::recording::FileCopies {
  public:
   base::Status restore(const flight::Recording& recording);
 

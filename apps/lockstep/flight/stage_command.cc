@@ -24,7 +24,7 @@ constexpr Flag kStageFlags[] = {
 };
 
 // Progress is not judged: the load of a daemon may be more than a simulated member has to bear.
-bool fails_like(const Chronicle& incident, const sim::Verdict& verdict) {
+bool fails_like(const IncidentLog& incident, const sim::Verdict& verdict) {
   const flight::End& end = incident.recording.end;
   const bool is_crash = verdict.kind == sim::VerdictKind::crash;
   if (end.kind != flight::EndKind::crashed || incident.played.end == Played::End::early)
@@ -33,8 +33,8 @@ bool fails_like(const Chronicle& incident, const sim::Verdict& verdict) {
   return is_crash && (end.text.starts_with("SIG") ? !says("ASSERT(") : says(end.text));
 }
 
-void print_staged(const std::vector<Chronicle>& chronicles, const Staged& staged) {
-  for (const Chronicle& one : chronicles) std::printf("%s: %s\n", one.recording.head.member.c_str(), one.played.words.c_str());
+void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& staged) {
+  for (const IncidentLog& one : incident_logs) std::printf("%s: %s\n", one.recording.head.member.c_str(), one.played.words.c_str());
   std::printf("staged: members %u, requests %zu, faults %zu\n", staged.plan.members, staged.plan.operations.size(),
               staged.plan.actions.size());
   std::string left_out;
@@ -48,12 +48,12 @@ base::Result<int> stage_with(const runs::Program& program, const Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   const base::Result<std::uint64_t> seeds = flags.has("seeds") ? positive_flag(flags, "seeds") : base::Result<std::uint64_t>(1000U);
   if (!to || !seeds) return base::fail(to ? seeds.error() : to.error());
-  const base::Result<std::vector<Chronicle>> chronicles = incident_named(flags);
-  if (!chronicles) return base::fail(chronicles.error());
-  const base::Result<etcd::ServerConfig> config = lockstepd::config_of(chronicles->front().recording.head);
+  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
+  if (!incident_logs) return base::fail(incident_logs.error());
+  const base::Result<etcd::ServerConfig> config = lockstepd::config_of(incident_logs->front().recording.head);
   if (!config) return base::fail(config.error());
-  const Staged staged = stage(*chronicles, *config);
-  print_staged(*chronicles, staged);
+  const Staged staged = stage(*incident_logs, *config);
+  print_staged(*incident_logs, staged);
   const sim::Scenario& scenario = runs::scenario_named(program, staged.plan.scenario);
   sim::Findings unused;
   if (const auto tenant = scenario.make_tenant(staged.plan, unused); !tenant) return base::fail(tenant.error());
@@ -61,7 +61,7 @@ base::Result<int> stage_with(const runs::Program& program, const Flags& flags) {
   for (std::uint64_t seed = 1; seed <= *seeds; ++seed) {
     const sim::Plan plan = varied(staged.plan, seed);
     const sim::Outcome outcome = runs::run_isolated(scenario, plan).outcome;
-    const bool is_found = fails_like(chronicles->front(), outcome.verdict);
+    const bool is_found = fails_like(incident_logs->front(), outcome.verdict);
     if (seed > 1 && !is_found) continue;
     const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, program.build}));
     if (!written) return base::fail(written.error());

@@ -26,7 +26,8 @@ void order_actions(sim::Plan& plan) {
 }
 
 // `zero` is the time at which the plan begins.
-void stage_faults(const Chronicle& one, const std::vector<std::uint64_t>& members, std::int64_t from, std::int64_t zero, sim::Plan& plan) {
+void stage_faults(const IncidentLog& one, const std::vector<std::uint64_t>& members, std::int64_t from, std::int64_t zero,
+                  sim::Plan& plan) {
   const auto number_of = [&](std::uint64_t id) {
     return static_cast<std::uint32_t>(std::find(members.begin(), members.end(), id) - members.begin());
   };
@@ -59,16 +60,16 @@ void stage_faults(const Chronicle& one, const std::vector<std::uint64_t>& member
 
 }  // namespace
 
-Staged stage(const std::vector<Chronicle>& chronicles, const etcd::ServerConfig& config) {
-  const std::int64_t end = chronicles.front().end;
+Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerConfig& config) {
+  const std::int64_t end = incident_logs.front().end;
   std::int64_t from = end;
-  for (const Chronicle& one : chronicles) {
+  for (const IncidentLog& one : incident_logs) {
     if (!one.notes.empty()) from = std::min(from, std::max(one.detail_from, one.notes.front().at));
   }
   from = std::max(from, end - kStagedTimeMax.count());
   const base::Duration begin = 5 * config.election_timeout;  // the group has a leader by then
-  StagedRequests requests = stage_requests(chronicles, from, begin);
-  const std::vector<std::uint64_t> members = members_in(chronicles);
+  StagedRequests requests = stage_requests(incident_logs, from, begin);
+  const std::vector<std::uint64_t> members = members_in(incident_logs);
 
   sim::Plan plan;
   // A follower hears only its leader.
@@ -81,7 +82,7 @@ Staged stage(const std::vector<Chronicle>& chronicles, const etcd::ServerConfig&
   plan.duration = plan.faults_until + kStagedCalm;
   plan.sizes["heartbeat_interval_ns"] = static_cast<std::uint64_t>(config.heartbeat_interval.count());
   plan.sizes["election_timeout_ns"] = static_cast<std::uint64_t>(config.election_timeout.count());
-  for (const Chronicle& one : chronicles) stage_faults(one, members, from, from - begin.count(), plan);
+  for (const IncidentLog& one : incident_logs) stage_faults(one, members, from, from - begin.count(), plan);
   order_actions(plan);
   return {std::move(plan), std::move(requests.left_out)};
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/flight/chronicle.h"
+#include "apps/lockstep/flight/incident_log.h"
 #include "core/etcd/config.h"
 #include "sim/plan/plan.h"
 
@@ -18,7 +18,7 @@ struct Staged {
 };
 
 // The last requests, with the pauses, ends of processes, lost connections and full disks of that time. Requires: the clocks are aligned.
-Staged stage(const std::vector<Chronicle>& chronicles, const etcd::ServerConfig& config);
+Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerConfig& config);
 
 // Seed 1 and every third one after it change only the timing. The next ones also have small sizes, with which a few requests do what took a
 // daemon many. The others have drawn faults on top.

@@ -222,9 +222,9 @@ class RequestStager {
 
 }  // namespace
 
-StagedRequests stage_requests(const std::vector<Chronicle>& chronicles, std::int64_t from, base::Duration begin) {
+StagedRequests stage_requests(const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin) {
   std::vector<std::pair<std::uint64_t, const Note*>> notes;
-  for (const Chronicle& one : chronicles) {
+  for (const IncidentLog& one : incident_logs) {
     for (const Note& note : one.notes) notes.emplace_back(one.self, &note);
   }
   std::stable_sort(notes.begin(), notes.end(), [](const auto& a, const auto& b) { return a.second->at < b.second->at; });

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/flight/chronicle.h"
+#include "apps/lockstep/flight/incident_log.h"
 #include "sim/plan/plan.h"
 
 namespace lockstep {
@@ -19,6 +19,6 @@ struct StagedRequests {
 
 // Those from the time `from` on, which is `begin` in the plan. Values keep their lengths only. Keys keep their order, and their names if
 // all of them are words.
-StagedRequests stage_requests(const std::vector<Chronicle>& chronicles, std::int64_t from, base::Duration begin);
+StagedRequests stage_requests(const std::vector<IncidentLog>& incident_logs, std::int64_t from, base::Duration begin);
 
 }  // namespace lockstep

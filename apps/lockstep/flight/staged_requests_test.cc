@@ -16,16 +16,16 @@ struct RecordedCalls {
     Message message;
     REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &message));
     if (kind == Note::Kind::request) ++call;
-    chronicle.notes.push_back({.kind = kind, .index = call, .path = "/service/" + method, .bytes = message.SerializeAsString()});
+    incident_log.notes.push_back({.kind = kind, .index = call, .path = "/service/" + method, .bytes = message.SerializeAsString()});
   }
   std::string lines() const {
-    const StagedRequests staged = stage_requests({chronicle}, 0, {});
+    const StagedRequests staged = stage_requests({incident_log}, 0, {});
     std::string text;
     for (const sim::Operation& one : staged.operations) text += std::to_string(one.client) + ": " + one.what + "\n";
     for (const auto& method : staged.left_out) text += "no " + method.first + "\n";
     return text;
   }
-  Chronicle chronicle;
+  IncidentLog incident_log;
   std::uint64_t call = 0;
 };
 

@@ -31,7 +31,7 @@ void interrupt(int signal) {
   std::signal(signal, SIG_DFL);
 }
 
-class UntilInterrupted final : public etcd::RestorePatience {
+class UntilInterrupted final : public etcd::RestoreTimeouts {
  public:
   UntilInterrupted() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, interrupt);

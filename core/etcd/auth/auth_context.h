@@ -16,9 +16,9 @@ struct AuthContext {
   Pool<WriteOperation> writes{};
 };
 
-class CallErrand : public Errand, private rpc::CallCancelled {
+class CallWorkerTask : public WorkerTask, private rpc::CallCancelled {
  public:
-  explicit CallErrand(rpc::UnaryCall& call) : call_(&call) { call.on_cancel(*this); }
+  explicit CallWorkerTask(rpc::UnaryCall& call) : call_(&call) { call.on_cancel(*this); }
   void finished() final { finished(call_); }
 
  private:

@@ -7,7 +7,7 @@
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/auth/auth_context.h"
-#include "core/etcd/auth/auth_question.h"
+#include "core/etcd/auth/auth_query.h"
 #include "core/etcd/auth/login.h"
 #include "core/etcd/auth/password_change.h"
 #include "core/etcd/request/typed_handler.h"
@@ -58,11 +58,11 @@ class AuthService {
 
   AuthContext auth_;
   Authenticate authenticate_;
-  AuthQuestionHandler<etcdserverpb::AuthStatusRequest, etcdserverpb::AuthStatusResponse> status_;
-  AuthQuestionHandler<etcdserverpb::AuthUserGetRequest, etcdserverpb::AuthUserGetResponse> user_get_;
-  AuthQuestionHandler<etcdserverpb::AuthUserListRequest, etcdserverpb::AuthUserListResponse> user_list_;
-  AuthQuestionHandler<etcdserverpb::AuthRoleGetRequest, etcdserverpb::AuthRoleGetResponse> role_get_;
-  AuthQuestionHandler<etcdserverpb::AuthRoleListRequest, etcdserverpb::AuthRoleListResponse> role_list_;
+  AuthQueryHandler<etcdserverpb::AuthStatusRequest, etcdserverpb::AuthStatusResponse> status_;
+  AuthQueryHandler<etcdserverpb::AuthUserGetRequest, etcdserverpb::AuthUserGetResponse> user_get_;
+  AuthQueryHandler<etcdserverpb::AuthUserListRequest, etcdserverpb::AuthUserListResponse> user_list_;
+  AuthQueryHandler<etcdserverpb::AuthRoleGetRequest, etcdserverpb::AuthRoleGetResponse> role_get_;
+  AuthQueryHandler<etcdserverpb::AuthRoleListRequest, etcdserverpb::AuthRoleListResponse> role_list_;
   WithPassword<etcdserverpb::AuthUserAddRequest> user_add_;
   WithPassword<etcdserverpb::AuthUserChangePasswordRequest> user_change_password_;
   Change<etcdserverpb::AuthEnableRequest> enable_;

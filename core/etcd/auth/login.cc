@@ -7,17 +7,17 @@
 #include "core/base/mark.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/auth/passwords.h"
-#include "core/etcd/auth/witnessed.h"
+#include "core/etcd/auth/recorded_refusal.h"
 #include "core/etcd/command.h"
 #include "io/random.h"
 
 namespace etcd {
 
 // The login waits for it, also when the call has ended.
-class Login::Check final : public CallErrand {
+class Login::Check final : public CallWorkerTask {
  public:
   Check(rpc::UnaryCall& call, Login& login, Credential who, std::string hash)
-      : CallErrand(call),
+      : CallWorkerTask(call),
         login_(login),
         tokens_(login.context_.config.auth.tokens),
         now_(login.context_.world.clock.wall_now()),
@@ -33,9 +33,9 @@ class Login::Check final : public CallErrand {
  private:
   void finished(rpc::UnaryCall* call) override {
     if (call == nullptr) return login_.finish();
-    io::Witness& witness = login_.context_.world.random.witness();
-    refused = witnessed(witness, refused);
-    token.resize(witness.number(token.size()), 'x');  // a replay has no key to sign with
+    io::ReplayHook& replay_hook = login_.context_.world.random.replay_hook();
+    refused = recorded_refusal(replay_hook, refused);
+    token.resize(replay_hook.number(token.size()), 'x');  // a replay has no key to sign with
     login_.on_checked(*call, *this);
   }
 

@@ -12,8 +12,8 @@
 #include "core/api/auth.pb.h"
 #include "core/etcd/auth/auth_context.h"
 #include "core/etcd/auth/passwords.h"
+#include "core/etcd/auth/recorded_refusal.h"
 #include "core/etcd/auth/secret.h"
-#include "core/etcd/auth/witnessed.h"
 #include "core/etcd/command.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/linearizable_read.h"
@@ -37,10 +37,10 @@ class PasswordChange final : private LinearizableRead {
   }
 
  private:
-  class Hashing final : public CallErrand {
+  class Hashing final : public CallWorkerTask {
    public:
     Hashing(rpc::UnaryCall& call, AuthContext& auth, CommandKind kind, Request request, const Secret& password, std::string salt)
-        : CallErrand(call),
+        : CallWorkerTask(call),
           auth_(auth),
           cost_(auth.context.config.auth.bcrypt_cost),
           kind_(kind),
@@ -68,7 +68,7 @@ class PasswordChange final : private LinearizableRead {
     Request request = std::exchange(request_, {});
     const Secret password = std::exchange(password_, {});
     pool_.give_back(*this);
-    std::optional<ErrorId> refused = witnessed(context_.world.random.witness(), refused_password(password.text()));
+    std::optional<ErrorId> refused = recorded_refusal(context_.world.random.replay_hook(), refused_password(password.text()));
     if (!refused) refused = context_.callers.refused_as_admin(call);
     if (refused) return call.fail(to_status(*refused));
     auto hashing = std::make_unique<Hashing>(call, auth_, kind_, std::move(request), password, draw_salt(context_, number_));

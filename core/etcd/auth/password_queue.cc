@@ -8,46 +8,46 @@ namespace etcd {
 namespace {
 
 constexpr unsigned kUsualCost = 10;
-constexpr std::size_t kErrandsMaxAtUsualCost = 64;  // three seconds of two threads on a slow machine
-constexpr std::size_t kErrandsMin = 4;
+constexpr std::size_t kTasksMaxAtUsualCost = 64;  // three seconds of two threads on a slow machine
+constexpr std::size_t kTasksMin = 4;
 
 // Each step of the cost doubles the time. A client waits for seven seconds (behaviour reference §9).
-std::size_t errands_max_at(unsigned bcrypt_cost) {
-  if (bcrypt_cost <= kUsualCost) return kErrandsMaxAtUsualCost << (kUsualCost - bcrypt_cost);
-  return std::max(kErrandsMaxAtUsualCost >> (bcrypt_cost - kUsualCost), kErrandsMin);
+std::size_t tasks_max_at(unsigned bcrypt_cost) {
+  if (bcrypt_cost <= kUsualCost) return kTasksMaxAtUsualCost << (kUsualCost - bcrypt_cost);
+  return std::max(kTasksMaxAtUsualCost >> (bcrypt_cost - kUsualCost), kTasksMin);
 }
 
 }  // namespace
 
 PasswordQueue::PasswordQueue(io::Workers& workers, unsigned bcrypt_cost)
-    : workers_(workers), errands_max_(errands_max_at(bcrypt_cost)), lanes_{{{*this, "passwords 1"}, {*this, "passwords 2"}}} {}
+    : workers_(workers), tasks_max_(tasks_max_at(bcrypt_cost)), lanes_{{{*this, "passwords 1"}, {*this, "passwords 2"}}} {}
 
-bool PasswordQueue::run(std::unique_ptr<Errand> errand) {
-  if (errand_count_ >= errands_max_) return false;
-  ++errand_count_;
+bool PasswordQueue::run(std::unique_ptr<WorkerTask> task) {
+  if (task_count_ >= tasks_max_) return false;
+  ++task_count_;
   const auto lane = std::find_if(lanes_.begin(), lanes_.end(), [](const Lane& each) { return each.is_free(); });
   if (lane == lanes_.end()) {
-    waiting_.push_back(std::move(errand));
+    waiting_.push_back(std::move(task));
   } else {
-    lane->start(std::move(errand));
+    lane->start(std::move(task));
   }
   return true;
 }
 
 // The thread gets its next errand first: the one that is told may bring further ones, and they stand behind those that wait.
-void PasswordQueue::finish(Lane& lane, std::unique_ptr<Errand> errand) {
+void PasswordQueue::finish(Lane& lane, std::unique_ptr<WorkerTask> task) {
   if (!waiting_.empty()) {
     lane.start(std::move(waiting_.front()));
     waiting_.pop_front();
   }
-  errand->finished();
-  errand.reset();
-  --errand_count_;
-  if (errand_count_ == 0 && waiting_for_end_ != nullptr) std::exchange(waiting_for_end_, nullptr)->complete({});
+  task->finished();
+  task.reset();
+  --task_count_;
+  if (task_count_ == 0 && waiting_for_end_ != nullptr) std::exchange(waiting_for_end_, nullptr)->complete({});
 }
 
-void PasswordQueue::Lane::start(std::unique_ptr<Errand> errand) {
-  errand_ = std::move(errand);
+void PasswordQueue::Lane::start(std::unique_ptr<WorkerTask> task) {
+  task_ = std::move(task);
   if (thread_ == nullptr) thread_ = queue_.workers_.open_queue(name_);
   io::Job& job = *this;
   thread_->submit(job);

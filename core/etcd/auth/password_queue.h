@@ -22,9 +22,9 @@ class PasswordQueue {
 
   // Errands begin in the order in which they come, and are freed on the loop. False: so many wait that the answer would come too late for
   // whoever asked, and nothing is done.
-  bool run(std::unique_ptr<Errand> errand);
+  bool run(std::unique_ptr<WorkerTask> task);
 
-  bool is_busy() const { return errand_count_ > 0; }
+  bool is_busy() const { return task_count_ > 0; }
   // Completes when it is busy no more. Requires: it is.
   void wait(io::Completion& done) { waiting_for_end_ = &done; }
 
@@ -33,25 +33,25 @@ class PasswordQueue {
   class Lane final : private io::Job {
    public:
     Lane(PasswordQueue& queue, std::string_view name) : queue_(queue), name_(name) {}
-    bool is_free() const { return errand_ == nullptr; }
-    void start(std::unique_ptr<Errand> errand);
+    bool is_free() const { return task_ == nullptr; }
+    void start(std::unique_ptr<WorkerTask> task);
 
    private:
-    void run() override { errand_->run(); }
-    void finished() override { queue_.finish(*this, std::move(errand_)); }
+    void run() override { task_->run(); }
+    void finished() override { queue_.finish(*this, std::move(task_)); }
 
     PasswordQueue& queue_;
     const std::string_view name_;
-    std::unique_ptr<Errand> errand_;
+    std::unique_ptr<WorkerTask> task_;
     std::unique_ptr<io::WorkQueue> thread_;
   };
 
-  void finish(Lane& lane, std::unique_ptr<Errand> errand);
+  void finish(Lane& lane, std::unique_ptr<WorkerTask> task);
 
   io::Workers& workers_;
-  const std::size_t errands_max_;
-  std::size_t errand_count_ = 0;  // that are not finished
-  std::deque<std::unique_ptr<Errand>> waiting_;
+  const std::size_t tasks_max_;
+  std::size_t task_count_ = 0;  // that are not finished
+  std::deque<std::unique_ptr<WorkerTask>> waiting_;
   std::array<Lane, 2> lanes_;
   io::Completion* waiting_for_end_ = nullptr;
 };

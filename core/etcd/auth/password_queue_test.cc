@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Writes down what becomes of it, and brings another one when it is finished.
-struct Login final : Errand {
+struct Login final : WorkerTask {
   Login(PasswordQueue& its_queue, std::string& its_story, std::string its_name, std::string its_follower = {})
       : queue(its_queue), story(its_story), name(std::move(its_name)), follower(std::move(its_follower)) {}
   ~Login() override { --alive; }
@@ -70,7 +70,7 @@ TEST_CASE("each password is looked after once, begun in the order of asking") {
 TEST_CASE("who would wait too long is told at once, the sooner the more a password costs") {
   struct Case {
     unsigned cost;
-    int errands;
+    int tasks;
   };
   for (const Case& c : {Case{8, 256}, Case{10, 64}, Case{12, 16}, Case{31, 4}}) {
     CAPTURE(c.cost);
@@ -78,10 +78,10 @@ TEST_CASE("who would wait too long is told at once, the sooner the more a passwo
     io::sim::Node& node = sim.add_node("n");
     std::string story;
     PasswordQueue queue(node.world().workers, c.cost);
-    for (int i = 0; i < c.errands; ++i) REQUIRE(queue.run(std::make_unique<Login>(queue, story, "x")));
+    for (int i = 0; i < c.tasks; ++i) REQUIRE(queue.run(std::make_unique<Login>(queue, story, "x")));
     CHECK_FALSE(queue.run(std::make_unique<Login>(queue, story, "y")));
     REQUIRE(sim.run_until([&] { return !queue.is_busy(); }, 100s));
-    CHECK_EQ(story, std::string(static_cast<std::size_t>(c.errands), 'x'));
+    CHECK_EQ(story, std::string(static_cast<std::size_t>(c.tasks), 'x'));
     CHECK(queue.run(std::make_unique<Login>(queue, story, "z")));
     REQUIRE(sim.run_until([&] { return !queue.is_busy(); }, 10s));
   }

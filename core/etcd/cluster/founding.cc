@@ -54,9 +54,9 @@ void Founding::on_timer() {
   round_.ask(kPeerLevelPath, {}, round_count_ * kFoundingRoundTimeout);
 }
 
-void Founding::on_round_over(std::vector<PeerAnswer> responses) {
+void Founding::on_round_over(std::vector<PeerResponse> responses) {
   Level lowest = context_.config.understood_level;
-  for (const PeerAnswer& response : responses) {
+  for (const PeerResponse& response : responses) {
     if (!response.answer && !response.is_unimplemented) {
       if (!member_.has_seen(response.member)) continue;
       if (round_count_ < kFoundingRoundsMax) return poll_later();

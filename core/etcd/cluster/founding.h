@@ -39,7 +39,7 @@ class Founding final : private io::Timer, private PeerRoundListener, private rep
 
  private:
   void on_timer() override;
-  void on_round_over(std::vector<PeerAnswer> responses) override;
+  void on_round_over(std::vector<PeerResponse> responses) override;
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   void cancel();

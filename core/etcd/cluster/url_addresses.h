@@ -57,7 +57,7 @@ class AddressSearch final : private io::Timer {
   void start(const PeerUrls& urls);
 
  private:
-  struct Question final : HostAnswer {
+  struct Question final : ResolvedHost {
     Question(AddressSearch& of, std::string name) : search(of), host(std::move(name)) {}
     void on_addresses(std::vector<std::string> addresses) override { search.on_answer(*this, std::move(addresses)); }
 

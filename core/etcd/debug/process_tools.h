@@ -1,5 +1,5 @@
-// core/etcd/debug/process_tools.h: what the process that runs a member tells of itself, and lets others change (log_level_page.h, vars_page.h,
-// profile_page.h). Of the real world alone: a simulated member has none.
+// core/etcd/debug/process_tools.h: what the process that runs a member tells of itself, and lets others change (log_level_endpoint.h, vars_endpoint.h,
+// profile_endpoint.h). Of the real world alone: a simulated member has none.
 #pragma once
 
 #include <cstdint>

@@ -48,7 +48,7 @@ void PeerRound::on_peer_answer(peer::PeerQuestion& question, std::optional<std::
 }
 
 void PeerRound::on_end_of_turn() {
-  std::vector<PeerAnswer> answers;
+  std::vector<PeerResponse> answers;
   answers.reserve(asked_.size());
   for (Asked& one : asked_) {
     const bool is_unimplemented = one.question != nullptr && one.question->last_status().code == rpc::StatusCode::unimplemented;

@@ -15,7 +15,7 @@
 
 namespace etcd {
 
-struct PeerAnswer {
+struct PeerResponse {
   base::MemberId member;
   std::optional<std::string> answer;  // nothing: it was silent, refused, or does not know the question
   bool is_unimplemented = false;      // the last of these
@@ -24,7 +24,7 @@ struct PeerAnswer {
 class PeerRoundListener {
  public:
   // One for each other member, by id. On a turn of its own; may ask the next question.
-  virtual void on_round_over(std::vector<PeerAnswer> answers) = 0;
+  virtual void on_round_over(std::vector<PeerResponse> answers) = 0;
 
  protected:
   ~PeerRoundListener() = default;

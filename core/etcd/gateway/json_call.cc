@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
-#include "core/etcd/gateway/gateway_answer.h"
+#include "core/etcd/gateway/gateway_response.h"
 #include "core/rpc/timeout.h"
 
 namespace etcd {

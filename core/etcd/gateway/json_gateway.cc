@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/etcd/gateway/gateway_answer.h"
+#include "core/etcd/gateway/gateway_response.h"
 
 namespace etcd {
 namespace {

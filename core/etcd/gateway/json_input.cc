@@ -23,7 +23,7 @@ std::size_t end_offset(std::string_view value, std::string_view text) {
 
 // --- the worker -------------------------------------------------------------------------------------
 
-class LargeJsonQueue::Job final : public Errand {
+class LargeJsonQueue::Job final : public WorkerTask {
  public:
   Job(LargeJsonQueue& queue, const google::protobuf::Descriptor& type, JsonInput::Text text)
       : queue_(&queue), type_(type), text_(std::move(text)) {}

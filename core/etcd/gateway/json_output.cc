@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
-#include "core/etcd/gateway/gateway_answer.h"
+#include "core/etcd/gateway/gateway_response.h"
 #include "core/etcd/gateway/json.h"
 #include "io/slice.h"
 

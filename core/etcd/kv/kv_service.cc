@@ -75,9 +75,9 @@ void KvService::Txn::read(rpc::UnaryCall& call, etcdserverpb::TxnRequest& reques
 
 // Each that waits has its bytes in memory, and takes half a second at worst.
 bool KvService::Txn::take_large(rpc::UnaryCall& call, std::string_view bytes) {
-  const Bounds& bounds = context_.config.tuning.bounds;
-  if (!TxnDecoder::is_large(bytes, bounds.large_txn_fields)) return false;
-  if (context_.machine.off_loop().errand_count() >= bounds.large_txns_waiting) {
+  const Limits& limits = context_.config.tuning.limits;
+  if (!TxnDecoder::is_large(bytes, limits.large_txn_fields)) return false;
+  if (context_.machine.off_loop().task_count() >= limits.large_txns_waiting) {
     context_.world.observer.reached(base::Mark::txn_refused_as_many_wait);
     call.fail(to_status(ErrorId::request_too_many_requests));
     return true;

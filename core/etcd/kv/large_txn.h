@@ -32,7 +32,7 @@ class LargeTxnListener {
   ~LargeTxnListener() = default;
 };
 
-class LargeTxn final : public Errand, private rpc::CallCancelled {
+class LargeTxn final : public WorkerTask, private rpc::CallCancelled {
  public:
   // The listener outlives the call. `bytes` are the client's.
   LargeTxn(rpc::UnaryCall& call, std::string_view bytes, std::uint64_t txn_ops_max, LargeTxnListener& listener)

@@ -88,7 +88,7 @@ void KeepAliveOperation::on_message(std::string_view message) {
     return finish(to_status(ErrorId::unmarshal_failed));
   }
   waiting_.push_back(request.id());
-  if (waiting_.size() > bounds().renewals_waiting_max && !std::exchange(is_paused_, true)) {
+  if (waiting_.size() > limits().renewals_waiting_max && !std::exchange(is_paused_, true)) {
     reached(base::Mark::renewals_not_received);
     call_->pause_receiving(true);
   }
@@ -126,17 +126,17 @@ bool KeepAliveOperation::answer_first() {
 
 bool KeepAliveOperation::ask_next() {
   if (waiting_.empty()) return false;
-  if (asked_.size() >= bounds().renewals_asked_max) {
+  if (asked_.size() >= limits().renewals_asked_max) {
     reached(base::Mark::renewals_put_off);
     return false;
   }
-  if (call_->queued_bytes() >= bounds().renewals_untaken_bytes) {
+  if (call_->queued_bytes() >= limits().renewals_untaken_bytes) {
     reached(base::Mark::renewals_untaken);
     return false;
   }
   const std::int64_t id = waiting_.front();
   waiting_.pop_front();
-  if (waiting_.size() < bounds().renewals_waiting_max && std::exchange(is_paused_, false)) call_->pause_receiving(false);
+  if (waiting_.size() < limits().renewals_waiting_max && std::exchange(is_paused_, false)) call_->pause_receiving(false);
   KeptLease& lease = leases_.take(context_);
   asked_.push_back(&lease);
   lease.start(*this, id);

@@ -62,7 +62,7 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
   void on_cancelled() override;
   void on_no_leader() override { finish(to_status(ErrorId::no_leader)); }
 
-  const Bounds& bounds() const { return context_.context.config.tuning.bounds; }
+  const Limits& limits() const { return context_.context.config.tuning.limits; }
   void reached(base::Mark mark) { context_.context.world.observer.reached(mark); }
   void run();
   bool answer_first();  // false: there is none, or it is not known yet

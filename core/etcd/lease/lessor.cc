@@ -30,7 +30,7 @@ Lessor::Lessor(const io::World& world, const ServerConfig& config, replica::Repl
       replica_(replica),
       machine_(machine),
       timeouts_(timeouts),
-      bounds_(config.tuning.bounds),
+      limits_(config.tuning.limits),
       ttl_min_(config.lease_ttl_min()),
       remains_(world.loop) {
   AppliedLeaseListener& listener = *this;
@@ -71,9 +71,9 @@ void Lessor::promote(base::Term term) {
   demote();
   term_ = term;
   counts_from_ = world_.clock.now() + config_.election_timeout;
-  if (machine_.leases().all().size() >= bounds_.lease_pile_up) {
+  if (machine_.leases().all().size() >= limits_.lease_pile_up) {
     world_.observer.reached(base::Mark::lease_ends_spread);
-    spread_.emplace(bounds_.lease_expiries_per_second);
+    spread_.emplace(limits_.lease_expiries_per_second);
   }
   queue_from_ = kFirstLeaseId;
   go_on();
@@ -294,7 +294,7 @@ void Lessor::on_timer() {
   if (timings_.empty()) return;
   world_.clock.arm(*this, world_.clock.now() + kScanInterval);
   find_expired();
-  checkpoints_left_ = bounds_.lease_checkpoints_per_scan;
+  checkpoints_left_ = limits_.lease_checkpoints_per_scan;
   if (!expired_.empty() || is_checkpoint_due()) want_round();  // and on from there
   check_invariants();
 }
@@ -308,9 +308,9 @@ void Lessor::check_invariants() const {
 
 // Each is looked at again when a request would have timed out: what was not revoked by then is tried again.
 void Lessor::find_expired() {
-  const std::uint64_t per_scan = bounds_.lease_revokes_per_scan;
+  const std::uint64_t per_scan = limits_.lease_revokes_per_scan;
   // What so many scans find may wait to be revoked as there may be revocations under way.
-  if (expired_.size() + per_scan > bounds_.lease_revokes_under_way * per_scan) return world_.observer.reached(base::Mark::lease_ends_piled_up);
+  if (expired_.size() + per_scan > limits_.lease_revokes_under_way * per_scan) return world_.observer.reached(base::Mark::lease_ends_piled_up);
   const base::Instant now = world_.clock.now();
   for (std::uint64_t count = 0; !looks_.empty() && looks_.begin()->first <= now; ++count) {
     if (count == per_scan) return world_.observer.reached(base::Mark::lease_ends_put_off);
@@ -326,7 +326,7 @@ void Lessor::find_expired() {
 void Lessor::revoke_expired() {
   if (expired_.empty() || !is_primary() || !leads()) return;
   const auto is_revoke = [](const Command* command) { return command->kind == Command::Kind::revoke; };
-  auto free = bounds_.lease_revokes_under_way - static_cast<std::uint64_t>(std::count_if(under_way_.begin(), under_way_.end(), is_revoke));
+  auto free = limits_.lease_revokes_under_way - static_cast<std::uint64_t>(std::count_if(under_way_.begin(), under_way_.end(), is_revoke));
   while (free > 0 && !expired_.empty()) {
     const LeaseId id = expired_.front();
     const std::optional<base::Instant> at = expires_at(id);

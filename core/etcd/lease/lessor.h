@@ -180,7 +180,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   replica::Replica& replica_;
   StateMachine& machine_;
   RequestTimeouts& timeouts_;
-  const Bounds& bounds_;
+  const Limits& limits_;
   const std::int64_t ttl_min_;
   bool is_stopped_ = false;
 

@@ -170,7 +170,7 @@ rpc::StreamReceiver* ElectionService::Observe::open(rpc::StreamCall& call) {
     call.finish(to_status(*refused));
     return nullptr;
   }
-  ObserveOperation& operation = operations_.take(context_.world, services_, operations_, context_.config.tuning.bounds);
+  ObserveOperation& operation = operations_.take(context_.world, services_, operations_, context_.config.tuning.limits);
   operation.start(call);
   return &operation;
 }

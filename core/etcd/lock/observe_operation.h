@@ -10,7 +10,7 @@
 
 #include "core/api/election.pb.h"
 #include "core/api/header.pb.h"
-#include "core/etcd/bounds.h"
+#include "core/etcd/limits.h"
 #include "core/etcd/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "io/world.h"
@@ -19,8 +19,8 @@ namespace etcd {
 
 class ObserveOperation final : public rpc::StreamReceiver, private LocalCallListener, private LocalStreamListener {
  public:
-  ObserveOperation(const io::World& world, const LocalServices& services, Pool<ObserveOperation>& pool, const Bounds& bounds = {})
-      : observer_(world.observer), untaken_bytes_max_(bounds.observer_untaken_bytes),
+  ObserveOperation(const io::World& world, const LocalServices& services, Pool<ObserveOperation>& pool, const Limits& limits = {})
+      : observer_(world.observer), untaken_bytes_max_(limits.observer_untaken_bytes),
         services_(services), pool_(pool), call_(world, *this), stream_(world, *this) {}
   void start(rpc::StreamCall& call);
 

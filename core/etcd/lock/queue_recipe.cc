@@ -100,7 +100,7 @@ void QueueRecipe::on_local_answer(const rpc::Status& status, std::string_view me
     case Stage::granting: return on_granted(message);
     case Stage::putting: return on_put(message);
     case Stage::proclaiming: return on_proclaimed(message);
-    case Stage::looking: return on_looked(message);
+    case Stage::looking: return on_sampled(message);
     case Stage::reading: return on_read(message);
     case Stage::idle:
     case Stage::watching:
@@ -142,7 +142,7 @@ void QueueRecipe::on_put(std::string_view message) {
     const auto& own = response.responses(0).response_range();
     if (own.kvs_size() != 1) return give_up(broken_answer());
     created_ = own.kvs(0).create_revision();
-    if (kind_ == Kind::election && witness_.verdict(own.kvs(0).value() != value_)) {
+    if (kind_ == Kind::election && replay_hook_.verdict(own.kvs(0).value() != value_)) {
       return ask(Stage::proclaiming, services_.txn, proclamation(key_, created_, value_, lease_));
     }
   }
@@ -173,7 +173,7 @@ void QueueRecipe::look() {
   ask(Stage::looking, services_.range, request);
 }
 
-void QueueRecipe::on_looked(std::string_view message) {
+void QueueRecipe::on_sampled(std::string_view message) {
   etcdserverpb::RangeResponse response;
   if (!parse(response, message)) return give_up(broken_answer());
   if (response.kvs_size() == 0) return on_nobody_before();

@@ -56,7 +56,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
   enum class Kind : std::uint8_t { lock, election };
 
   QueueRecipe(const io::World& world, const LocalServices& services, Kind kind, QueueRecipeListener& listener)
-      : witness_(world.random.witness()), services_(services), kind_(kind), listener_(listener), call_(world, *this), stream_(world, *this) {}
+      : replay_hook_(world.random.replay_hook()), services_(services), kind_(kind), listener_(listener), call_(world, *this), stream_(world, *this) {}
 
   // `caller` outlives this. Once.
   void start(const rpc::CallContext& caller, std::string_view name, std::int64_t lease, std::string_view value);
@@ -80,7 +80,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
   void on_put(std::string_view message);
   void on_proclaimed(std::string_view message);
   void look();
-  void on_looked(std::string_view message);
+  void on_sampled(std::string_view message);
   void watch(const std::string& key, std::int64_t from);
   void on_nobody_before();
   void on_read(std::string_view message);
@@ -93,7 +93,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
     call_.ask(*caller_, handler, request.SerializeAsString());
   }
 
-  io::Witness& witness_;
+  io::ReplayHook& replay_hook_;
   const LocalServices& services_;
   const Kind kind_;
   QueueRecipeListener& listener_;

@@ -6,7 +6,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/forwarding/paths.h"
-#include "core/etcd/maintenance/hash_judge.h"
+#include "core/etcd/maintenance/hash_comparison.h"
 
 namespace etcd {
 
@@ -33,7 +33,7 @@ void CompactionCheck::ask_next() {
   ask(kPeerHashPath, request.SerializeAsString());
 }
 
-void CompactionCheck::on_answers(const std::vector<PeerAnswer>& answers) {
+void CompactionCheck::on_answers(const std::vector<PeerResponse>& answers) {
   const mvcc::KvHash own = to_check_.back();
   to_check_.pop_back();
   const std::vector<PeerHash> others = read_hashes(answers);

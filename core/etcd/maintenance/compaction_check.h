@@ -18,7 +18,7 @@ class CompactionCheck final : public LeaderCheck {
 
  private:
   void begin_check() override;
-  void on_answers(const std::vector<PeerAnswer>& answers) override;
+  void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override { to_check_.clear(); }
   void ask_next();
 

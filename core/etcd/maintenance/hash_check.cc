@@ -48,7 +48,7 @@ void HashCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
                               {{"number-of-peers-checked", static_cast<std::int64_t>(others_.size())}});
 }
 
-void HashCheck::on_answers(const std::vector<PeerAnswer>& answers) {
+void HashCheck::on_answers(const std::vector<PeerResponse>& answers) {
   others_ = read_hashes(answers);
   read_index_.begin_waiting();
 }

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/etcd/maintenance/hash_judge.h"
+#include "core/etcd/maintenance/hash_comparison.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/etcd/maintenance/leader_check.h"
 #include "core/etcd/request/linearizable_read.h"
@@ -32,7 +32,7 @@ class HashCheck final : public LeaderCheck, private HashRunListener {
   };
 
   void begin_check() override;
-  void on_answers(const std::vector<PeerAnswer>& answers) override;
+  void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override;
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
 

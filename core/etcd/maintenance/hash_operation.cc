@@ -18,7 +18,7 @@ constexpr std::uint32_t kCompactRevision = 3;
 constexpr std::uint32_t kHashRevision = 4;
 }  // namespace
 
-void HashOperation::start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashAskedBy asked_by) {
+void HashOperation::start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashRequester asked_by) {
   ASSERT(call_ == nullptr);
   call_ = &call;
   asked_by_ = asked_by;
@@ -33,7 +33,7 @@ void HashOperation::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   mvcc::wire::append_int64(response, kHash, hash->hash);
   mvcc::wire::append_int64(response, kCompactRevision, compact_revision_of(*hash));
   mvcc::wire::append_int64(response, kHashRevision, hash->revision);
-  const bool is_sealed = asked_by_ == HashAskedBy::member;
+  const bool is_sealed = asked_by_ == HashRequester::member;
   finish().respond(is_sealed ? peer::seal(response, kPeerHashPath) : response);
 }
 

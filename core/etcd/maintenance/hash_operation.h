@@ -12,7 +12,7 @@
 
 namespace etcd {
 
-enum class HashAskedBy : std::uint8_t {
+enum class HashRequester : std::uint8_t {
   client,
   member,  // the answer is sealed (core/peer/sealed.h)
 };
@@ -23,7 +23,7 @@ class HashOperation final : private HashRunListener, private rpc::CallCancelled 
       : context_(context), pool_(pool), run_(context, slices, *this) {}
 
   // Answers the call on a later turn, and returns to the pool.
-  void start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashAskedBy asked_by = HashAskedBy::client);
+  void start(rpc::UnaryCall& call, const etcdserverpb::HashKVRequest& request, HashRequester asked_by = HashRequester::client);
 
  private:
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
@@ -34,7 +34,7 @@ class HashOperation final : private HashRunListener, private rpc::CallCancelled 
   Pool<HashOperation>& pool_;
   HashRun run_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
-  HashAskedBy asked_by_ = HashAskedBy::client;
+  HashRequester asked_by_ = HashRequester::client;
 };
 
 }  // namespace etcd

@@ -5,7 +5,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/forwarding/paths.h"
 #include "core/etcd/group.h"
-#include "core/etcd/maintenance/hash_judge.h"
+#include "core/etcd/maintenance/hash_comparison.h"
 
 namespace etcd {
 
@@ -29,7 +29,7 @@ void InitialCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   round_.ask(kPeerHashPath, request.SerializeAsString(), context_.config.request_timeout());
 }
 
-void InitialCheck::on_round_over(std::vector<PeerAnswer> answers) {
+void InitialCheck::on_round_over(std::vector<PeerResponse> answers) {
   const std::string self = to_text(context_.replica.identity().member);
   bool differs = false;
   for (const PeerHash& other : read_hashes(answers)) {

@@ -36,7 +36,7 @@ class InitialCheck final : private HashRunListener, private PeerRoundListener {
 
  private:
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
-  void on_round_over(std::vector<PeerAnswer> answers) override;
+  void on_round_over(std::vector<PeerResponse> answers) override;
 
   ServiceContext& context_;
   InitialCheckListener& listener_;

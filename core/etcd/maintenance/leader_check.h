@@ -28,7 +28,7 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io
 
   // A check; over() ends it. Not called again before that.
   virtual void begin_check() = 0;
-  virtual void on_answers(const std::vector<PeerAnswer>& answers) = 0;  // to ask()
+  virtual void on_answers(const std::vector<PeerResponse>& answers) = 0;  // to ask()
   // This member leads no more, or the group is another one. Whatever is under way ends without a word. May come when nothing is.
   virtual void break_off() = 0;
 
@@ -41,7 +41,7 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io
   CorruptAlarm alarm_{context_};
 
  private:
-  void on_round_over(std::vector<PeerAnswer> answers) final { on_answers(answers); }
+  void on_round_over(std::vector<PeerResponse> answers) final { on_answers(answers); }
   void on_timer() final;
   void pause();
 

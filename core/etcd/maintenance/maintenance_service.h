@@ -69,14 +69,14 @@ class MaintenanceService {
 
   class Hash final : public TypedHandler<etcdserverpb::HashRequest> {
    public:
-    Hash(ServiceContext& context, ReadingRoom& room) : TypedHandler(context), room_(room) {}
+    Hash(ServiceContext& context, StoreReaderPool& room) : TypedHandler(context), room_(room) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashRequest& /*request*/) override {
       operations_.take(context_, room_, operations_).start(call);
     }
     For who_may_call(const etcdserverpb::HashRequest& /*request*/) const override { return For::admins; }
-    ReadingRoom& room_;
+    StoreReaderPool& room_;
     Pool<StoreHashOperation> operations_;
   };
 
@@ -115,7 +115,7 @@ class MaintenanceService {
   };
 
   SliceQueue slices_;
-  ReadingRoom room_;
+  StoreReaderPool room_;
   Alarm alarm_;
   Status status_;
   Defragment defragment_;

@@ -142,7 +142,7 @@ void SnapshotOperation::on_timer() {
   const std::size_t untaken = call_->queued_bytes();
   if (untaken < untaken_ || untaken == 0) waits_since_ = now;  // none: the member has no memory for more at the moment
   untaken_ = untaken;
-  const std::chrono::seconds patience(context_.config.tuning.bounds.backup_untaken_seconds);
+  const std::chrono::seconds patience(context_.config.tuning.limits.backup_untaken_seconds);
   if (now - waits_since_ < patience) return context_.world.clock.arm(*this, now + kLookInterval);
   context_.world.observer.reached(base::Mark::backup_untaken);
   on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: the snapshot was given up: its client has taken nothing for a minute"});

@@ -21,7 +21,7 @@ namespace etcd {
 
 class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced, private io::Timer {
  public:
-  SnapshotOperation(ServiceContext& context, ReadingRoom& room, SliceQueue& slices, Pool<SnapshotOperation>& pool)
+  SnapshotOperation(ServiceContext& context, StoreReaderPool& room, SliceQueue& slices, Pool<SnapshotOperation>& pool)
       : StoreReading(context, room), ReadIndexWait(context), slices_(slices), pool_(pool) {}
   ~SnapshotOperation() { context_.world.clock.disarm(*this); }
 
@@ -73,13 +73,13 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
 
 class SnapshotHandler final : public rpc::StreamHandler {
  public:
-  SnapshotHandler(ServiceContext& context, ReadingRoom& room, SliceQueue& slices) : context_(context), room_(room), slices_(slices) {}
+  SnapshotHandler(ServiceContext& context, StoreReaderPool& room, SliceQueue& slices) : context_(context), room_(room), slices_(slices) {}
 
  private:
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
 
   ServiceContext& context_;
-  ReadingRoom& room_;
+  StoreReaderPool& room_;
   SliceQueue& slices_;
   Pool<SnapshotOperation> operations_;
 };

@@ -183,11 +183,11 @@ TEST_CASE("so many snapshots at once, and the next one is told to come back") {
   test.start();
   fill_keys(test, 100, 20'000);
   std::vector<std::unique_ptr<Saving>> all;
-  for (unsigned i = 0; i <= ReadingRoom::kReadersMax; ++i) {
+  for (unsigned i = 0; i <= StoreReaderPool::kReadersMax; ++i) {
     all.push_back(std::make_unique<Saving>());
     all.back()->begin(test);
   }
-  for (unsigned i = 0; i < ReadingRoom::kReadersMax; ++i) {
+  for (unsigned i = 0; i < StoreReaderPool::kReadersMax; ++i) {
     CHECK(all[i]->end(test).code == rpc::StatusCode::ok);
     CHECK(all[i]->file == all[0]->file);
   }

@@ -22,7 +22,7 @@ std::unique_ptr<BackgroundTask> make_state_check(ServiceContext& context) { retu
 
 std::string state_marks_message(const StateMachine& machine) {
   const Header header = machine.header();
-  lockstep::records::StateMarks message;
+  lockstep::records::StateHashes message;
   message.set_cluster_id(header.cluster.value());
   message.set_member_id(header.member.value());
   for (const auto& [index, state] : machine.state_marks().all()) {
@@ -41,13 +41,13 @@ void StateCheck::begin_check() {
   ask(kPeerStatePath, {});
 }
 
-void StateCheck::on_answers(const std::vector<PeerAnswer>& answers) {
+void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   over();
   const base::MemberId self = context_.replica.identity().member;
   MemberStates states;
   states[self] = context_.machine.state_marks().all();
-  for (const PeerAnswer& one : answers) {
-    lockstep::records::StateMarks message;
+  for (const PeerResponse& one : answers) {
+    lockstep::records::StateHashes message;
     if (!one.answer || !parse(message, *one.answer)) continue;
     // Somebody else may listen there by now.
     if (message.cluster_id() != context_.replica.identity().cluster.value() || message.member_id() != one.member.value()) continue;
@@ -60,7 +60,7 @@ void StateCheck::on_answers(const std::vector<PeerAnswer>& answers) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
   const std::optional<StateDifference> difference =
-      witnessed(context_.world.random.witness(), find_difference(states, group_size(), known));
+      recorded_refusal(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;

@@ -23,7 +23,7 @@ class StateCheck final : public LeaderCheck {
 
  private:
   void begin_check() override;
-  void on_answers(const std::vector<PeerAnswer>& answers) override;
+  void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override { undecided_count_ = 0; }
 
   int undecided_count_ = 0;  // checks in a row that saw a difference, and not who is wrong

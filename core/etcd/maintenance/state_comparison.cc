@@ -52,13 +52,13 @@ std::optional<StateDifference> find_difference(const MemberStates& states, std::
   return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size));
 }
 
-std::optional<StateDifference> witnessed(io::Witness& witness, std::optional<StateDifference> found) {
-  if (!witness.verdict(found.has_value())) return std::nullopt;
+std::optional<StateDifference> recorded_refusal(io::ReplayHook& replay_hook, std::optional<StateDifference> found) {
+  if (!replay_hook.verdict(found.has_value())) return std::nullopt;
   if (!found) found.emplace();
-  found->index = base::LogIndex(witness.number(found->index.value()));
-  found->member = base::MemberId(witness.number(found->member.value()));
-  found->is_certain = witness.verdict(found->is_certain);
-  found->states = witness.text(std::move(found->states));
+  found->index = base::LogIndex(replay_hook.number(found->index.value()));
+  found->member = base::MemberId(replay_hook.number(found->member.value()));
+  found->is_certain = replay_hook.verdict(found->is_certain);
+  found->states = replay_hook.text(std::move(found->states));
   return found;
 }
 

@@ -9,7 +9,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
-#include "io/witness.h"
+#include "io/replay_hook.h"
 
 namespace etcd {
 
@@ -27,6 +27,6 @@ struct StateDifference {
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known);
 
 // A replay with fillers has another state than the members that it hears of, so it goes by what the recorded member found.
-std::optional<StateDifference> witnessed(io::Witness& witness, std::optional<StateDifference> found);
+std::optional<StateDifference> recorded_refusal(io::ReplayHook& replay_hook, std::optional<StateDifference> found);
 
 }  // namespace etcd

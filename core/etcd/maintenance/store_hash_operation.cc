@@ -39,7 +39,7 @@ void StoreHashOperation::on_worked() {
   if (has_more_) return work_on();
   std::string response;
   append_header(response, context_.machine.header());
-  mvcc::wire::append_int64(response, kStoreHash, static_cast<std::int64_t>(context_.world.random.witness().number(hash_.value())));
+  mvcc::wire::append_int64(response, kStoreHash, static_cast<std::int64_t>(context_.world.random.replay_hook().number(hash_.value())));
   context_.world.observer.measures().add(io::Timed::hash, context_.world.clock.moment() - began_at_);
   std::exchange(call_, nullptr)->respond(response);
   end_reading();

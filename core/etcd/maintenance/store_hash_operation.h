@@ -16,7 +16,7 @@ namespace etcd {
 
 class StoreHashOperation final : private StoreReading, private rpc::CallCancelled {
  public:
-  StoreHashOperation(ServiceContext& context, ReadingRoom& room, Pool<StoreHashOperation>& pool)
+  StoreHashOperation(ServiceContext& context, StoreReaderPool& room, Pool<StoreHashOperation>& pool)
       : StoreReading(context, room), pool_(pool) {}
 
   // Answers the call, now or later, and returns to the pool.

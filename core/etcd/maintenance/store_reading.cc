@@ -16,7 +16,7 @@ StoreReading::~StoreReading() { room_.memory.change(io::MemoryUse::building, cou
 void StoreReading::begin_reading(unsigned times) {
   ASSERT(stage_ == Stage::idle);
   times_ = times;
-  if (room_.readers == ReadingRoom::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
+  if (room_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
   ++room_.readers;
   stage_ = Stage::waiting;
   room_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);

@@ -16,7 +16,7 @@
 namespace etcd {
 
 // What all readings of a member share.
-struct ReadingRoom {
+struct StoreReaderPool {
   static constexpr unsigned kReadersMax = 4;  // each holds back old data in the store, and some memory
   io::MemoryLedger& memory;
   unsigned readers = 0;
@@ -24,7 +24,7 @@ struct ReadingRoom {
 
 class StoreReading : private CommitWait, private sqlite::RowWork {
  protected:
-  StoreReading(ServiceContext& context, ReadingRoom& room) : context_(context), room_(room) {}
+  StoreReading(ServiceContext& context, StoreReaderPool& room) : context_(context), room_(room) {}
   ~StoreReading();
 
   // All rows will be read `times`. on_moment() or on_unreadable() follows, now or later. Requires: it is idle.
@@ -59,7 +59,7 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
   void refuse(const base::Error& error);
   void release();
 
-  ReadingRoom& room_;
+  StoreReaderPool& room_;
   Stage stage_ = Stage::idle;
   unsigned times_ = 1;
   std::unique_ptr<sqlite::RowSnapshot> rows_;

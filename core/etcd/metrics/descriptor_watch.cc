@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/etcd/metrics/process_look.h"
+#include "core/etcd/metrics/process_sample.h"
 #include "core/etcd/request/background_task.h"
 #include "core/etcd/request/service_context.h"
 #include "io/clock.h"
@@ -17,7 +17,7 @@ namespace {
 constexpr base::Duration kDescriptorLookInterval = std::chrono::minutes(1);
 constexpr base::Duration kDescriptorWarningInterval = std::chrono::minutes(10);  // as etcd says it, for as long as it is so
 
-class DescriptorWatch final : public BackgroundTask, private ProcessLookListener, private io::Timer {
+class DescriptorWatch final : public BackgroundTask, private ProcessSampleListener, private io::Timer {
  public:
   explicit DescriptorWatch(ServiceContext& context) : context_(context) {}
   ~DescriptorWatch() override { stop(); }
@@ -32,13 +32,13 @@ class DescriptorWatch final : public BackgroundTask, private ProcessLookListener
 
  private:
   void on_timer() override {
-    ProcessLookListener& listener = *this;
-    auto look = std::make_unique<ProcessLook>(context_.config.process, listener);
+    ProcessSampleListener& listener = *this;
+    auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
     look_ = look.get();
     context_.machine.off_loop().run(std::move(look));
   }
 
-  void on_looked(const ProcessFigures& figures) override {
+  void on_sampled(const ProcessStats& figures) override {
     look_ = nullptr;
     const base::Instant now = context_.world.clock.now();
     context_.world.clock.arm(*this, now + kDescriptorLookInterval);
@@ -52,7 +52,7 @@ class DescriptorWatch final : public BackgroundTask, private ProcessLookListener
   }
 
   ServiceContext& context_;
-  ProcessLook* look_ = nullptr;           // under way
+  ProcessSample* look_ = nullptr;         // under way
   std::optional<base::Instant> told_at_;  // since it was otherwise
 };
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/etcd/metrics/metrics_text.h"
-#include "core/etcd/metrics/process_figures.h"
+#include "core/etcd/metrics/process_stats.h"
 #include "core/etcd/request/service_context.h"
 #include "core/rpc/server.h"
 
@@ -16,12 +16,12 @@ void add_store_families(MetricsText& text, const ServiceContext& context);      
 void add_watch_families(MetricsText& text, const ServiceContext& context);                            // watchers and leases
 void add_peer_families(MetricsText& text, const ServiceContext& context);                             // etcd_network_, of the other members
 void add_call_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server);  // grpc_server_, and bytes of clients
-void add_process_families(MetricsText& text, const ProcessFigures& process);                          // process_, os_, and the disk
+void add_process_families(MetricsText& text, const ProcessStats& process);                            // process_, os_, and the disk
 void add_absent_families(MetricsText& text, const ServiceContext& context);                           // of what a member of ours has not
 void add_own_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server);   // lockstep_
 
 // All of these.
 MetricsText all_families(const ServiceContext& context, const rpc::Server& server,
-                         const ProcessFigures* process);  // null: nobody has looked
+                         const ProcessStats* process);  // null: nobody has looked
 
 }  // namespace etcd

@@ -11,7 +11,7 @@
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/metrics/metrics_text.h"
-#include "core/etcd/metrics/process_figures.h"
+#include "core/etcd/metrics/process_stats.h"
 #include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 #include "io/sim/test_programs.h"
@@ -82,13 +82,13 @@ std::string page_at(TestServer& server, std::string_view path) {
 // With this beginning there is a sample.
 bool has_sample(const std::string& page, std::string_view sample) { return page.find("\n" + std::string(sample)) != std::string::npos; }
 
-class FewDescriptors final : public ProcessWatch {
+class FewDescriptors final : public ProcessMonitor {
  public:
   explicit FewDescriptors(io::sim::Node& node) : node_(node) {}
-  ProcessFigures look() override {
+  ProcessStats look() override {
     ++looks;
     is_off_loop = is_off_loop && node_.host().is_in_job();
-    ProcessFigures figures;
+    ProcessStats figures;
     figures.descriptors = used;
     figures.descriptors_max = 100;
     return figures;

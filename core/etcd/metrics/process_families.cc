@@ -56,7 +56,7 @@ constexpr Absent kOfProxy[] = {
 
 }  // namespace
 
-void add_process_families(MetricsText& text, const ProcessFigures& process) {
+void add_process_families(MetricsText& text, const ProcessStats& process) {
   text.add(Kind::counter, "process_cpu_seconds_total", "CPU time of the process.", process.cpu_seconds);
   text.gauge("process_open_fds", "Descriptors in use.", process.descriptors);
   text.gauge("process_max_fds", "Descriptors that there may be.", process.descriptors_max);

@@ -37,8 +37,8 @@ Callers::Callers(const io::World& world, const ServerConfig& config, StateMachin
     : world_(world),
       config_(config.auth),
       machine_(machine),
-      tokens_(world, config.auth.token_ttl, config.tuning.bounds.tokens_per_scan),
-      held_bytes_max_(config.tuning.bounds.held_call_bytes) {
+      tokens_(world, config.auth.token_ttl, config.tuning.limits.tokens_per_scan),
+      held_bytes_max_(config.tuning.limits.held_call_bytes) {
   machine.set_login_listener(this);
 }
 
@@ -59,7 +59,7 @@ bool Callers::is_ahead(const rpc::CallContext& call) {
     return claimed && (claimed->auth_revision > users.revision() || (claimed->auth_revision == users.revision() && !users.is_enabled()));
   }
   const std::optional<base::LogIndex> index = index_in(*token);
-  return world_.random.witness().verdict(index && *index > machine_.applied());
+  return world_.random.replay_hook().verdict(index && *index > machine_.applied());
 }
 
 std::optional<Credential> Callers::find(std::string_view token) {
@@ -73,13 +73,13 @@ std::optional<Credential> Callers::find_signed(std::string_view token) {
   const base::WallTime now = world_.clock.wall_now();
   const auto known = signed_.find(token);
   const bool is_known = known != signed_.end() && now < known->second.expires;
-  io::Witness& witness = world_.random.witness();
-  if (!witness.verdict(is_known)) world_.loop.budget().pay(io::Work::token_checked);
+  io::ReplayHook& replay_hook = world_.random.replay_hook();
+  if (!replay_hook.verdict(is_known)) world_.loop.budget().pay(io::Work::token_checked);
   std::optional<Credential> found = is_known ? known->second.credential : read_signed(token, now);
-  if (!witness.verdict(found.has_value())) return std::nullopt;
+  if (!replay_hook.verdict(found.has_value())) return std::nullopt;
   if (!found) found.emplace();
-  found->user = witness.text(std::move(found->user));
-  found->auth_revision = witness.number(found->auth_revision);
+  found->user = replay_hook.text(std::move(found->user));
+  found->auth_revision = replay_hook.number(found->auth_revision);
   return found;
 }
 

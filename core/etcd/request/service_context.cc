@@ -51,7 +51,7 @@ ErrorId write_timeout(const ServiceContext& context, base::Instant began) {
 
 std::uint64_t read_response_bytes_max(const ServerConfig& config) {
   if (config.memory_limit_bytes == 0) return rpc::kSendBytesMax;
-  return std::min<std::uint64_t>(std::max(config.memory_limit_bytes / 4, config.tuning.bounds.write_response_bytes), rpc::kSendBytesMax);
+  return std::min<std::uint64_t>(std::max(config.memory_limit_bytes / 4, config.tuning.limits.write_response_bytes), rpc::kSendBytesMax);
 }
 
 ErrorId refusal_of(const base::Error& error) {

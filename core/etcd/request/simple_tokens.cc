@@ -31,7 +31,7 @@ bool SimpleTokens::is_void(const Token& token) const {
 std::optional<std::string> SimpleTokens::find(std::string_view token) {
   const auto named = tokens_.find(public_part(token));
   const bool is_right = named != tokens_.end() && named->second.text == token;
-  const auto found = tokens_.find(world_.random.witness().text(is_right ? named->first : std::string()));
+  const auto found = tokens_.find(world_.random.replay_hook().text(is_right ? named->first : std::string()));
   if (found == tokens_.end() || is_void(found->second)) return std::nullopt;
   found->second.expires = world_.clock.now() + ttl_;
   return found->second.user;

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "core/base/time.h"
-#include "core/etcd/bounds.h"
+#include "core/etcd/limits.h"
 #include "io/world.h"
 
 namespace etcd {
@@ -21,7 +21,7 @@ namespace etcd {
 class SimpleTokens final : private io::Timer {
  public:
   // `per_scan`: as many are looked at in one turn.
-  SimpleTokens(const io::World& world, base::Duration ttl, std::uint64_t per_scan = Bounds().tokens_per_scan)
+  SimpleTokens(const io::World& world, base::Duration ttl, std::uint64_t per_scan = Limits().tokens_per_scan)
       : world_(world), ttl_(ttl), per_scan_(per_scan) {}
   ~SimpleTokens() { world_.clock.disarm(*this); }
 

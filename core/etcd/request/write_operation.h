@@ -6,12 +6,12 @@
 #include <string_view>
 
 #include "core/etcd/pool.h"
-#include "core/etcd/request/large_answer.h"
+#include "core/etcd/request/large_response.h"
 #include "core/etcd/request/log_write.h"
 
 namespace etcd {
 
-class WriteOperation final : private LogWrite, private LargeAnswerListener {
+class WriteOperation final : private LogWrite, private LargeResponseListener {
  public:
   WriteOperation(ServiceContext& context, Pool<WriteOperation>& pool) : LogWrite(context), pool_(pool), large_(context, *this) {}
 
@@ -24,7 +24,7 @@ class WriteOperation final : private LogWrite, private LargeAnswerListener {
   void on_large_answer_over() override { pool_.give_back(*this); }
 
   Pool<WriteOperation>& pool_;
-  LargeAnswer large_;
+  LargeResponse large_;
 };
 
 }  // namespace etcd

@@ -23,7 +23,7 @@ class AuthRows {
   // There is nothing to write. The revision outlives the last user: if it began anew, his signed tokens would be good for a namesake.
   bool is_empty() const { return !is_enabled_ && revision_ == 1 && roles_.empty() && users_.empty(); }
   std::size_t user_count() const { return users_.size(); }
-  base::Status write(RowTaker& taker) const;
+  base::Status write(RowConsumer& taker) const;
 
  private:
   base::Status check_record(std::string_view kind, std::string_view name, std::string_view value);

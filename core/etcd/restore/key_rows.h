@@ -18,20 +18,20 @@ namespace etcd {
 // The highest revision, version or auth revision in a backup. It leaves the restored member 2^60 changes before a counter overflows.
 inline constexpr std::int64_t kCounterMax = std::int64_t{7} << 60U;
 
-class RowTaker {
+class RowConsumer {
  public:
   // The view lasts until this returns. An error ends the work.
   virtual base::Status take(const sqlite::RowView& row) = 0;
 
  protected:
-  ~RowTaker() = default;
+  ~RowConsumer() = default;
 };
 
 class KeyRows {
  public:
   using LeaseIds = std::unordered_set<std::int64_t>;
   // Both outlive it.
-  KeyRows(const LeaseIds& leases, RowTaker& taker) : leases_(leases), taker_(taker) {}
+  KeyRows(const LeaseIds& leases, RowConsumer& taker) : leases_(leases), taker_(taker) {}
 
   // Of etcd's bucket `key`, in order.
   base::Status add(std::string_view key, std::string_view value);
@@ -49,7 +49,7 @@ class KeyRows {
   base::Status add_row(std::int64_t main, std::int64_t sub, bool is_deletion, std::string_view record);
 
   const LeaseIds& leases_;
-  RowTaker& taker_;
+  RowConsumer& taker_;
   std::int64_t newest_ = 1;  // of an empty store
   std::int64_t last_sub_ = -1;
   std::int64_t last_main_ = 1;  // of a row

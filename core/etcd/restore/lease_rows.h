@@ -19,7 +19,7 @@ class LeaseRows {
 
   // Behind the keys. Of those whose lease is not there it makes one that never runs out: a store knows no key on a lease that is none, and
   // nobody may lose a key by a restore. Returns how many such leases there are.
-  base::Result<std::size_t> write(const KeyRows::Attached& without_lease, RowTaker& taker) const;
+  base::Result<std::size_t> write(const KeyRows::Attached& without_lease, RowConsumer& taker) const;
 
  private:
   std::vector<leasepb::Lease> leases_;

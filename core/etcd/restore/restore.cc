@@ -20,9 +20,9 @@ constexpr std::size_t kTransactionBytes = 1U << 20U;
 tl::unexpected<base::Error> impatient() { return base::fail(base::Code::unavailable, "interrupted"); }
 
 // The first look at the backup: whether all of it can be read, and what stands at the head of a snapshot.
-class Sum final : public RowTaker {
+class Sum final : public RowConsumer {
  public:
-  explicit Sum(RestorePatience& patience) : patience_(patience) {}
+  explicit Sum(RestoreTimeouts& patience) : patience_(patience) {}
 
   base::Status take(const sqlite::RowView& row) override {
     if (row.value.size() > sqlite::kRowValueBytesMax)
@@ -38,13 +38,13 @@ class Sum final : public RowTaker {
   std::uint64_t bytes = 0;
 
  private:
-  RestorePatience& patience_;
+  RestoreTimeouts& patience_;
 };
 
 // The second one: what members send each other.
-class Pieces final : public RowTaker {
+class Pieces final : public RowConsumer {
  public:
-  Pieces(sqlite::SnapshotBuilder& builder, std::uint64_t row_count, RestorePatience& patience)
+  Pieces(sqlite::SnapshotBuilder& builder, std::uint64_t row_count, RestoreTimeouts& patience)
       : builder_(builder), row_count_(row_count), patience_(patience) {}
 
   void begin(const sqlite::SnapshotHeader& header) { sqlite::append_header(piece_, header); }
@@ -69,7 +69,7 @@ class Pieces final : public RowTaker {
 
   sqlite::SnapshotBuilder& builder_;
   const std::uint64_t row_count_;  // that there will be
-  RestorePatience& patience_;
+  RestoreTimeouts& patience_;
   std::string piece_;
   base::Hash128 rows_;
   std::uint64_t count_ = 0;
@@ -98,14 +98,14 @@ class Restore {
         last_{kTerm, base::LogIndex(plan.ids.members.size())},
         builder_(disk, random, plan.store, {kGeneration, last_.index}) {}
 
-  base::Result<RestoredRows> run(const BackupFile& file, const Sum& sum, RestorePatience& patience) {
+  base::Result<RestoredRows> run(const BackupFile& file, const Sum& sum, RestoreTimeouts& patience) {
     base::Result<RestoredRows> restored = build(file, sum, patience);
     if (!restored) clear_away();
     return restored;
   }
 
  private:
-  base::Result<RestoredRows> build(const BackupFile& file, const Sum& sum, RestorePatience& patience) {
+  base::Result<RestoredRows> build(const BackupFile& file, const Sum& sum, RestoreTimeouts& patience) {
     if (base::Status made = disk_.create_directory(kUnfinishedRestore); !made) return base::fail(made.error());
     if (base::Status synced = disk_.sync_directory(""); !synced) return base::fail(synced.error());
     Pieces pieces(builder_, sum.count, patience);
@@ -164,7 +164,7 @@ class Restore {
 }  // namespace
 
 base::Status check_restorable(const BackupFile& file) {
-  struct Endless final : RestorePatience {
+  struct Endless final : RestoreTimeouts {
     bool is_over() override { return false; }
   } endless;
   Sum sum(endless);
@@ -173,7 +173,7 @@ base::Status check_restorable(const BackupFile& file) {
 }
 
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
-                                          RestorePatience& patience) {
+                                          RestoreTimeouts& patience) {
   Sum sum(patience);
   base::Result<RestoredRows> seen = visit_rows(file, plan.revision_bump, sum);
   if (!seen) return seen;

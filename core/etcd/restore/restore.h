@@ -33,14 +33,14 @@ struct RestorePlan {
 };
 
 // Asked now and then. It takes minutes where there are many gigabytes.
-class RestorePatience {
+class RestoreTimeouts {
  public:
   virtual bool is_over() = 0;
   // So many rows of all have been written.
   virtual void on_rows(std::uint64_t /*written*/, std::uint64_t /*all*/) {}
 
  protected:
-  ~RestorePatience() = default;
+  ~RestoreTimeouts() = default;
 };
 
 // Fails for each backup whose content restore_member() refuses, and writes nothing.
@@ -49,6 +49,6 @@ base::Status check_restorable(const BackupFile& file);
 // In a job, or where nothing else runs. `disk` is that of the new member, and empty. `no_space` before anything was written, where it can be
 // known; `unavailable`: patience is over.
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
-                                          RestorePatience& patience);
+                                          RestoreTimeouts& patience);
 
 }  // namespace etcd

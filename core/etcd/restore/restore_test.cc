@@ -30,21 +30,21 @@ using testing::TestCluster;
 using testing::TestServer;
 using namespace std::chrono_literals;
 
-struct Patient final : RestorePatience {
+struct Patient final : RestoreTimeouts {
   explicit Patient(int looks = -1) : looks_left(looks) {}  // for ever
   bool is_over() override { return looks_left-- == 0; }
   int looks_left;
 };
 
 // Wants to know how far it is.
-struct Curious final : RestorePatience {
+struct Curious final : RestoreTimeouts {
   bool is_over() override { return false; }
   void on_rows(std::uint64_t written, std::uint64_t all) override { told.emplace_back(written, all); }
   std::vector<std::pair<std::uint64_t, std::uint64_t>> told;
 };
 
 // Its machine loses power instead.
-struct Unlucky final : RestorePatience {
+struct Unlucky final : RestoreTimeouts {
   Unlucky(io::sim::Node& on, int looks) : node(on), looks_left(looks) {}
   bool is_over() override {
     if (looks_left-- == 0) node.crash(io::sim::CrashKind::power_loss);
@@ -55,7 +55,7 @@ struct Unlucky final : RestorePatience {
 };
 
 base::Result<RestoredRows> restore(io::sim::Node& node, const ServerConfig& config, const std::string& bytes, std::uint64_t bump,
-                                   RestorePatience& patience) {
+                                   RestoreTimeouts& patience) {
   bbolt::MemorySource source(bytes);
   const base::Result<BackupFile> file = BackupFile::open(source);
   if (!file) return base::fail(file.error());

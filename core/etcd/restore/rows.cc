@@ -31,8 +31,8 @@ struct SmallThings {
   std::string cluster_version;
 
   base::Status read(const BackupFile& file);
-  base::Status write_members(RowTaker& taker) const;
-  base::Status write_alarms(RowTaker& taker) const;
+  base::Status write_members(RowConsumer& taker) const;
+  base::Status write_alarms(RowConsumer& taker) const;
 };
 
 base::Status SmallThings::read(const BackupFile& file) {
@@ -60,7 +60,7 @@ base::Status SmallThings::read(const BackupFile& file) {
 }
 
 // The level is what the rows need, and no higher: members of the new cluster agree on more by themselves.
-base::Status SmallThings::write_members(RowTaker& taker) const {
+base::Status SmallThings::write_members(RowConsumer& taker) const {
   const std::optional<Version> version = parse_version(cluster_version);
   if (version && *version <= *parse_version(kClusterVersion)) {
     membershippb::ClusterVersionSetRequest record;
@@ -76,7 +76,7 @@ base::Status SmallThings::write_members(RowTaker& taker) const {
   return taker.take({sqlite::Bucket::members, Members::kLevelRow, 0, 0, value});
 }
 
-base::Status SmallThings::write_alarms(RowTaker& taker) const {
+base::Status SmallThings::write_alarms(RowConsumer& taker) const {
   std::uint64_t row = 0;
   for (const etcdserverpb::AlarmMember& alarm : alarms) {
     const std::string value = alarm.SerializeAsString();
@@ -87,7 +87,7 @@ base::Status SmallThings::write_alarms(RowTaker& taker) const {
 
 }  // namespace
 
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowTaker& taker) {
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker) {
   SmallThings small;
   if (base::Status read = small.read(file); !read) return base::fail(read.error());
   KeyRows keys(small.leases.ids(), taker);

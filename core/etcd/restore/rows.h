@@ -22,6 +22,6 @@ struct RestoredRows {
 
 // `revision_bump` above 0: the store goes on so many revisions later, and is compacted there, so that whoever has seen a later state of the
 // old cluster is told instead of waiting.
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowTaker& taker);
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker);
 
 }  // namespace etcd

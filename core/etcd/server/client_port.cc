@@ -5,9 +5,9 @@
 
 #include "core/etcd/auth/auth_service.h"
 #include "core/etcd/cluster/cluster_service.h"
-#include "core/etcd/debug/log_level_page.h"
-#include "core/etcd/debug/profile_page.h"
-#include "core/etcd/debug/vars_page.h"
+#include "core/etcd/debug/log_level_endpoint.h"
+#include "core/etcd/debug/profile_endpoint.h"
+#include "core/etcd/debug/vars_endpoint.h"
 #include "core/etcd/gateway/json_gateway.h"
 #include "core/etcd/kv/kv_service.h"
 #include "core/etcd/lease/lease_service.h"
@@ -15,14 +15,14 @@
 #include "core/etcd/lock/lock_service.h"
 #include "core/etcd/maintenance/health_page.h"
 #include "core/etcd/maintenance/maintenance_service.h"
-#include "core/etcd/maintenance/ready_page.h"
+#include "core/etcd/maintenance/ready_endpoint.h"
 #include "core/etcd/metrics/families.h"
-#include "core/etcd/metrics/metrics_page.h"
+#include "core/etcd/metrics/metrics_endpoint.h"
 #include "core/etcd/request/local_call.h"
 #include "core/etcd/server/options.h"
-#include "core/etcd/ui/figures_page.h"
-#include "core/etcd/ui/load_page.h"
-#include "core/etcd/ui/sizes_page.h"
+#include "core/etcd/ui/load_endpoint.h"
+#include "core/etcd/ui/sizes_endpoint.h"
+#include "core/etcd/ui/stats_endpoint.h"
 #include "core/etcd/ui/ui_page.h"
 #include "core/etcd/watch/watch_service.h"
 #include "io/address.h"
@@ -63,7 +63,7 @@ Service& ClientPort::add(Args&&... args) {
   return service;
 }
 
-ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, ClientDoor& door)
+ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door)
     : context_(member.context()),
       memory_(context_),
       access_(context_),
@@ -94,13 +94,13 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, ClientDo
     options.memory = &memory_.ledger();
     metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, door), std::move(options));
   }
-  auto& metrics = make<MetricsPage>(context_, *server_);
+  auto& metrics = make<MetricsEndpoint>(context_, *server_);
   auto& health = make<HealthPage>(context_);
-  auto& life = make<ReadyPage>(context_, ReadyPage::About::life);
-  auto& readiness = make<ReadyPage>(context_, ReadyPage::About::readiness);
+  auto& life = make<ReadyEndpoint>(context_, ReadyEndpoint::About::life);
+  auto& readiness = make<ReadyEndpoint>(context_, ReadyEndpoint::About::readiness);
   auto& ui = make<UiPage>();
   history_ = &make<History>(context_, *server_);
-  auto& figures = make<FiguresPage>(context_, *history_);
+  auto& figures = make<StatsEndpoint>(context_, *history_);
   for (rpc::Server* const server : {server_.get(), metrics_server_.get()}) {
     if (server == nullptr) continue;
     server->add_http("/metrics", metrics);
@@ -112,12 +112,12 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, ClientDo
   }
   // These have keys in them.
   if (context_.config.has_json_gateway) {
-    server_->add_http("/ui/load", make<LoadPage>(context_, watch_, watch));
-    server_->add_http("/ui/sizes", make<SizesPage>(context_));
+    server_->add_http("/ui/load", make<LoadEndpoint>(context_, watch_, watch));
+    server_->add_http("/ui/sizes", make<SizesEndpoint>(context_));
   }
-  server_->add_http("/debug/vars", make<VarsPage>(context_));
-  if (context_.config.tools != nullptr) server_->add_http("/debug/log-level", make<LogLevelPage>(context_));
-  if (context_.config.tools != nullptr && context_.config.has_profiles) server_->add_http("/debug/pprof/", make<ProfilePage>(context_));
+  server_->add_http("/debug/vars", make<VarsEndpoint>(context_));
+  if (context_.config.tools != nullptr) server_->add_http("/debug/log-level", make<LogLevelEndpoint>(context_));
+  if (context_.config.tools != nullptr && context_.config.has_profiles) server_->add_http("/debug/pprof/", make<ProfileEndpoint>(context_));
 }
 
 ClientPort::~ClientPort() {

@@ -8,11 +8,11 @@
 #include "core/base/result.h"
 #include "core/etcd/auth/password_queue.h"
 #include "core/etcd/cluster/http_pages.h"
-#include "core/etcd/server/client_door.h"
 #include "core/etcd/server/client_memory.h"
-#include "core/etcd/server/page_access.h"
+#include "core/etcd/server/early_client_listener.h"
+#include "core/etcd/server/http_access.h"
 #include "core/etcd/server/running_member.h"
-#include "core/etcd/tracing/request_watch.h"
+#include "core/etcd/tracing/request_observer.h"
 #include "core/etcd/ui/history.h"
 #include "core/rpc/health.h"
 #include "core/rpc/server.h"
@@ -23,7 +23,7 @@ namespace etcd {
 class ClientPort {
  public:
   // All of them outlive it. `door` is open at the addresses of the configuration.
-  ClientPort(RunningMember& member, PasswordQueue& passwords, ClientDoor& door);
+  ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door);
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
   ~ClientPort();
@@ -62,8 +62,8 @@ class ClientPort {
 
   ServiceContext& context_;
   ClientMemory memory_;
-  PageAccess access_;
-  RequestWatch watch_;
+  HttpAccess access_;
+  RequestObserver watch_;
   std::vector<io::Address> addresses_;
   std::vector<io::Address> http_addresses_;
   std::vector<std::unique_ptr<Part>> parts_;  // later ones lean on earlier ones

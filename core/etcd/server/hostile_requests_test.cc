@@ -96,7 +96,7 @@ class HostileValues {
                                            std::string(32769, 'n')};
 };
 
-struct NeverInterrupted final : RestorePatience {
+struct NeverInterrupted final : RestoreTimeouts {
   bool is_over() override { return false; }
 };
 

@@ -113,7 +113,7 @@ TEST_CASE("a watcher that catches up with prev_kv gets large previous values in 
 
 TEST_CASE("a watcher is cancelled as compacted when one revision with prev_kv exceeds the limit") {
   TestServer test;
-  test.config.tuning.bounds.write_response_bytes = 1;  // leaves a quarter of the memory limit
+  test.config.tuning.limits.write_response_bytes = 1;  // leaves a quarter of the memory limit
   start_with_large_values(test, 3, 8);
   testing::TestWatch current(*test.channel);
   watch_with_previous(current, 0);

@@ -12,7 +12,7 @@ constexpr std::size_t kRequestOverheadBytes = 512U << 10U;  // what a message ma
 }
 
 rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
-                                  rpc::HttpAccess& access, rpc::CallWatch* watch) {
+                                  rpc::HttpAccess& access, rpc::CallObserver* watch) {
   rpc::ServerOptions options;
   options.receive_bytes_max = static_cast<std::size_t>(config.max_request_bytes) + kRequestOverheadBytes;
   options.concurrent_streams_max = config.max_concurrent_streams;
@@ -25,8 +25,8 @@ rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& 
   options.keepalive_min_time = config.grpc_keepalive_min_time;
   options.keepalive_interval = config.grpc_keepalive_interval;
   options.keepalive_timeout = config.grpc_keepalive_timeout;
-  options.parked_calls_max = config.tuning.bounds.parked_calls;
-  options.overdue_per_turn = config.tuning.bounds.overdue_per_turn;
+  options.parked_calls_max = config.tuning.limits.parked_calls;
+  options.overdue_per_turn = config.tuning.limits.overdue_per_turn;
   options.http_access = &access;
   // The largest request in JSON: base64 makes four bytes of three.
   if (config.has_json_gateway) options.http.body_bytes_max += options.receive_bytes_max / 2 * 3;
@@ -47,8 +47,8 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.scrub_bytes = tuning.store_scrub_bytes;
   options.scrub_delay = tuning.store_scrub_delay;
   options.scrub_rest = tuning.store_scrub_rest;
-  options.freed_changes = tuning.bounds.freed_changes;
-  options.recent_rows = tuning.bounds.recent_rows;
+  options.freed_changes = tuning.limits.freed_changes;
+  options.recent_rows = tuning.limits.recent_rows;
   options.free_bytes_min = 2 * tuning.log_segment_bytes;  // the log's next one, and a start's
   return options;
 }
@@ -85,8 +85,8 @@ replica::Options replica_options(const ServerConfig& config) {
   options.snapshots_max = config.tuning.snapshots_max;
   options.catch_up_entries = config.tuning.catch_up_entries;
   options.truncate_step_entries = config.tuning.truncate_step_entries;
-  options.readers_per_turn = config.tuning.bounds.readers_per_turn;
-  options.cut_entries_max = config.tuning.bounds.cut_entries_max;
+  options.readers_per_turn = config.tuning.limits.readers_per_turn;
+  options.cut_entries_max = config.tuning.limits.cut_entries_max;
   return options;
 }
 

@@ -12,7 +12,7 @@ namespace etcd {
 
 // Of the client port.
 rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
-                                  rpc::HttpAccess& access, rpc::CallWatch* watch);
+                                  rpc::HttpAccess& access, rpc::CallObserver* watch);
 sqlite::BackendOptions store_options(const Tuning& tuning);
 wal::Options log_options(const Tuning& tuning);
 CompactionPace compaction_pace(const ServerConfig& config);

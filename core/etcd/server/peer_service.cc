@@ -65,7 +65,7 @@ void PeerService::hash_keys(rpc::UnaryCall& call, std::string_view request) {
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
   etcdserverpb::HashKVRequest question;
   if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
-  hashes_.take(*context_, *slices_, hashes_).start(call, question, HashAskedBy::member);
+  hashes_.take(*context_, *slices_, hashes_).start(call, question, HashRequester::member);
 }
 
 void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {

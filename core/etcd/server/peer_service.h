@@ -4,7 +4,7 @@
 //   /lockstep.etcd.Peers/Level          () -> the newest feature level that this member understands (level.h), in digits
 //   /lockstep.etcd.Peers/Damaged        lockstep.records.DamagedMember -> () when the alarm CORRUPT is active for it, and otherwise raised
 //   /lockstep.etcd.Peers/HashKV         etcdserverpb.HashKVRequest -> ...Response, or etcd's error
-//   /lockstep.etcd.Peers/State          () -> lockstep.records.StateMarks
+//   /lockstep.etcd.Peers/State          () -> lockstep.records.StateHashes
 //   /lockstep.etcd.Peers/Members        () -> etcdserverpb.MemberListResponse, of what can no longer be undone, as far as this member knows
 //   /lockstep.etcd.Peers/Removed        () -> the same form: the header, and the ids of those that were removed
 //   /lockstep.etcd.Peers/ChangeMember   encode_change() -> etcdserverpb.MemberAddResponse, or etcd's error; only the leader decides

@@ -10,9 +10,9 @@
 #include "core/etcd/group.h"
 #include "core/etcd/maintenance/damage_notice.h"
 #include "core/etcd/maintenance/initial_check.h"
-#include "core/etcd/server/client_door.h"
 #include "core/etcd/server/client_port.h"
-#include "core/etcd/server/group_news.h"
+#include "core/etcd/server/early_client_listener.h"
+#include "core/etcd/server/membership_notifier.h"
 #include "core/etcd/server/options.h"
 #include "core/etcd/server/peer_service.h"
 #include "core/etcd/server/running_member.h"
@@ -31,7 +31,7 @@ class Server::Impl final : private io::EndOfTurn,
                            private replica::ReplicaListener,
                            private PublisherListener,
                            private AppliedGroupListener,
-                           private GroupNewsListener,
+                           private MembershipListener,
                            private DamageNoticeListener,
                            private InitialCheckListener,
                            private FoundingListener,
@@ -114,13 +114,13 @@ class Server::Impl final : private io::EndOfTurn,
   peer::Member member_;  // the handlers of its server belong to those before it
   RequestTimeouts timeouts_;
   Leadership leadership_;
-  GroupNews group_news_;
+  MembershipNotifier group_news_;
   PasswordQueue passwords_;
   std::unique_ptr<RunningMember> running_;       // from publishing on
   std::unique_ptr<Founding> founding_;           // likewise
   std::unique_ptr<Publisher> publisher_;         // likewise
   std::unique_ptr<InitialCheck> initial_check_;  // before that, if it is wanted
-  ClientDoor door_;                              // open from the first
+  EarlyClientListener door_;                     // open from the first
   std::unique_ptr<StartingProbes> probes_;       // while a member without a log boots
   std::unique_ptr<ClientPort> clients_;          // from publishing on; until the member serves for metrics alone
   DamageNotice damage_notice_;
@@ -132,13 +132,13 @@ Server::Impl::Impl(const io::World& world, ServerConfig config, ServerListener& 
       config_(std::move(config)),
       listener_(listener),
       machine_(world_, store_options(config_.tuning), compaction_pace(config_), config_.understood_level, config_.tuning.slice_steps_max,
-               config_.tuning.bounds),
+               config_.tuning.limits),
       startup_(world_, config_, names, finder, *this),
       member_(world_, machine_, *this, config_.tuning.peer),
       timeouts_(world_.clock, config_.request_timeout()),
       group_news_(world_, *this),
       passwords_(world_.workers, config_.auth.bcrypt_cost),
-      door_(world_, config_.tuning.bounds),
+      door_(world_, config_.tuning.limits),
       damage_notice_(world_, *this),
       stopping_(*this) {
   ASSERT(validate(config_).has_value());

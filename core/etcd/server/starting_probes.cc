@@ -10,7 +10,7 @@
 
 namespace etcd {
 
-StartingProbes::StartingProbes(const io::World& world, ClientDoor& door, const std::vector<io::Address>& addresses)
+StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& door, const std::vector<io::Address>& addresses)
     : world_(io::with_network(world, door)), addresses_(addresses) {
   world_.clock.arm(*this, world_.clock.now() + std::chrono::seconds(1));
 }

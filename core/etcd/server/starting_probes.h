@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/etcd/server/client_door.h"
+#include "core/etcd/server/early_client_listener.h"
 #include "core/rpc/http.h"
 #include "core/rpc/server.h"
 #include "io/world.h"
@@ -17,7 +17,7 @@ class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:
   // Takes over these listeners of `door` after a second, and returns them when it is destroyed. Earlier requests wait, as they do at
   // every start. All references outlive it.
-  StartingProbes(const io::World& world, ClientDoor& door, const std::vector<io::Address>& addresses);
+  StartingProbes(const io::World& world, EarlyClientListener& door, const std::vector<io::Address>& addresses);
   ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
   StartingProbes& operator=(const StartingProbes&) = delete;

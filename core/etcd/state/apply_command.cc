@@ -43,7 +43,7 @@ using Application = base::Result<bool> (*)(OpenStore& store, const Entry& entry)
 Access access_of(const OpenStore& store, const Entry& entry) { return {store.users(), store.leases(), entry.author}; }
 
 ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
-  return {entry.run.bounds().write_response_bytes, store.members().level() >= Level::response_limit};
+  return {entry.run.limits().write_response_bytes, store.members().level() >= Level::response_limit};
 }
 
 // Of the services KV and Lease: the message is the client's request.
@@ -76,9 +76,9 @@ base::Result<bool> begin_request(OpenStore& store, const Entry& entry) {
 
 base::Result<bool> begin_txn(OpenStore& store, const Entry& entry) {
   const std::string_view message = entry.command.message;
-  if (TxnDecoder::is_large(message, entry.run.bounds().large_txn_fields)) {
+  if (TxnDecoder::is_large(message, entry.run.limits().large_txn_fields)) {
     entry.run.begin(store.store(), make_large_entry(store, std::string(message), access_of(store, entry), entry.header, entry.is_answered(),
-                                                    response_limit_of(store, entry), entry.run.bounds().large_txn_piece_bytes));
+                                                    response_limit_of(store, entry), entry.run.limits().large_txn_piece_bytes));
     return true;
   }
   etcdserverpb::TxnRequest request;
@@ -231,14 +231,14 @@ bool is_message(std::string_view bytes, const Test& test) {
 
 }  // namespace
 
-bool is_applicable(std::string_view command, Level understood, const Bounds& bounds) {
+bool is_applicable(std::string_view command, Level understood, const Limits& limits) {
   const std::optional<CommandView> view = decode_command(command);
   if (!view || level_of(view->kind) > understood) return false;
   const std::string_view bytes = view->message;
   switch (view->kind) {
     case CommandKind::put: return is_message<etcdserverpb::PutRequest>(bytes);
     case CommandKind::delete_range: return is_message<etcdserverpb::DeleteRangeRequest>(bytes);
-    case CommandKind::txn: return TxnDecoder::is_large(bytes, bounds.large_txn_fields) || is_message<etcdserverpb::TxnRequest>(bytes);
+    case CommandKind::txn: return TxnDecoder::is_large(bytes, limits.large_txn_fields) || is_message<etcdserverpb::TxnRequest>(bytes);
     case CommandKind::compact: return is_message<etcdserverpb::CompactionRequest>(bytes);
     // Not repaired here, since members of released versions would stop. A row without attributes would be loaded as a removed member.
     case CommandKind::publish_member:

@@ -21,6 +21,6 @@ base::Status apply_command(OpenStore& store, const replica::Command& command, Le
 
 // False: apply_command() would stop every member at this command, so a leader must keep it out of the log. A transaction that is too large
 // to parse in one turn passes, and is refused when it is applied if it is malformed.
-bool is_applicable(std::string_view command, Level understood, const Bounds& bounds);
+bool is_applicable(std::string_view command, Level understood, const Limits& limits);
 
 }  // namespace etcd

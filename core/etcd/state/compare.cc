@@ -56,7 +56,7 @@ base::Result<bool> holds_of(mvcc::Store& store, std::string_view key, const mvcc
   if (!bytes) return base::fail(bytes.error());
   const base::Result<mvcc::Record> record = mvcc::decode(*bytes);
   if (!record) return base::fail(record.error());
-  return store.witness().verdict(holds_of(*record, compare));
+  return store.replay_hook().verdict(holds_of(*record, compare));
 }
 
 }  // namespace

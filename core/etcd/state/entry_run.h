@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/etcd/bounds.h"
+#include "core/etcd/limits.h"
 #include "core/etcd/state/kv_changes.h"
 #include "core/etcd/state/off_loop.h"
 #include "core/etcd/state/response_parts.h"
@@ -39,8 +39,8 @@ class KeyEntry {
 class EntryRun {
  public:
   // Both outlive it.
-  EntryRun(OffLoop& off_loop, const Bounds& bounds) : off_loop_(off_loop), bounds_(bounds) {}
-  const Bounds& bounds() const { return bounds_; }
+  EntryRun(OffLoop& off_loop, const Limits& limits) : off_loop_(off_loop), limits_(limits) {}
+  const Limits& limits() const { return limits_; }
 
   // Nothing is done yet. Requires: !is_open().
   void begin(mvcc::Store& store, std::unique_ptr<KeyEntry> entry);
@@ -64,7 +64,7 @@ class EntryRun {
   void end_some(const io::Slice& slice, bool has_whole_slice);
 
   OffLoop& off_loop_;
-  const Bounds& bounds_;
+  const Limits& limits_;
   mvcc::Store* store_ = nullptr;
   std::unique_ptr<KeyEntry> entry_;
   Stage stage_ = Stage::changing;

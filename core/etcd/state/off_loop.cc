@@ -24,16 +24,16 @@ void OffLoop::submit() {
 }
 
 void OffLoop::run() {
-  if (current_->errand != nullptr) current_->errand->run();
+  if (current_->task != nullptr) current_->task->run();
   current_->remains.reset();
 }
 
 // The first one stays where it is until it has been told: it may bring further work.
 void OffLoop::finished() {
-  if (work_.front().errand != nullptr) {
-    --errand_count_;
-    work_.front().errand->finished();
-    std::shared_ptr<void> remains = std::move(work_.front().errand);
+  if (work_.front().task != nullptr) {
+    --task_count_;
+    work_.front().task->finished();
+    std::shared_ptr<void> remains = std::move(work_.front().task);
     work_.push_back({nullptr, std::move(remains)});
   }
   work_.pop_front();

@@ -16,11 +16,11 @@
 
 namespace etcd {
 
-class Errand {
+class WorkerTask {
  public:
-  virtual ~Errand() = default;  // by the worker
-  virtual void run() = 0;       // by the worker: it touches nothing but what the errand owns
-  virtual void finished() = 0;  // on the loop, on a later turn
+  virtual ~WorkerTask() = default;  // by the worker
+  virtual void run() = 0;           // by the worker: it touches nothing but what the errand owns
+  virtual void finished() = 0;      // on the loop, on a later turn
 };
 
 class OffLoop final : private io::Job {
@@ -28,9 +28,9 @@ class OffLoop final : private io::Job {
   // It outlives this.
   explicit OffLoop(io::Workers& workers) : workers_(workers) {}
 
-  void run(std::unique_ptr<Errand> errand) {
-    ++errand_count_;
-    add({std::move(errand), nullptr});
+  void run(std::unique_ptr<WorkerTask> task) {
+    ++task_count_;
+    add({std::move(task), nullptr});
   }
   // Whatever the last pointer to it leads to.
   void free(std::shared_ptr<void> remains) { add({nullptr, std::move(remains)}); }
@@ -39,13 +39,13 @@ class OffLoop final : private io::Job {
 
   bool is_busy() const { return !work_.empty(); }
   // That are not finished.
-  std::size_t errand_count() const { return errand_count_; }
+  std::size_t task_count() const { return task_count_; }
   // Completes when it is busy no more. Requires: it is.
   void wait(io::Completion& done) { waiting_ = &done; }
 
  private:
   struct Work {
-    std::unique_ptr<Errand> errand;
+    std::unique_ptr<WorkerTask> task;
     std::shared_ptr<void> remains;
   };
 
@@ -57,7 +57,7 @@ class OffLoop final : private io::Job {
   io::Workers& workers_;
   std::deque<Work> work_;  // the first one is under way
   Work* current_ = nullptr;
-  std::size_t errand_count_ = 0;
+  std::size_t task_count_ = 0;
   io::Completion* waiting_ = nullptr;
   std::unique_ptr<io::WorkQueue> queue_;  // from the first one on, so that most members have no thread for it
 };

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Writes down what becomes of it, and brings another one when it is finished.
-struct Walker final : Errand {
+struct Walker final : WorkerTask {
   Walker(OffLoop& its_off_loop, std::string& its_story, int its_followers)
       : off_loop(its_off_loop), story(its_story), followers(its_followers) {}
   ~Walker() override { story += "freed "; }
@@ -42,7 +42,7 @@ TEST_CASE("work off the loop is done in its order, may bring more, and is freed 
   off_loop.run(std::make_unique<Walker>(off_loop, story, 1));
   const auto remains = std::make_shared<int>(1);
   off_loop.free(std::shared_ptr<void>(remains));
-  CHECK_EQ(off_loop.errand_count(), 1);
+  CHECK_EQ(off_loop.task_count(), 1);
   CHECK_EQ(remains.use_count(), 2);
   OffLoopIdle done;
   off_loop.wait(done);
@@ -50,7 +50,7 @@ TEST_CASE("work off the loop is done in its order, may bring more, and is freed 
   REQUIRE(sim.run_until([&] { return done.is_told; }, 10s));
   CHECK_EQ(story, "ran finished ran finished freed freed ");
   CHECK_EQ(remains.use_count(), 1);
-  CHECK_EQ(off_loop.errand_count(), 0);
+  CHECK_EQ(off_loop.task_count(), 0);
   CHECK_FALSE(off_loop.is_busy());
 }
 

@@ -72,8 +72,8 @@ int order_of(const T& a, const T& b) {
 // Which of two comes first in the answer. Equals come in the order of their keys; etcd promises none.
 class RangeScan::Order {
  public:
-  Order(const RangeRequest& request, io::Witness& witness)
-      : witness_(&witness), target_(static_cast<int>(request.sort_target())), is_descending_(request.sort_order() == RangeRequest::DESCEND) {}
+  Order(const RangeRequest& request, io::ReplayHook& replay_hook)
+      : replay_hook_(&replay_hook), target_(static_cast<int>(request.sort_target())), is_descending_(request.sort_order() == RangeRequest::DESCEND) {}
 
   bool operator()(const Item& a, const Item& b) const {
     const int order = by_target(a, b);
@@ -88,14 +88,14 @@ class RangeScan::Order {
       case RangeRequest::VERSION: return order_of(a.version.version, b.version.version);
       case RangeRequest::CREATE: return order_of(a.version.created, b.version.created);
       case RangeRequest::MOD: return order_of(a.version.modified, b.version.modified);
-      case RangeRequest::VALUE: return witness_->order(a.value.compare(b.value));
+      case RangeRequest::VALUE: return replay_hook_->order(a.value.compare(b.value));
       default: break;
     }
     ASSERT(false && "validated before");
     return 0;
   }
 
-  io::Witness* witness_;
+  io::ReplayHook* replay_hook_;
   int target_;
   bool is_descending_;
 };
@@ -263,7 +263,7 @@ class RangeScan::Slice {
   std::string& kvs_;
   sqlite::RowWait* const wait_;  // null: slices may wait for the device
   std::uint64_t fetched_;  // in this turn, up to the last row
-  const Order order_{request_, store_.witness()};
+  const Order order_{request_, store_.replay_hook()};
   const bool is_sorted_ = is_sorted(request_);
   const std::uint64_t limit_ = limit_of(request_);
   const std::uint64_t fetch_limit_ = fetch_limit(request_);

@@ -19,7 +19,7 @@ using etcdserverpb::RangeRequest;
 class LimitedMachine {
  public:
   LimitedMachine(Level level, std::uint64_t slice_steps_max) : test(slice_steps_max) {
-    test.bounds.write_response_bytes = 3500;
+    test.limits.write_response_bytes = 3500;
     test.reopen();
     lockstep::FeatureLevel raise;
     raise.set_level(to_number(level));

@@ -10,13 +10,13 @@
 namespace etcd {
 
 StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, Level understood,
-                           std::uint64_t slice_steps_max, const Bounds& bounds)
+                           std::uint64_t slice_steps_max, const Limits& limits)
     : world_(world),
       options_(std::move(options)),
       pace_(pace),
       understood_(understood),
       slice_steps_max_(slice_steps_max),
-      bounds_(bounds),
+      limits_(limits),
       stores_(world_, options_, *this, *this),
       queue_(world.workers.open_queue("store")) {}
 

@@ -20,7 +20,7 @@
 #include "core/etcd/state/leases.h"
 #include "core/etcd/state/members.h"
 #include "core/etcd/state/open_store.h"
-#include "core/etcd/state/state_marks.h"
+#include "core/etcd/state/state_hashes.h"
 #include "core/etcd/state/store_switch.h"
 #include "core/replica/state_machine.h"
 #include "io/slice.h"
@@ -83,7 +83,7 @@ class StateMachine final : public replica::StateMachine,
   // `understood`: commands of a higher level end the member, as they end one of an earlier version. For tests of upgrades.
   // `slice_steps_max`: of an entry, in one turn (io/slice.h).
   StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace = {}, Level understood = kNewestLevel,
-               std::uint64_t slice_steps_max = io::Slice::kNoLimit, const Bounds& bounds = {});
+               std::uint64_t slice_steps_max = io::Slice::kNoLimit, const Limits& limits = {});
   // Requires: !is_open(), close() has completed, or the member crashed.
   ~StateMachine() = default;
 
@@ -120,7 +120,7 @@ class StateMachine final : public replica::StateMachine,
   // With the store's current revision.
   Header header() const;
   // Of the entries that were applied since the store was opened.
-  const StateMarks& state_marks() const { return marks_; }
+  const StateHashes& state_marks() const { return marks_; }
   // `revision` is the client's number. Not used any more when generation() is another one.
   mvcc::HashScan scan_hash(std::int64_t revision) { return {store(), open_store().backend(), revision}; }
   // Of the newest compactions, the newest last: the rows that a scan would need are gone.
@@ -143,7 +143,7 @@ class StateMachine final : public replica::StateMachine,
             io::Completion& done) override;
   base::LogIndex applied() const override { return backend().applied(); }
   base::Hash128 state_hash() const override { return backend().state(); }
-  bool is_applicable(std::string_view command) const override { return etcd::is_applicable(command, understood_, bounds_); }
+  bool is_applicable(std::string_view command) const override { return etcd::is_applicable(command, understood_, limits_); }
   base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
   bool is_within_entry() const override { return run_.is_open(); }
   base::Result<replica::Effect> go_on(std::string* response) override;
@@ -183,7 +183,7 @@ class StateMachine final : public replica::StateMachine,
   const CompactionPace pace_;
   const Level understood_;
   const std::uint64_t slice_steps_max_;
-  const Bounds bounds_;
+  const Limits limits_;
   replica::StateMachineListener* listener_ = nullptr;
   AppliedGroupListener* group_listener_ = nullptr;
   StoreFollower* follower_ = nullptr;
@@ -194,8 +194,8 @@ class StateMachine final : public replica::StateMachine,
   base::IntrusiveList<CommitWait> committing_;  // in the order of their batches
 
   StoreSwitch stores_;
-  StateMarks marks_;
-  EntryRun run_{stores_.off_loop(), bounds_};  // of the entry that is being applied, if it changes keys,
+  StateHashes marks_;
+  EntryRun run_{stores_.off_loop(), limits_};  // of the entry that is being applied, if it changes keys,
   base::EntryId applying_;  // and which that is
   std::uint8_t applying_kind_ = 0;  // of its command
   base::Instant applying_since_;

@@ -83,7 +83,7 @@ class MachineFixture final : replica::StateMachineListener, io::Completion {
   void open() {
     machine_.reset();  // its files first
     machine_ = std::make_unique<StateMachine>(node_.world(), sqlite::BackendOptions(), CompactionPace(), kNewestLevel, slice_steps_max_,
-                                              bounds);
+                                              limits);
     machine_->set_identity(base::ClusterId(7), base::MemberId(8));
     done_ = false;
     machine_->open(mark, mark.applied.next(), *this, *this);
@@ -91,7 +91,7 @@ class MachineFixture final : replica::StateMachineListener, io::Completion {
   }
 
   base::StoreMark mark{base::StoreGeneration(1), base::LogIndex(0)};  // as the log would hold it
-  Bounds bounds;  // from the next open() on
+  Limits limits;  // from the next open() on
   replica::Effect last;
   std::function<void()> between_slices;  // of an entry
   int cuts = 0;                          // how often that was

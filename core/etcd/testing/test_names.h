@@ -16,12 +16,12 @@ class TestNames final : public HostNames, private io::EndOfTurn {
   explicit TestNames(const io::World& world) : world_(world) {}
   ~TestNames() override { world_.loop.forget(*this); }
 
-  void look_up(const std::string& host, HostAnswer& answer) override {
+  void look_up(const std::string& host, ResolvedHost& answer) override {
     ++look_ups;
     if (waiting_.empty()) world_.loop.on_next_turn(*this);
     waiting_.emplace_back(&answer, host);
   }
-  void cancel(HostAnswer& answer) override {
+  void cancel(ResolvedHost& answer) override {
     std::erase_if(waiting_, [&answer](const auto& one) { return one.first == &answer; });
   }
 
@@ -38,7 +38,7 @@ class TestNames final : public HostNames, private io::EndOfTurn {
   }
 
   const io::World& world_;
-  std::vector<std::pair<HostAnswer*, std::string>> waiting_;
+  std::vector<std::pair<ResolvedHost*, std::string>> waiting_;
 };
 
 }  // namespace etcd::testing

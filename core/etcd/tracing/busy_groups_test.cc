@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/tracing/asked_key.h"
+#include "core/etcd/tracing/request_key.h"
 
 namespace etcd {
 
@@ -54,7 +54,7 @@ TEST_CASE("a request is counted for the key that it names first, though its end 
   etcdserverpb::PutRequest put;
   put.set_key("k");
   put.set_value(std::string(5000, 'v'));
-  std::optional<AskedKey> asked = asked_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
+  std::optional<RequestKey> asked = asked_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
   REQUIRE(asked);
   CHECK_EQ(asked->name, "k");
   CHECK(asked->is_write);

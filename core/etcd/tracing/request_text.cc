@@ -132,7 +132,7 @@ std::int64_t size_of(const google::protobuf::RepeatedPtrField<RequestOp>& operat
   return static_cast<std::int64_t>(size);
 }
 
-void describe_txn(const TxnRequest& request, std::string_view answer, RequestFigures& figures) {
+void describe_txn(const TxnRequest& request, std::string_view answer, RequestSummary& figures) {
   etcdserverpb::TxnResponse response;
   const bool has_succeeded = parse(response, answer) && response.succeeded();
   const auto& operations = has_succeeded ? request.success() : request.failure();
@@ -144,9 +144,9 @@ void describe_txn(const TxnRequest& request, std::string_view answer, RequestFig
 
 }  // namespace
 
-RequestFigures describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) {
+RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) {
   constexpr std::string_view kService = "/etcdserverpb.KV/";
-  RequestFigures figures;
+  RequestSummary figures;
   if (!path.starts_with(kService)) return figures;
   const std::string_view method = path.substr(kService.size());
   const bool is_whole = bytes.size() == size;

@@ -13,7 +13,7 @@
 
 namespace etcd {
 
-struct RequestFigures {
+struct RequestSummary {
   std::string text;       // empty for requests to other services than KV, which may have passwords in them
   std::string_view kind;  // `put`, `range` and so on; empty: none of KV
   // As `request stats` has them; -1: it says nothing.
@@ -24,7 +24,7 @@ struct RequestFigures {
 };
 
 // `bytes` are the begin of a request with `size` bytes. Of one that is longer there may be less to say. `answer` may be empty, as if unknown.
-RequestFigures describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
+RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
 
 using base::duration_text;
 // `2006-01-02T15:04:05.000000Z`

@@ -12,7 +12,7 @@ namespace etcd {
 
 namespace {
 
-RequestFigures figures_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
+RequestSummary figures_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
   const std::string bytes = request.SerializeAsString();
   return describe_request("/etcdserverpb.KV/" + std::string(method), bytes, bytes.size(), answer);
 }
@@ -46,7 +46,7 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   *txn.add_success()->mutable_request_put() = put;
   txn.add_success()->mutable_request_range()->set_key("k");
   txn.add_failure()->mutable_request_delete_range()->set_key("k");
-  const RequestFigures failed = figures_of("Txn", txn);
+  const RequestSummary failed = figures_of("Txn", txn);
   CHECK(
       failed.text ==
       "compare:<target:VALUE key:\"k\" value_size:6 > success:<request_put:<key:\"fo%o\\\"\" value_size:6 prev_kv:true > request_range:{key:\"k\"}> "
@@ -65,7 +65,7 @@ TEST_CASE("of a long put the begin says the key and the size") {
   put.set_value(std::string(100'000, 'x'));
   put.set_lease(7);
   const std::string bytes = put.SerializeAsString();
-  const RequestFigures figures = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
+  const RequestSummary figures = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
   CHECK(figures.text == "key:\"key\" value_size:100000 …");
   CHECK(figures.size == static_cast<std::int64_t>(bytes.size()));
   put.set_key(std::string(5000, 'k'));
@@ -78,7 +78,7 @@ TEST_CASE("requests to other services may have passwords in them, and show nothi
   request.set_name("root");
   request.set_password("secret");
   const std::string bytes = request.SerializeAsString();
-  const RequestFigures figures = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
+  const RequestSummary figures = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
   CHECK(figures.text.empty());
   CHECK(figures.count == -1);
 }

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "core/etcd/testing/test_server.h"
-#include "core/etcd/tracing/request_watch.h"
-#include "core/etcd/tracing/request_way.h"
+#include "core/etcd/tracing/request_observer.h"
+#include "core/etcd/tracing/request_steps.h"
 
 namespace etcd {
 
@@ -110,7 +110,7 @@ TEST_CASE("a second has a bounded number of lines, and the next one says how man
   REQUIRE(server.sim.run_until(
       [&] { return std::all_of(calls.begin(), calls.end(), [](const TestServer::Call& call) { return call.status.has_value(); }); }, 30s));
   const std::size_t first = count_of(server, "apply request took too long");
-  CHECK(first >= RequestWatch::kLinesPerSecond);
+  CHECK(first >= RequestObserver::kLinesPerSecond);
   CHECK(first < kCount);
   server.sim.run_for(2s);
   REQUIRE(server.put("k", "v").ok());

@@ -20,7 +20,7 @@ struct SlowRequest {
   base::Duration took{};
   std::string method;        // `Put`
   std::string content;       // its keys, and no values; empty for what may be secret
-  std::string steps;         // request_way.h
+  std::string steps;         // request_steps.h
   std::string failure;       // empty: it went well
   std::uint64_t others = 0;  // for which it stands
 };

@@ -6,7 +6,7 @@
 #include "core/api/lease.pb.h"
 #include "core/etcd/parse.h"
 #include "core/etcd/state/txn.h"
-#include "core/etcd/tracing/request_way.h"
+#include "core/etcd/tracing/request_steps.h"
 #include "core/etcd/tracing/trace_parent.h"
 
 namespace etcd {

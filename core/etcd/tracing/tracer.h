@@ -14,7 +14,7 @@
 #include "core/etcd/tracing/request_text.h"
 #include "core/etcd/tracing/span_exporter.h"
 #include "core/replica/timeline.h"
-#include "core/rpc/call_watch.h"
+#include "core/rpc/call_observer.h"
 #include "core/rpc/server.h"
 #include "io/world.h"
 

@@ -63,13 +63,13 @@ void History::stop() {
 
 void History::on_timer() {
   if (context_.config.process == nullptr) return sample();
-  ProcessLookListener& listener = *this;
-  auto look = std::make_unique<ProcessLook>(context_.config.process, listener);
+  ProcessSampleListener& listener = *this;
+  auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
   look_ = look.get();
   context_.machine.off_loop().run(std::move(look));
 }
 
-void History::on_looked(const ProcessFigures& figures) {
+void History::on_sampled(const ProcessStats& figures) {
   look_ = nullptr;
   process_ = figures;
   sample();

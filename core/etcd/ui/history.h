@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "core/etcd/metrics/process_look.h"
+#include "core/etcd/metrics/process_sample.h"
 #include "core/etcd/request/service_context.h"
 #include "core/rpc/server.h"
 #include "io/clock.h"
@@ -51,7 +51,7 @@ struct HistorySample {
   std::int64_t slow_watchers = 0;
 };
 
-class History final : private io::Timer, private ProcessLookListener {
+class History final : private io::Timer, private ProcessSampleListener {
  public:
   static constexpr std::size_t kSamplesMax = 360;
   static constexpr base::Duration kInterval = std::chrono::seconds(10);
@@ -63,7 +63,7 @@ class History final : private io::Timer, private ProcessLookListener {
   void stop();
 
   const std::deque<HistorySample>& samples() const { return samples_; }  // the oldest first
-  const ProcessFigures& process() const { return process_; }             // at the last one
+  const ProcessStats& process() const { return process_; }               // at the last one
 
  private:
   struct Totals {
@@ -74,14 +74,14 @@ class History final : private io::Timer, private ProcessLookListener {
     Durations syncs;
   };
   void on_timer() override;
-  void on_looked(const ProcessFigures& figures) override;
+  void on_sampled(const ProcessStats& figures) override;
   void sample();
   Totals totals() const;
 
   ServiceContext& context_;
   const rpc::Server& server_;
-  ProcessLook* look_ = nullptr;  // under way
-  ProcessFigures process_;
+  ProcessSample* look_ = nullptr;  // under way
+  ProcessStats process_;
   base::Instant last_;  // when that was:
   Totals before_;
   std::deque<HistorySample> samples_;

@@ -64,7 +64,7 @@ async function measure(prefix) {
   byId('sizes-found').textContent = `${counted(sizes.keys, 'key')}, ${inBytes(sizes.bytes)} with their values`;
 }
 
-// What a request waited for until it had come to each step (core/etcd/tracing/request_way.h).
+// What a request waited for until it had come to each step (core/etcd/tracing/request_steps.h).
 const WAITED_FOR = {
   appended: 'its turn', 'write begun': 'the disk to be free', synced: 'the disk', committed: 'other members', applied: 'being applied',
   agreed: 'other members', reading: 'its turn to read', answered: 'the answer'};

@@ -39,7 +39,7 @@ void CatchUp::leave(Watcher& watcher) {
   ASSERT(watcher.catch_up == this);
   watcher.catch_up = nullptr;
   watcher.next = wanted_by(watcher);
-  WatchNews::forget(watcher);
+  PendingEvents::forget(watcher);
   watcher.WatchTurn::unlink();
   WatchIndex::ignore(watcher);
 }
@@ -156,7 +156,7 @@ bool CatchUp::tell(io::Slice& slice) {
       listener_.on_no_room(*watcher);
       continue;
     }
-    using Outcome = WatchNews::Previous::Outcome;
+    using Outcome = PendingEvents::Previous::Outcome;
     const auto previous = news_.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
     if (!previous) fail(previous.error());
     if (!previous || previous->outcome == Outcome::unfinished) return false;
@@ -173,7 +173,7 @@ bool CatchUp::tell(io::Slice& slice) {
     watcher->had_events = true;
     watcher->next = position_;
     watcher->sink.send_events(*watcher, current, **events);
-    WatchNews::forget(*watcher);
+    PendingEvents::forget(*watcher);
     if (previous->outcome == Outcome::cut) {
       leave(*watcher);
       watcher->next = previous->revision;

@@ -17,8 +17,8 @@
 #include "core/base/result.h"
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/request/slice_queue.h"
+#include "core/etcd/watch/pending_events.h"
 #include "core/etcd/watch/watch_index.h"
-#include "core/etcd/watch/watch_news.h"
 #include "core/etcd/watch/watcher.h"
 #include "io/slice.h"
 #include "storage/mvcc/history_scan.h"
@@ -80,7 +80,7 @@ class CatchUp final : private Sliced {
   std::optional<mvcc::Revision> compacted_;  // members are compared with it, some each turn,
   base::IntrusiveList<WatchTurn> kept_;      // and these have passed
   mvcc::HistoryScan scan_;
-  WatchNews news_;           // gathered, and not told yet
+  PendingEvents news_;       // gathered, and not told yet
   bool is_telling_ = false;  // them: nothing is gathered meanwhile
   bool is_due_ = false;      // it is told before another revision is read
   bool has_begun_ = false;   // scan_ has

@@ -85,7 +85,7 @@ void WatchHub::leave_synced(Watcher& watcher) {
   --watcher.sink.synced_count;
   context_.world.observer.measures().go(io::Present::synced_watchers);
   WatchIndex::ignore(watcher);
-  WatchNews::forget(watcher);
+  PendingEvents::forget(watcher);
   watcher.WatchTurn::unlink();
 }
 
@@ -124,7 +124,7 @@ void WatchHub::on_end_of_turn() {
   io::Measures& measures = context_.world.observer.measures();
   const std::uint64_t told_before = measures.of(io::Count::watch_events);
   const base::Instant began = context_.world.clock.moment();
-  tell_some(*slice_, context_.config.tuning.bounds.watch_told_at_once_bytes);
+  tell_some(*slice_, context_.config.tuning.limits.watch_told_at_once_bytes);
   if (const std::uint64_t told = measures.of(io::Count::watch_events) - told_before; told > 0) {
     const base::Duration took = context_.world.clock.moment() - began;
     measures.add(io::Timed::watch_events, took);
@@ -144,9 +144,9 @@ void WatchHub::on_end_of_turn() {
 
 // The first one is being told.
 bool WatchHub::is_too_late() const {
-  const Bounds& bounds = context_.config.tuning.bounds;
+  const Limits& limits = context_.config.tuning.limits;
   return entries_.size() > 1 &&
-         (entries_bytes_ > bounds.watch_waiting_bytes || told_slices_ - entries_[1].slice > bounds.watch_waiting_slices);
+         (entries_bytes_ > limits.watch_waiting_bytes || told_slices_ - entries_[1].slice > limits.watch_waiting_slices);
 }
 
 bool WatchHub::flush() {
@@ -169,7 +169,7 @@ void WatchHub::tell_some(io::Slice& slice, std::size_t bytes_max) {
       if (bytes >= bytes_max) return context_.world.observer.reached(base::Mark::watch_told_in_parts);
       if (!slice.take(io::Work::watcher_told)) return;
       if (watcher->sink.has_room()) {
-        using Outcome = WatchNews::Previous::Outcome;
+        using Outcome = PendingEvents::Previous::Outcome;
         const auto previous = entry.news.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
         if (!previous) return on_read_failed(previous.error());
         if (previous->outcome == Outcome::unfinished) return;
@@ -203,7 +203,7 @@ std::size_t WatchHub::tell(Entry& entry, Watcher& watcher) {
   watcher.next = entry.revision.next();
   watcher.had_events = true;
   watcher.sink.send_events(watcher, entry.revision, **events);
-  WatchNews::forget(watcher);
+  PendingEvents::forget(watcher);
   return (*events)->bytes().size();
 }
 

@@ -27,8 +27,8 @@
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/request/slice_queue.h"
 #include "core/etcd/watch/catch_up.h"
+#include "core/etcd/watch/pending_events.h"
 #include "core/etcd/watch/watch_index.h"
-#include "core/etcd/watch/watch_news.h"
 #include "core/etcd/watch/watcher.h"
 #include "io/clock.h"
 #include "io/loop.h"
@@ -73,7 +73,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
     Entry(mvcc::Revision its_revision, std::uint64_t its_slice) : revision(its_revision), slice(its_slice) {}
     mvcc::Revision revision;
     std::uint64_t slice;  // the last one before it came
-    WatchNews news;
+    PendingEvents news;
   };
   // Those who were up to date when history went on without them, and know everything below `first`.
   struct Outdated {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "io/real/tls/certificate_fields.h"
+#include "io/real/tls/error_text.h"
 #include "io/real/tls/name_constraints.h"
 #include "io/real/tls/pem.h"
-#include "io/real/tls/words.h"
 
 namespace io::real::tls {
 

@@ -12,11 +12,11 @@
 #include "core/base/assert.h"
 #include "io/real/errors.h"
 #include "io/real/tls/certificate_fields.h"
+#include "io/real/tls/error_text.h"
 #include "io/real/tls/machine_names.h"
 #include "io/real/tls/openssl_session.h"
 #include "io/real/tls/pem.h"
 #include "io/real/tls/revocations.h"
-#include "io/real/tls/words.h"
 
 namespace io::real::tls {
 

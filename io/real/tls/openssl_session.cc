@@ -9,9 +9,9 @@
 #include "core/base/assert.h"
 #include "core/base/release.h"
 #include "io/real/tls/chain.h"
+#include "io/real/tls/error_text.h"
 #include "io/real/tls/machine_names.h"
 #include "io/real/tls/pem.h"
-#include "io/real/tls/words.h"
 
 namespace io::real::tls {
 

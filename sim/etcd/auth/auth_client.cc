@@ -194,7 +194,7 @@ std::optional<CommandKind> command_of(const KvOperation& operation, bool is_writ
 }  // namespace
 
 AuthClient::AuthClient(const io::World& world, ClientSetting setting, base::Duration faults_until,
-                       const std::vector<ScheduledAuthLine>& lines, AuthJudges judges, bool& is_finished)
+                       const std::vector<ScheduledAuthLine>& lines, AuthOracles judges, bool& is_finished)
     : world_(world),
       setting_(std::move(setting)),
       faults_until_(faults_until),
@@ -244,8 +244,8 @@ void AuthClient::do_line(const ScheduledAuthLine& scheduled) {
   ask(scheduled);
 }
 
-AuthQuestion AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest request) const {
-  AuthQuestion question;
+AuthQuery AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest request) const {
+  AuthQuery question;
   question.by = {setting_.client, scheduled.number};
   question.told_as = question.by;
   question.words = to_text(scheduled.line);
@@ -269,7 +269,7 @@ AuthQuestion AuthClient::question(const ScheduledAuthLine& scheduled, AuthReques
 
 // With whom it talks can change before it sends.
 void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, Caller::Then judge) {
-  AuthQuestion asked = question(scheduled, std::move(request));
+  AuthQuery asked = question(scheduled, std::move(request));
   const bool is_told_by_others = scheduled.line.verb == AuthVerb::kv;  // the oracle of answers does
   if (is_told_by_others) asked.told_as.number = kFirstOfAuth + requests_ - 1;
   judges_.users.ask(asked, now());
@@ -341,7 +341,7 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
                         login.set_name(scheduled.line.user);
                         login.set_password(password);
                       })};
-  AuthQuestion asked = question(scheduled, std::move(request));
+  AuthQuery asked = question(scheduled, std::move(request));
   asked.user.clear();
   asked.token.reset();
   judges_.users.ask(asked, now());
@@ -404,7 +404,7 @@ void AuthClient::ask_lease(const ScheduledAuthLine& scheduled, AuthRequest reque
                     [&](const auto& response) { judges_.leases.on_renewed(question, response, now()); });
       case LeaseAsked::look:
         return read(etcdserverpb::LeaseTimeToLiveResponse(),
-                    [&](const auto& response) { judges_.leases.on_looked(question, has_keys, response, now()); });
+                    [&](const auto& response) { judges_.leases.on_sampled(question, has_keys, response, now()); });
       case LeaseAsked::list:
         return read(etcdserverpb::LeaseLeasesResponse(), [&](const auto& response) { judges_.leases.on_listed(question, response); });
       case LeaseAsked::revoke: return judges_.leases.on_revoked(question);

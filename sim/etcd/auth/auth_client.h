@@ -31,7 +31,7 @@ struct ScheduledAuthLine {
 };
 
 // Who judges what such clients are told.
-struct AuthJudges {
+struct AuthOracles {
   KvOracle& answers;
   LeaseOracle& leases;
   AuthOracle& users;
@@ -41,7 +41,7 @@ class AuthClient final : private io::Timer {
  public:
   // `is_finished` becomes true once all that was asked in the calm has been answered. All references outlive it.
   AuthClient(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledAuthLine>& lines,
-             AuthJudges judges, bool& is_finished);
+             AuthOracles judges, bool& is_finished);
   ~AuthClient();
   void start() { go_on(); }
 
@@ -63,13 +63,13 @@ class AuthClient final : private io::Timer {
   // It is asked until somebody decides.
   bool must_be_decided(const ScheduledAuthLine& scheduled) const;
   void drop_token(const std::string& user);
-  AuthQuestion question(const ScheduledAuthLine& scheduled, AuthRequest request) const;
+  AuthQuery question(const ScheduledAuthLine& scheduled, AuthRequest request) const;
   base::Duration now() const { return world_.clock.now().since_start(); }
 
   const io::World& world_;
   const ClientSetting setting_;
   const base::Duration faults_until_;
-  AuthJudges judges_;
+  AuthOracles judges_;
   bool& is_finished_;
   std::deque<ScheduledAuthLine> lines_;      // by time
   std::map<std::string, HeldToken> tokens_;  // by user

@@ -45,7 +45,7 @@ std::string AuthClients::certificate_of(std::uint32_t client) const {
 std::unique_ptr<io::sim::Program> AuthClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
   return std::make_unique<ClientProgram<AuthClient>>(node, std::move(setting), plan_.faults_until, lines_.of(client),
-                                                     AuthJudges{answers_, leases_, oracle_}, lines_.is_finished(client));
+                                                     AuthOracles{answers_, leases_, oracle_}, lines_.is_finished(client));
 }
 
 std::optional<Tenant::Waiting> AuthClients::unanswered() const {

@@ -88,7 +88,7 @@ std::string reason_text(ModelNo no) { return no ? std::string(::etcd::wire_error
 
 }  // namespace
 
-void AuthOracle::accuse(const AuthQuestion& question, const std::string& what) {
+void AuthOracle::accuse(const AuthQuery& question, const std::string& what) {
   findings_.safety(kName,
                    "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + " (" + question.words +
                        "), asked as " + (question.user.empty() ? "nobody" : question.user) + ": " + what,
@@ -115,7 +115,7 @@ void AuthOracle::on_committed(const base::Entry& entry, base::Duration now) {
 
 // --- what was so at some moment -----------------------------------------------------------------------
 
-AuthOracle::Moment AuthOracle::moment(const AuthQuestion& question, base::LogIndex index) const {
+AuthOracle::Moment AuthOracle::moment(const AuthQuery& question, base::LogIndex index) const {
   const UserModel& users = log_.users().at(index);
   Author who;
   if (users.is_enabled() && !question.user.empty()) who.credential = {question.user, users.revision()};
@@ -131,7 +131,7 @@ AuthOracle::Moment AuthOracle::moment(const AuthQuestion& question, base::LogInd
   return {users, index, who, keys};
 }
 
-ModelNo AuthOracle::rule(const AuthQuestion& question, base::LogIndex index) {
+ModelNo AuthOracle::rule(const AuthQuery& question, base::LogIndex index) {
   const Moment at = moment(question, index);
   if (at.users.is_enabled() && is_surely_void(question)) return ErrorId::invalid_auth_token;
   if (at.users.is_enabled() && question.token && !question.token->claims) {
@@ -142,7 +142,7 @@ ModelNo AuthOracle::rule(const AuthQuestion& question, base::LogIndex index) {
 }
 
 // What is decided in the log has no rule here but for what comes before.
-ModelNo AuthOracle::rule_of_service(const AuthQuestion& question, const Moment& at) {
+ModelNo AuthOracle::rule_of_service(const AuthQuery& question, const Moment& at) {
   const std::string_view path = question.request.path;
   const std::string_view bytes = question.request.bytes;
   const auto is = [&](std::string_view end) { return path.ends_with(end); };
@@ -201,7 +201,7 @@ ModelNo AuthOracle::rule_of_service(const AuthQuestion& question, const Moment& 
   return is("Auth/Authenticate") ? rule_of_login(question, at) : ModelNo();
 }
 
-ModelNo AuthOracle::rule_of_login(const AuthQuestion& question, const Moment& at) {
+ModelNo AuthOracle::rule_of_login(const AuthQuery& question, const Moment& at) {
   etcdserverpb::AuthenticateRequest login;
   ASSERT(parse(login, question.request.bytes));
   if (!at.users.is_enabled()) return ErrorId::auth_not_enabled;
@@ -212,7 +212,7 @@ ModelNo AuthOracle::rule_of_login(const AuthQuestion& question, const Moment& at
 }
 
 // At some moment between question and answer, where the member stood that was asked; at this revision of the store, if one is named.
-bool AuthOracle::was_so(const AuthQuestion& question, ModelNo no, std::optional<std::int64_t> revision) {
+bool AuthOracle::was_so(const AuthQuery& question, ModelNo no, std::optional<std::int64_t> revision) {
   const UserModel* users = nullptr;
   std::int64_t seen = 0;
   const base::LogIndex first = first_of(question);
@@ -231,7 +231,7 @@ bool AuthOracle::was_so(const AuthQuestion& question, ModelNo no, std::optional<
 }
 
 // Its leader tells a member of keys that have not come there yet: they decide, too.
-bool AuthOracle::may_refuse_for_leader(const AuthQuestion& question, ModelNo no) const {
+bool AuthOracle::may_refuse_for_leader(const AuthQuery& question, ModelNo no) const {
   if (!question.request.path.ends_with("Lease/LeaseTimeToLive")) return false;
   etcdserverpb::LeaseTimeToLiveRequest look;
   ASSERT(parse(look, question.request.bytes));
@@ -249,7 +249,7 @@ bool AuthOracle::may_refuse_for_leader(const AuthQuestion& question, ModelNo no)
 }
 
 // Whoever a member says that wants it did want it, and was known there by then.
-bool AuthOracle::was_known(const AuthQuestion& question, const Author& author) const {
+bool AuthOracle::was_known(const AuthQuery& question, const Author& author) const {
   if (author.credential.auth_revision == 0) return true;  // authentication was off where he asked, or he is nobody
   if (author.credential.user != question.user) return false;
   if (!question.token) return true;
@@ -261,7 +261,7 @@ bool AuthOracle::was_known(const AuthQuestion& question, const Author& author) c
   return log_.users().is_good(question.user, question.token->login, std::max(since->first, question.token->login));
 }
 
-bool AuthOracle::is_in_log(const AuthQuestion& question, ModelNo no) const {
+bool AuthOracle::is_in_log(const AuthQuery& question, ModelNo no) const {
   const auto known = commands_.find(wanted(*question.request.command, question.request.bytes));
   return known != commands_.end() && std::any_of(known->second.begin(), known->second.end(), [&](const Committed& one) {
            return one.index > question.committed && one.no == no && was_known(question, one.author);
@@ -270,13 +270,13 @@ bool AuthOracle::is_in_log(const AuthQuestion& question, ModelNo no) const {
 
 // --- the clients --------------------------------------------------------------------------------------
 
-void AuthOracle::ask(AuthQuestion& question, base::Duration now) {
+void AuthOracle::ask(AuthQuery& question, base::Duration now) {
   question.at = now;
   question.committed = last();
   question.member = members_.now(question.machine);
 }
 
-void AuthOracle::on_answer(const AuthQuestion& question, std::string_view answer, base::Duration /*now*/) {
+void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, base::Duration /*now*/) {
   ++counts_.allowed;
   if (question.token) used_[{question.machine, question.token->text}] = question.at;
   if (question.request.command) {
@@ -308,13 +308,13 @@ void AuthOracle::on_answer(const AuthQuestion& question, std::string_view answer
          "it was answered" + (revision ? " at revision " + std::to_string(*revision) : std::string()) + ", but he may not do that");
 }
 
-bool AuthOracle::is_surely_void(const AuthQuestion& question) const {
+bool AuthOracle::is_surely_void(const AuthQuery& question) const {
   if (!question.token || !question.token->claims) return false;
   return question.token->is_forged || (rules_.has_true_wall_clocks && question.wall_time >= question.token->claims->expires);
 }
 
 // A token that a member does not know, though nothing in the log has ended it.
-bool AuthOracle::may_be_unknown(const AuthQuestion& question, base::Duration now) const {
+bool AuthOracle::may_be_unknown(const AuthQuery& question, base::Duration now) const {
   if (const auto& claims = question.token->claims) {
     const bool is_over = question.wall_time.nanoseconds + (now - question.at).count() >= claims->expires.nanoseconds;
     return is_over || question.token->is_forged || !rules_.has_true_wall_clocks;
@@ -326,7 +326,7 @@ bool AuthOracle::may_be_unknown(const AuthQuestion& question, base::Duration now
 }
 
 // A member looks at tokens by what it has applied, however far the others are: they may have switched authentication off meanwhile.
-bool AuthOracle::was_void_there(const AuthQuestion& question) const {
+bool AuthOracle::was_void_there(const AuthQuery& question) const {
   if (question.token->claims) return false;
   const base::LogIndex login = question.token->login;
   const base::LogIndex end = std::min(members_.furthest(question.machine), last());
@@ -336,7 +336,7 @@ bool AuthOracle::was_void_there(const AuthQuestion& question) const {
   return false;
 }
 
-bool AuthOracle::on_error(const AuthQuestion& question, const rpc::Status& status, base::Duration now) {
+bool AuthOracle::on_error(const AuthQuery& question, const rpc::Status& status, base::Duration now) {
   const ModelNo no = meaning_for_users(status);
   if (!no) {
     const bool is_of_auth = question.request.path.starts_with("/etcdserverpb.Auth/");
@@ -366,7 +366,7 @@ bool AuthOracle::on_error(const AuthQuestion& question, const rpc::Status& statu
 }
 
 // Nothing of it is in the log.
-std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuestion& question, HeldToken token, base::Duration now) {
+std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuery& question, HeldToken token, base::Duration now) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   token.claims = claims_in(token.text);
   if (!token.claims || token.claims->credential.user != token.user) {
@@ -387,7 +387,7 @@ std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuestion& questio
   return token;
 }
 
-std::optional<HeldToken> AuthOracle::on_login(const AuthQuestion& question, std::string_view answer, base::Duration now) {
+std::optional<HeldToken> AuthOracle::on_login(const AuthQuery& question, std::string_view answer, base::Duration now) {
   ++counts_.logins;
   etcdserverpb::AuthenticateResponse response;
   etcdserverpb::AuthenticateRequest request;

@@ -44,7 +44,7 @@ struct AuthRequest {
   bool may_be_stale = false;  // a member says what it has
 };
 
-struct AuthQuestion {
+struct AuthQuery {
   OperationName by;
   OperationName told_as;  // in the story of the run
   std::string words;      // the line
@@ -83,12 +83,12 @@ class AuthOracle {
   MemberStates& members() { return members_; }
 
   // Completes the question with what is known now.
-  void ask(AuthQuestion& question, base::Duration now);
-  void on_answer(const AuthQuestion& question, std::string_view answer, base::Duration now);
+  void ask(AuthQuery& question, base::Duration now);
+  void on_answer(const AuthQuery& question, std::string_view answer, base::Duration now);
   // False: that is no matter of users and roles.
-  bool on_error(const AuthQuestion& question, const rpc::Status& status, base::Duration now);
+  bool on_error(const AuthQuery& question, const rpc::Status& status, base::Duration now);
   // Of a question for a token. Nothing: it was wrong.
-  std::optional<HeldToken> on_login(const AuthQuestion& question, std::string_view answer, base::Duration now);
+  std::optional<HeldToken> on_login(const AuthQuery& question, std::string_view answer, base::Duration now);
 
   // Which of these is the password that the user has; empty: none of them.
   std::string password_of(const std::string& user, const std::vector<std::string>& candidates);
@@ -111,28 +111,28 @@ class AuthOracle {
 
   base::LogIndex last() const { return base::LogIndex(times_.size()); }
   // Where the member has been that was asked, and may have answered.
-  base::LogIndex first_of(const AuthQuestion& question) const {
+  base::LogIndex first_of(const AuthQuery& question) const {
     return question.request.may_be_stale ? std::min(question.committed, members_.least(question.machine, question.member))
                                          : question.committed;
   }
-  base::LogIndex last_of(const AuthQuestion& question) const {
+  base::LogIndex last_of(const AuthQuery& question) const {
     return std::max(first_of(question), std::min(members_.furthest(question.machine), last()));
   }
   bool is_right_password(const std::string& password, const std::string& hash);
-  Moment moment(const AuthQuestion& question, base::LogIndex index) const;
-  bool was_known(const AuthQuestion& question, const ::etcd::Author& author) const;
+  Moment moment(const AuthQuery& question, base::LogIndex index) const;
+  bool was_known(const AuthQuery& question, const ::etcd::Author& author) const;
   // What stops it there; `stopped`, which nobody is told: that member would not answer him.
-  ModelNo rule(const AuthQuestion& question, base::LogIndex index);
-  ModelNo rule_of_service(const AuthQuestion& question, const Moment& at);
-  ModelNo rule_of_login(const AuthQuestion& question, const Moment& at);
-  bool was_so(const AuthQuestion& question, ModelNo no, std::optional<std::int64_t> revision);
-  bool may_refuse_for_leader(const AuthQuestion& question, ModelNo no) const;
-  std::optional<HeldToken> on_signed_login(const AuthQuestion& question, HeldToken token, base::Duration now);
-  bool is_surely_void(const AuthQuestion& question) const;  // its signed token
-  bool may_be_unknown(const AuthQuestion& question, base::Duration now) const;
-  bool was_void_there(const AuthQuestion& question) const;
-  bool is_in_log(const AuthQuestion& question, ModelNo no) const;
-  void accuse(const AuthQuestion& question, const std::string& what);
+  ModelNo rule(const AuthQuery& question, base::LogIndex index);
+  ModelNo rule_of_service(const AuthQuery& question, const Moment& at);
+  ModelNo rule_of_login(const AuthQuery& question, const Moment& at);
+  bool was_so(const AuthQuery& question, ModelNo no, std::optional<std::int64_t> revision);
+  bool may_refuse_for_leader(const AuthQuery& question, ModelNo no) const;
+  std::optional<HeldToken> on_signed_login(const AuthQuery& question, HeldToken token, base::Duration now);
+  bool is_surely_void(const AuthQuery& question) const;  // its signed token
+  bool may_be_unknown(const AuthQuery& question, base::Duration now) const;
+  bool was_void_there(const AuthQuery& question) const;
+  bool is_in_log(const AuthQuery& question, ModelNo no) const;
+  void accuse(const AuthQuery& question, const std::string& what);
 
   const KvOracle& log_;
   const AuthRules rules_;

@@ -23,7 +23,7 @@ constexpr std::uint64_t kRestoredSegmentBytes = 1U << 20U;  // it fills them wit
 constexpr base::Duration kRestoredPatience = std::chrono::seconds(30);
 constexpr base::Duration kRestoreTime = std::chrono::hours(1);  // which the disk may have taken
 
-struct Patient final : ::etcd::RestorePatience {
+struct Patient final : ::etcd::RestoreTimeouts {
   bool is_over() override { return false; }
 };
 

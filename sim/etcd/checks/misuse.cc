@@ -12,7 +12,7 @@
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
 #include "core/rpc/client.h"
-#include "sim/etcd/client/http_answer.h"
+#include "sim/etcd/client/http_response.h"
 #include "sim/etcd/client/outcome.h"
 #include "sim/etcd/client/server_choice.h"
 #include "sim/etcd/sizes/sizes.h"
@@ -33,7 +33,7 @@ bool is_put_off(const rpc::Status& status) {
          is(::etcd::ErrorId::member_not_enough_started);
 }
 
-bool is_put_off(HttpAnswer& answer) {
+bool is_put_off(HttpResponseReader& answer) {
   const bool is_busy = answer.status() == 408 || answer.status() == 429 || answer.status() == 503;
   return is_busy || answer.body().find("not supported for learner") != std::string::npos ||
          answer.body().find("not capable") != std::string::npos || answer.body().find("a profile is being taken") != std::string::npos;
@@ -168,7 +168,7 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   std::unique_ptr<io::Stream> stream_;
   std::string output_;
   std::string input_;
-  HttpAnswer answer_;
+  HttpResponseReader answer_;
 };
 
 base::Result<bool> MisuseClients::take(const Operation& line) {

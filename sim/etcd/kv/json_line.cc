@@ -13,7 +13,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "sim/etcd/client/http_answer.h"
+#include "sim/etcd/client/http_response.h"
 #include "sim/etcd/kv/request_line.h"
 #include "sim/etcd/text/json_text.h"
 
@@ -163,7 +163,7 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   std::string output_;
   std::string held_body_;  // until the member says that it may come
   std::string input_;
-  HttpAnswer answer_;
+  HttpResponseReader answer_;
   const std::unique_ptr<io::Stream> stream_;
 };
 

@@ -39,7 +39,7 @@
 #include "sim/etcd/kv/foreign_writes.h"
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/kv/store_oracle.h"
-#include "sim/etcd/kv/stream_answer.h"
+#include "sim/etcd/kv/stream_response.h"
 #include "sim/etcd/kv/wire_request.h"
 #include "sim/etcd/model/alarm_log.h"
 #include "sim/etcd/model/lease_log.h"
@@ -61,7 +61,7 @@ struct Request {
   std::int64_t floor = 0;      // the highest revision revealed to anyone before it was sent
   std::optional<OperationName> floor_by = {};  // by the answer to this one; none: to nobody
   std::int64_t compacted = -1;  // the highest compaction that had been acknowledged by then; -1: none
-  StreamAnswer stream;         // what has come of it so far
+  StreamResponse stream;         // what has come of it so far
   std::string context = {};    // what a program of others does it for
 };
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "sim/etcd/kv/oddities.h"
 #include "sim/etcd/kv/operation.h"
+#include "sim/etcd/kv/unusual_requests.h"
 
 namespace sim::etcd {
 
@@ -347,7 +347,7 @@ std::uint32_t draw_client_count(Decisions& decisions, std::uint32_t few_max) {
 void draw_workload(Decisions& decisions, std::uint32_t operations, const WorkloadTimes& times, Plan& plan) {
   ASSERT(plan.clients > 0 && times.until >= plan.faults_until);
   const Habits habits = draw_habits(decisions, plan);
-  Oddities oddities(decisions, habits.keys);
+  UnusualRequests oddities(decisions, habits.keys);
   const std::uint32_t each = operations / plan.clients;
   for (std::uint32_t client = 0; client < plan.clients; ++client) {
     std::vector<Operation> own;

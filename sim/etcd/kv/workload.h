@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "io/sim/decisions.h"
-#include "sim/plan/drill.h"
+#include "sim/plan/leader_faults.h"
 #include "sim/plan/plan.h"
 
 namespace sim::etcd {

@@ -19,13 +19,13 @@ std::uint64_t leases_at_most(const Plan& plan) {
 }
 
 // By how much a new leader puts off the last of all leases, where few may end in a second. In a daemon that is nothing.
-base::Duration spread_of(const ::etcd::Bounds& bounds, std::uint64_t leases) {
-  return std::chrono::seconds(leases / bounds.lease_expiries_per_second);
+base::Duration spread_of(const ::etcd::Limits& limits, std::uint64_t leases) {
+  return std::chrono::seconds(leases / limits.lease_expiries_per_second);
 }
 
 // Likewise, how late the last one ends when all end at once, and a member finds and revokes few at a time.
-base::Duration pace_of(const ::etcd::Bounds& bounds, std::uint64_t leases) {
-  return std::chrono::milliseconds(500 * (leases / bounds.lease_revokes_per_scan)) + spread_of(bounds, leases);
+base::Duration pace_of(const ::etcd::Limits& limits, std::uint64_t leases) {
+  return std::chrono::milliseconds(500 * (leases / limits.lease_revokes_per_scan)) + spread_of(limits, leases);
 }
 
 // Whoever has to start again does so soon, and whoever leads then gives every lease its time again.
@@ -35,8 +35,8 @@ LeaseRules lease_rules(const Plan& plan, const ::etcd::ServerConfig& config) {
           config.election_timeout,
           config.lease_ttl_min(),
           plan.faults_until + kReadyWithin,
-          config.request_timeout() + pace_of(config.tuning.bounds, leases),
-          spread_of(config.tuning.bounds, leases)};
+          config.request_timeout() + pace_of(config.tuning.limits, leases),
+          spread_of(config.tuning.limits, leases)};
 }
 
 }  // namespace

@@ -230,7 +230,7 @@ void LeaseOracle::on_renewed(const LeaseQuestion& question, const etcdserverpb::
   tell(question, *life, response.ttl());
 }
 
-void LeaseOracle::on_looked(const LeaseQuestion& question, bool has_asked_for_keys, const etcdserverpb::LeaseTimeToLiveResponse& response, base::Duration now) {
+void LeaseOracle::on_sampled(const LeaseQuestion& question, bool has_asked_for_keys, const etcdserverpb::LeaseTimeToLiveResponse& response, base::Duration now) {
   ++counts_.looked;
   if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the answer is about " + lease_text(response.id()));
   if (response.ttl() == -1 && response.grantedttl() == 0) {

@@ -87,7 +87,7 @@ class LeaseOracle {
   LeaseQuestion ask(const OperationName& by, LeaseAsked what, std::int64_t lease, base::Duration now);
   void on_granted(const LeaseQuestion& question, std::int64_t ttl, const etcdserverpb::LeaseGrantResponse& response);
   void on_renewed(const LeaseQuestion& question, const etcdserverpb::LeaseKeepAliveResponse& response, base::Duration now);
-  void on_looked(const LeaseQuestion& question, bool has_asked_for_keys, const etcdserverpb::LeaseTimeToLiveResponse& response, base::Duration now);
+  void on_sampled(const LeaseQuestion& question, bool has_asked_for_keys, const etcdserverpb::LeaseTimeToLiveResponse& response, base::Duration now);
   void on_listed(const LeaseQuestion& question, const etcdserverpb::LeaseLeasesResponse& response);
   void on_revoked(const LeaseQuestion& question);
   void on_error(const LeaseQuestion& question, const rpc::Status& status);

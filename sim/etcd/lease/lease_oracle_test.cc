@@ -88,7 +88,7 @@ struct LeaseOracleFixture {
     response.set_ttl(ttl);
     response.set_grantedttl(granted);
     for (const std::string& key : keys) response.add_keys(key);
-    oracle.on_looked(question, true, response, now);
+    oracle.on_sampled(question, true, response, now);
   }
   void list(const std::vector<std::int64_t>& ids, std::int64_t revision) {
     etcdserverpb::LeaseLeasesResponse response;

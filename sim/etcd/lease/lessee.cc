@@ -179,7 +179,7 @@ void Lessee::look(const ScheduledLeaseLine& scheduled, const GrantedLease& lease
   request.set_id(lease.id);
   request.set_keys(keys);
   ask<etcdserverpb::LeaseTimeToLiveResponse>(scheduled, LeaseAsked::look, lease.id, request, [this, keys](const auto& question, const auto& response) {
-    oracle_.on_looked(question, keys, response, now());
+    oracle_.on_sampled(question, keys, response, now());
   });
 }
 

@@ -14,11 +14,11 @@ base::Result<bool> MetricsClients::take(const Operation& line) {
 
 std::unique_ptr<io::sim::Program> MetricsClients::start(io::sim::Node& node, ClientSetting setting) {
   const std::uint32_t client = setting.client;
-  PageJudge& judge = *this;
-  return std::make_unique<ClientProgram<PageReader>>(node, setting, lines_.of(client), judge);
+  EndpointChecker& judge = *this;
+  return std::make_unique<ClientProgram<EndpointReader>>(node, setting, lines_.of(client), judge);
 }
 
-void MetricsClients::on_page(const PageAnswer& answer, const Subject& subject) {
+void MetricsClients::on_page(const EndpointResponse& answer, const Subject& subject) {
   constexpr int kOk = 200;
   if (answer.path == kMetricsPath) {
     if (answer.status != kOk) return;

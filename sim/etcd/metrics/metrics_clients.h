@@ -3,14 +3,14 @@
 
 #include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/etcd/metrics/endpoint_oracle.h"
+#include "sim/etcd/metrics/endpoint_reader.h"
 #include "sim/etcd/metrics/metrics_oracle.h"
 #include "sim/etcd/metrics/metrics_plan.h"
-#include "sim/etcd/metrics/page_oracle.h"
-#include "sim/etcd/metrics/page_reader.h"
 
 namespace sim::etcd {
 
-class MetricsClients final : public ClientKind, private PageJudge {
+class MetricsClients final : public ClientKind, private EndpointChecker {
  public:
   // All references outlive it.
   MetricsClients(const Plan& plan, const KvOracle& log, const Roster& roster, Findings& findings)
@@ -30,11 +30,11 @@ class MetricsClients final : public ClientKind, private PageJudge {
 
  private:
   std::uint64_t life(std::uint32_t machine) const override { return oracle_.life(machine); }
-  void on_page(const PageAnswer& answer, const Subject& subject) override;
+  void on_page(const EndpointResponse& answer, const Subject& subject) override;
 
   Findings& findings_;
   MetricsOracle oracle_;
-  PageOracle others_;
+  EndpointOracle others_;
   ClientLines<MetricsLine> lines_;
 };
 

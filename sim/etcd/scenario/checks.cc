@@ -5,7 +5,7 @@
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/scenario/group.h"
-#include "sim/etcd/scenario/pace.h"
+#include "sim/etcd/scenario/run_kind.h"
 #include "sim/etcd/sizes/check_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/plan/swarm.h"
@@ -46,7 +46,7 @@ class ChecksScenario final : public Scenario {
     plan.scenario = name();
     plan.seed = seed;
     plan.members = decisions.happens("plan-has-five", {}, 300'000) ? 5 : 3;
-    const Pace pace(decisions);
+    const RunKind pace(decisions);
     pace.set_times(kChecksFaultsUntil, kChecksCalm, plan);
     plan.clients = draw_client_count(decisions, 6);
     draw_sizes(decisions, plan);
@@ -54,8 +54,8 @@ class ChecksScenario final : public Scenario {
     draw_check_sizes(decisions, plan);
     if (decisions.happens("plan-has-rot", {}, kRotPerMillion)) {
       draw_rot_in_stores(decisions, plan);
-    } else if (pace.is_drill()) {
-      pace.draw_drill(plan);
+    } else if (pace.is_leader_fault_run()) {
+      pace.draw_leader_faults(plan);
       draw_versions(decisions, plan);
     } else {
       draw_faults(decisions, Budget::within, plan);

@@ -12,14 +12,14 @@
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/client/stock_library.h"
-#include "sim/etcd/kv/together.h"
+#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/metrics/metrics_plan.h"
-#include "sim/etcd/room/room_plan.h"
+#include "sim/etcd/quota/quota_plan.h"
 #include "sim/etcd/scenario/group.h"
-#include "sim/etcd/scenario/pace.h"
+#include "sim/etcd/scenario/run_kind.h"
 #include "sim/etcd/sizes/extreme_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
@@ -65,8 +65,8 @@ class ClusterScenario final : public GroupScenario {
     plan.scenario = name();
     plan.seed = seed;
     plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
-    const Pace pace(decisions);
-    if (pace.is_drill() && plan.members > 5) plan.members = 3;  // more cost more, and elect no differently
+    const RunKind pace(decisions);
+    if (pace.is_leader_fault_run() && plan.members > 5) plan.members = 3;  // more cost more, and elect no differently
     // Two voters of three members, or three of five: a learner that counted would decide.
     if (plan.members > 2 && decisions.happens("plan-has-learners", {}, 250'000)) {
       plan.learners = 1 + static_cast<std::uint32_t>(decisions.below("plan-learners", {}, std::min<std::uint32_t>(plan.members - 2, 2)));
@@ -74,8 +74,8 @@ class ClusterScenario final : public GroupScenario {
     pace.set_times(kClusterFaultsUntil, kClusterCalm, plan);
     draw_usual(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
-    if (pace.is_drill()) {
-      pace.draw_drill(plan);
+    if (pace.is_leader_fault_run()) {
+      pace.draw_leader_faults(plan);
     } else {
       draw_faults(decisions, Budget::within, plan);
       draw_damage(decisions, plan);

@@ -18,24 +18,24 @@
 #include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/client/client_kind.h"
+#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/inspection.h"
 #include "sim/etcd/kv/kv_clients.h"
-#include "sim/etcd/kv/together.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/lease/lease_clients.h"
 #include "sim/etcd/member_world.h"
 #include "sim/etcd/members/operators.h"
 #include "sim/etcd/members/roster.h"
+#include "sim/etcd/metrics/idle_stats.h"
 #include "sim/etcd/metrics/metrics_clients.h"
-#include "sim/etcd/metrics/rest_figures.h"
-#include "sim/etcd/room/room_operators.h"
+#include "sim/etcd/quota/quota_operators.h"
 #include "sim/etcd/scenario/known_clients.h"
+#include "sim/etcd/scenario/recorded_process.h"
 #include "sim/etcd/scenario/running_servers.h"
 #include "sim/etcd/scenario/simulated_tools.h"
-#include "sim/etcd/scenario/taped_life.h"
 #include "sim/etcd/scenario/teller.h"
 #include "sim/etcd/scenario/upgrades.h"
-#include "sim/etcd/sizes/room_sizes.h"
+#include "sim/etcd/sizes/quota_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/watch/watch_clients.h"
@@ -49,7 +49,7 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   // What a recorded life needs.
   struct Taping {
     Findings& findings;
-    TapeCounts& counts;
+    RecordingCounts& counts;
   };
   // `users`: null where there are none. No `taping`: this life is not recorded.
   MemberProgram(io::sim::Node& node, std::uint32_t machine, bool speaks_tls, const ::etcd::ServerConfig& config, Roster& roster,
@@ -64,7 +64,8 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
         host_(host),
         known_clients_(users != nullptr ? std::make_unique<KnownClients>(world_, machine, *users) : nullptr),
         member_world_(known_world(), member_name(machine), machine + 1, speaks_tls),
-        tape_(taping ? std::make_unique<TapedLife>(member_world_.world(), machine, config, taping->findings, taping->counts) : nullptr),
+        tape_(taping ? std::make_unique<RecordedProcess>(member_world_.world(), machine, config, taping->findings, taping->counts)
+                     : nullptr),
         server_(tape_ != nullptr ? tape_->world() : member_world_.world(), config, *this) {
     roster_.on_begun(machine_);
     if (users_ != nullptr) users_->members().on_started(machine_);
@@ -117,7 +118,7 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   MemberHost& host_;
   const std::unique_ptr<KnownClients> known_clients_;
   MemberWorld member_world_;
-  const std::unique_ptr<TapedLife> tape_;
+  const std::unique_ptr<RecordedProcess> tape_;
   ::etcd::Server server_;
 };
 
@@ -152,9 +153,9 @@ class Group final : public Tenant, private CommittedListener {
     kinds_.push_back(std::move(leases));
     kinds_.push_back(std::move(users));
     kinds_.push_back(std::make_unique<Operators>(plan, founded(config_), roster_, findings));
-    kinds_.push_back(std::make_unique<RoomOperators>(plan, config_, oracle_, findings));
+    kinds_.push_back(std::make_unique<QuotaOperators>(plan, config_, oracle_, findings));
     kinds_.push_back(std::make_unique<UnfinishedClients>(plan));
-    kinds_.push_back(std::make_unique<TogetherClients>(plan, oracle_));
+    kinds_.push_back(std::make_unique<BurstClients>(plan, oracle_));
     kinds_.push_back(std::make_unique<BackupClients>(plan, oracle_, options.stale_reads, findings));
     auto checks = std::make_unique<CheckClients>(plan, oracle_, roster_, findings);
     checks_ = checks.get();
@@ -231,8 +232,8 @@ class Group final : public Tenant, private CommittedListener {
     return true;
   }
 
-  MemberFigures figures(const io::sim::Program& program) const override {
-    MemberFigures figures = rest_figures(static_cast<const MemberProgram&>(program).metrics());
+  MemberStats figures(const io::sim::Program& program) const override {
+    MemberStats figures = idle_stats(static_cast<const MemberProgram&>(program).metrics());
     // Requests that their client never ends are ended half a minute later, or sooner where memory is short.
     const auto is_unfinished = [](const Operation& one) { return one.what.starts_with("unfinished "); };
     if (std::any_of(plan_.operations.begin(), plan_.operations.end(), is_unfinished))
@@ -327,7 +328,7 @@ class Group final : public Tenant, private CommittedListener {
   const Plan& plan_;
   const GroupOptions options_;
   Findings& findings_;
-  TapeCounts taped_;
+  RecordingCounts taped_;
   const ::etcd::ServerConfig config_;  // what all members have in common
   KvOracle oracle_;
   EtcdTeller teller_{oracle_, options_.application};

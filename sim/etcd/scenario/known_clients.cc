@@ -55,10 +55,10 @@ class KnowingListener final : public io::Listener, private io::ListenHandler {
 }  // namespace
 
 KnownClients::KnownClients(const io::World& outer, std::uint32_t machine, AuthClients& clients)
-    : names_(outer.network, clients), witness_(outer, machine, clients.members()), world_{outer.clock,  outer.loop,    outer.disk, names_,
-                                                                                          outer.random, outer.workers, witness_} {}
+    : names_(outer.network, clients), observer_(outer, machine, clients.members()), world_{outer.clock,  outer.loop,    outer.disk, names_,
+                                                                                           outer.random, outer.workers, observer_} {}
 
-void KnownClients::Witness::on_event(const io::Event& event) {
+void KnownClients::AppliedObserver::on_event(const io::Event& event) {
   if (const auto* const applied = std::get_if<io::Applied>(&event)) members_.on_applied(machine_, applied->id.index);
   if (const auto* const recovered = std::get_if<io::Recovered>(&event)) members_.on_recovered(machine_, recovered->store.applied);
   if (const auto* const installed = std::get_if<io::Installed>(&event)) {

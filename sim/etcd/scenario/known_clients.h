@@ -37,9 +37,10 @@ class KnownClients {
     const AuthClients& clients_;
   };
 
-  class Witness final : public io::Observer {
+  class AppliedObserver final : public io::Observer {
    public:
-    Witness(const io::World& outer, std::uint32_t machine, MemberStates& members) : outer_(outer), machine_(machine), members_(members) {}
+    AppliedObserver(const io::World& outer, std::uint32_t machine, MemberStates& members)
+        : outer_(outer), machine_(machine), members_(members) {}
     void on_event(const io::Event& event) override;
     void reached(base::Mark mark) override { outer_.observer.reached(mark); }
     void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
@@ -53,7 +54,7 @@ class KnownClients {
   };
 
   Names names_;
-  Witness witness_;
+  AppliedObserver observer_;
   const io::World world_;
 };
 

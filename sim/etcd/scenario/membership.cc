@@ -7,15 +7,15 @@
 #include "sim/etcd/checks/misuse.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/client/stock_library.h"
-#include "sim/etcd/kv/together.h"
+#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/members/change.h"
 #include "sim/etcd/metrics/metrics_plan.h"
-#include "sim/etcd/room/room_plan.h"
+#include "sim/etcd/quota/quota_plan.h"
 #include "sim/etcd/scenario/group.h"
-#include "sim/etcd/scenario/pace.h"
+#include "sim/etcd/scenario/run_kind.h"
 #include "sim/etcd/sizes/extreme_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
@@ -46,18 +46,18 @@ class MembershipScenario final : public Scenario {
     const std::uint32_t spares_max = std::min(kSparesMax, kMembersMax - plan.members);
     plan.spares = 1 + static_cast<std::uint32_t>(decisions.below("plan-spares", {}, spares_max));
     plan.clients = draw_client_count(decisions, 6);
-    const Pace pace(decisions);
+    const RunKind pace(decisions);
     pace.set_times(kMembershipFaultsUntil, kMembershipCalm, plan, kNoChangeBefore);
     draw_sizes(decisions, plan);
     draw_group_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
     draw_change_rules(decisions, plan);
-    if (pace.is_drill()) pace.draw_drill(plan);
+    if (pace.is_leader_fault_run()) pace.draw_leader_faults(plan);
     pace.draw_workload(operations, plan.faults_until + kMembershipCalmBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
     draw_changes(decisions, plan.faults_until - kNoChangeBefore, plan);
-    if (!pace.is_drill()) {
+    if (!pace.is_leader_fault_run()) {
       draw_faults(decisions, Budget::within, plan);
       draw_more_faults(decisions, plan);
     }

@@ -5,14 +5,14 @@
 #include "sim/etcd/checks/round.h"
 #include "sim/etcd/checks/version_plan.h"
 #include "sim/etcd/client/stock_library.h"
-#include "sim/etcd/kv/together.h"
+#include "sim/etcd/kv/bursts.h"
 #include "sim/etcd/kv/unfinished.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/metrics/metrics_plan.h"
-#include "sim/etcd/room/room_plan.h"
+#include "sim/etcd/quota/quota_plan.h"
 #include "sim/etcd/scenario/group.h"
-#include "sim/etcd/scenario/pace.h"
+#include "sim/etcd/scenario/run_kind.h"
 #include "sim/etcd/sizes/extreme_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
@@ -50,12 +50,12 @@ class SingleScenario final : public Scenario {
     plan.seed = seed;
     plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
     if (budget_ == Budget::beyond) return with_rot(decisions, plan);
-    const Pace pace(decisions);
+    const RunKind pace(decisions);
     pace.set_times(kSingleFaultsUntil, kSingleCalm, plan);
     draw_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
-    if (pace.is_drill()) {
-      pace.draw_drill(plan);
+    if (pace.is_leader_fault_run()) {
+      pace.draw_leader_faults(plan);
     } else {
       draw_faults(decisions, budget_, plan);
       draw_damage(decisions, plan);

@@ -11,8 +11,8 @@
 #include "sim/etcd/lease/lock_oracle.h"
 #include "sim/etcd/lease/queue_oracle.h"
 #include "sim/etcd/metrics/metrics_oracle.h"
-#include "sim/etcd/room/alarm_oracle.h"
-#include "sim/etcd/scenario/taped_life.h"
+#include "sim/etcd/quota/alarm_oracle.h"
+#include "sim/etcd/scenario/recorded_process.h"
 #include "sim/etcd/text/answer_text.h"
 #include "sim/etcd/text/command_text.h"
 #include "sim/etcd/watch/watch_oracle.h"
@@ -61,7 +61,7 @@ std::string_view EtcdTeller::promise(std::string_view oracle) const {
   }
   if (oracle == AlarmOracle::kName)
     return "an alarm is active as long as the log says so, everybody is told of it, and none comes without a reason";
-  if (oracle == TapedLife::kName) return "a member does what its world tells it, and nothing else has a say in that";
+  if (oracle == RecordedProcess::kName) return "a member does what its world tells it, and nothing else has a say in that";
   if (oracle == MetricsOracle::kName)
     return "what a member counts and measures can be true: what only grows never goes back, and the log knows its figures";
   if (oracle == MisuseClients::kName)

@@ -4,7 +4,7 @@
 #include <array>
 #include <string>
 
-#include "sim/etcd/sizes/bound_sizes.h"
+#include "sim/etcd/sizes/limit_sizes.h"
 
 namespace sim::etcd {
 
@@ -83,7 +83,7 @@ bool is_of_several(ExtremeGroup group) {
 }  // namespace
 
 bool draw_extreme_sizes(Decisions& decisions, Plan& plan) {
-  draw_bound_sizes(decisions, plan);  // these slow nothing down
+  draw_limit_sizes(decisions, plan);  // these slow nothing down
   if (!decisions.happens("plan-has-extremes", {}, kExtremePerMillion)) return false;
   std::array<bool, kGroupCount> is_on{};
   for (std::size_t group = 0; group < is_on.size(); ++group) is_on[group] = decisions.happens("plan-extreme", {group}, kGroupPerMillion);

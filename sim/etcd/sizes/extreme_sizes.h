@@ -13,7 +13,7 @@
 
 namespace sim::etcd {
 
-// Adds to plan.sizes, and replaces some; the bounds as well (bound_sizes.h). False: nothing that slows a run down. Requires: draw_sizes()
+// Adds to plan.sizes, and replaces some; the bounds as well (limit_sizes.h). False: nothing that slows a run down. Requires: draw_sizes()
 // and, of a group, draw_group_sizes() have been called.
 bool draw_extreme_sizes(io::sim::Decisions& decisions, Plan& plan);
 

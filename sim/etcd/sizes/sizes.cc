@@ -4,10 +4,10 @@
 #include <array>
 #include <string>
 
-#include "sim/etcd/sizes/bound_sizes.h"
 #include "sim/etcd/sizes/check_sizes.h"
 #include "sim/etcd/sizes/extreme_sizes.h"
-#include "sim/etcd/sizes/room_sizes.h"
+#include "sim/etcd/sizes/limit_sizes.h"
+#include "sim/etcd/sizes/quota_sizes.h"
 
 #include "sim/etcd/client/stock_library.h"
 
@@ -230,7 +230,7 @@ std::string contradiction_in(const ::etcd::ServerConfig& config) {
   if (tuning.peer.keep_alive_interval >= tuning.peer.silence_timeout || tuning.peer.receipt_interval >= tuning.peer.silence_timeout) {
     return "`peer_keep_alive_interval_ns` and `peer_receipt_interval_ns` must be less than `peer_silence_timeout_ns`";
   }
-  if (const std::string_view zero = zero_in(tuning.bounds); !zero.empty()) return "`" + std::string(zero) + "` must not be zero";
+  if (const std::string_view zero = zero_in(tuning.limits); !zero.empty()) return "`" + std::string(zero) + "` must not be zero";
   return {};
 }
 

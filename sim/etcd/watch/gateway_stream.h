@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/world.h"
-#include "sim/etcd/client/http_answer.h"
+#include "sim/etcd/client/http_response.h"
 
 namespace sim::etcd {
 
@@ -57,7 +57,7 @@ class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
   std::string held_;  // a body, or frames that wait for the handshake
   std::string output_;
   std::string input_;
-  HttpAnswer answer_;
+  HttpResponseReader answer_;
   unsigned pings_unanswered_ = 0;
   const std::unique_ptr<io::Stream> stream_;
 };

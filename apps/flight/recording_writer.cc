@@ -1,0 +1,147 @@
+#include "apps/flight/recording_writer.h"
+
+#include <chrono>
+#include <thread>
+#include <utility>
+
+namespace flight {
+
+namespace {
+
+constexpr auto kGatheringTime = std::chrono::milliseconds(10);  // what `kill -9` loses
+constexpr auto kRoomInterval = std::chrono::milliseconds(250);
+constexpr std::size_t kSpareBlocksMax = 8;
+
+// The thread that has crashed may hold the lock itself, or the writer may hang in its disk.
+bool lock_soon(std::mutex& mutex) {
+  for (int attempt = 0; attempt < 2000; ++attempt) {
+    if (mutex.try_lock()) return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  return false;
+}
+
+}  // namespace
+
+RecordingWriter::RecordingWriter(Descriptor tape, Descriptor end, Options options)
+    : options_(std::move(options)), tape_(std::move(tape)), end_file_(std::move(end)) {
+  write_end(end_file_.get(), EndKind::none, "");  // takes its room while there is some
+  thread_ = io::real::start_thread("flight recorder", [this] { run(); });
+}
+
+RecordingWriter::~RecordingWriter() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_closing_ = true;
+  }
+  wake_.notify_one();
+  thread_.join();
+}
+
+bool RecordingWriter::append(const io::recording::Chunk& chunk) {
+  const ChunkHead head(chunk);
+  const std::lock_guard lock(mutex_);
+  taken_bytes_ += head.bytes().size() + chunk.records.size();
+  if (taken_bytes_ > options_.bytes_max) end_locked({EndKind::cut, "the tape has reached --flight-recorder-bytes"});
+  if (waiting_.size() * kBlockBytesMax > options_.unwritten_bytes_max) end_locked({EndKind::cut, "the disk of the tape is too slow"});
+  if (has_ended()) return false;
+  add(head.bytes());
+  add(chunk.records);
+  if (std::exchange(is_asleep_, false)) wake_.notify_one();
+  return true;
+}
+
+inline void RecordingWriter::add(std::string_view bytes) {
+  while (!bytes.empty()) {
+    if (waiting_.empty() || waiting_.back().size() == kBlockBytesMax) {
+      if (spare_.empty()) spare_.emplace_back().reserve(kBlockBytesMax);
+      waiting_.push_back(std::move(spare_.back()));
+      spare_.pop_back();
+    }
+    const std::string_view part = bytes.substr(0, kBlockBytesMax - waiting_.back().size());
+    waiting_.back() += part;
+    bytes.remove_prefix(part.size());
+  }
+}
+
+void RecordingWriter::end(End how) {
+  const std::lock_guard lock(mutex_);
+  end_locked(std::move(how));
+}
+
+void RecordingWriter::end_locked(End how) {
+  if (end_.kind == EndKind::discarded || (has_ended() && how.kind != EndKind::discarded)) return;
+  end_ = std::move(how);
+  has_ended_ = true;
+}
+
+End RecordingWriter::ending() {
+  const std::lock_guard lock(mutex_);
+  return end_;
+}
+
+std::uint64_t RecordingWriter::free_bytes() {
+  const std::lock_guard lock(mutex_);
+  return has_ended() ? 0 : options_.bytes_max - taken_bytes_;
+}
+
+void RecordingWriter::run() {
+  auto looked_at = std::chrono::steady_clock::time_point();
+  for (bool goes_on = true; goes_on;) {
+    goes_on = wait_for_work();
+    if (const auto now = std::chrono::steady_clock::now(); now - looked_at >= kRoomInterval) {
+      looked_at = now;
+      if (free_bytes_at(options_.directory) < options_.free_bytes_min) end({EndKind::discarded, "its disk is nearly full"});
+    }
+    write_some();
+  }
+}
+
+// False: for the last time. Under load the thread goes by its own timer, and nobody pays for waking it.
+bool RecordingWriter::wait_for_work() {
+  std::unique_lock lock(mutex_);
+  wake_.wait_for(lock, kGatheringTime, [this] { return is_closing_; });
+  is_asleep_ = waiting_.empty();
+  wake_.wait_for(lock, kRoomInterval, [this] { return is_closing_ || !is_asleep_; });
+  return !is_closing_;
+}
+
+void RecordingWriter::write_some() {
+  const std::lock_guard file_lock(file_mutex_);
+  std::unique_lock lock(mutex_);
+  std::vector<std::string> blocks = std::exchange(waiting_, {});
+  End how = end_;  // with the blocks: an end is written behind all that came before it
+  lock.unlock();
+  for (const std::string& block : blocks) {
+    if (is_broken_ || how.kind == EndKind::discarded || tape_.write(block)) continue;
+    is_broken_ = true;
+    how = {EndKind::cut, system_failure("write the tape").value().detail};
+    end(how);
+  }
+  if (how.kind != written_end_ && (written_end_ == EndKind::none || how.kind == EndKind::discarded)) {
+    written_end_ = how.kind;
+    write_end(end_file_.get(), how.kind, how.text);
+    if (how.kind == EndKind::discarded) options_.on_discarded();
+  }
+  blocks.resize(std::min(blocks.size(), kSpareBlocksMax));
+  lock.lock();
+  for (std::string& block : blocks) {
+    block.clear();
+    if (spare_.size() < kSpareBlocksMax) spare_.push_back(std::move(block));
+  }
+  lock.unlock();
+}
+
+void RecordingWriter::write_last_words(const io::recording::Chunk& last, EndKind kind, std::string_view text) {
+  if (!lock_soon(file_mutex_) || !lock_soon(mutex_) || written_end_ != EndKind::none) return;
+  bool is_whole = true;
+  for (const std::string& block : waiting_) is_whole = is_whole && tape_.write(block);
+  if (has_ended()) {
+    write_end(end_file_.get(), end_.kind, end_.text);
+    return;
+  }
+  if (is_whole && tape_.write(ChunkHead(last).bytes())) tape_.write(last.records);
+  write_end(end_file_.get(), kind, text);
+}
+
+}  // namespace flight

@@ -1,0 +1,82 @@
+// apps/flight/recording_writer.h: takes chunks from the member's threads, and writes them on a thread of its own.
+//
+// Nobody waits for the tape's disk, and the tape is never synced. The recording ends where it would be a burden: at its bound, when the
+// writer falls behind, and when its disk runs out of room.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/flight/blocks.h"
+#include "apps/flight/recording.h"
+#include "io/real/thread.h"
+#include "io/recording/medium.h"
+
+namespace flight {
+
+// The recorder leaves so much of its disk to the member.
+inline constexpr std::uint64_t kFreeBytesMin = 256U << 20U;
+
+class RecordingWriter final : public io::recording::Sink {
+ public:
+  struct Options {
+    std::string directory;  // of the recording
+    std::uint64_t bytes_max = 0;
+    std::function<void()> on_discarded;  // on the writer's thread: the rest of the recording has to go too
+    std::uint64_t unwritten_bytes_max = 64U << 20U;
+    std::uint64_t free_bytes_min = kFreeBytesMin;
+  };
+  RecordingWriter(Descriptor tape, Descriptor end, Options options);
+  // Waits until all is written.
+  ~RecordingWriter();
+
+  bool append(const io::recording::Chunk& chunk) override;
+  void give_up(std::string_view why) override { end({EndKind::cut, std::string(why)}); }
+  void enter_section() override { section_mutex_.lock(); }
+  void leave_section() override { section_mutex_.unlock(); }
+
+  // Any thread may call these. The first end counts, but a recording can still be discarded after it.
+  void end(End how);
+  bool has_ended() const { return has_ended_.load(std::memory_order_relaxed); }
+  End ending();
+  std::uint64_t free_bytes();  // below the bound; none once the tape has ended
+
+  // For the handler of a fatal signal: writes all that waits, then `last`. Nothing can be appended afterwards.
+  void write_last_words(const io::recording::Chunk& last, EndKind kind, std::string_view text);
+
+ private:
+  void add(std::string_view bytes);
+  void end_locked(End how);
+  void run();
+  bool wait_for_work();
+  void write_some();
+
+  const Options options_;
+  std::mutex section_mutex_;
+
+  std::mutex file_mutex_;  // taken before the next one
+  BlockWriter tape_;
+  const Descriptor end_file_;
+  bool is_broken_ = false;
+  EndKind written_end_ = EndKind::none;
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::vector<std::string> waiting_;  // blocks
+  std::vector<std::string> spare_;
+  std::uint64_t taken_bytes_ = 0;
+  bool is_asleep_ = false;  // the thread, until there is a chunk
+  bool is_closing_ = false;
+  End end_;
+  std::atomic<bool> has_ended_ = false;
+
+  io::real::Thread thread_;
+};
+
+}  // namespace flight

@@ -1,0 +1,103 @@
+#include "apps/lockstep/doctor/http_fetch.h"
+
+#include <array>
+#include <charconv>
+#include <ctime>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "io/real/tls/openssl_session.h"
+#include "io/tls/secure_stream.h"
+
+namespace lockstep {
+
+namespace {
+
+constexpr std::size_t kPageBytesMax = 64U << 20U;
+
+// `Mon, 21 Dec 2026 02:57:48 GMT`
+std::optional<std::int64_t> date_in(std::string_view head) {
+  for (const std::string_view name : {"\r\nDate: ", "\r\ndate: "}) {
+    const std::size_t at = head.find(name);
+    if (at == std::string_view::npos) continue;
+    std::tm parts{};
+    if (::strptime(std::string(head.substr(at + name.size())).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) != nullptr) {
+      return ::timegm(&parts);
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+HttpResult page_in(std::string_view answer) {
+  constexpr std::string_view kBegin = "HTTP/1.";
+  constexpr std::string_view kHeadEnd = "\r\n\r\n";
+  const std::size_t head_end = answer.find(kHeadEnd);
+  const std::size_t status_at = kBegin.size() + 2;
+  if (!answer.starts_with(kBegin) || head_end == std::string_view::npos || head_end < status_at + 3) return {};
+  HttpResult page;
+  std::from_chars(answer.data() + status_at, answer.data() + status_at + 3, page.status);
+  page.body = answer.substr(head_end + kHeadEnd.size());
+  page.date = date_in(answer.substr(0, head_end + 2));
+  return page;
+}
+
+HttpFetch::HttpFetch(const io::World& world, io::tls::Side& secure, const io::Address& address, std::string_view path) : world_(world) {
+  const std::string host = io::is_unix_socket(address) ? "localhost" : io::to_text(address);
+  question_.append("GET ").append(path).append(" HTTP/1.0\r\nHost: ").append(host).append("\r\n\r\n");
+  const io::Address plain{address.host, address.port};
+  if (address.security == io::Security::none) {
+    stream_ = world_.network.connect(plain, *this);
+  } else {
+    io::tls::HandshakeListener& listener = *this;
+    handshake_ = std::make_unique<io::tls::Handshake>(secure, world_.network, plain, listener);
+  }
+}
+
+void HttpFetch::on_secured() {
+  is_connected_ = true;
+  std::unique_ptr<io::tls::Session> session = handshake_->take_session();
+  certificates_ = static_cast<const io::real::tls::OpensslSession&>(*session).validities();
+  stream_ = std::make_unique<io::tls::SecureStream>(world_.loop, handshake_->take_stream(), std::move(session));
+  stream_->set_handler(*this);
+  on_writable();
+}
+
+void HttpFetch::on_writable() {
+  is_connected_ = true;
+  if (!question_.empty() && !is_over_) question_.erase(0, stream_->write(base::as_bytes(question_)));
+}
+
+void HttpFetch::on_readable() {
+  if (is_over_) return stream_->pause_reading(true);
+  std::array<char, 64U << 10U> buffer;  // NOLINT(cppcoreguidelines-pro-type-member-init): it is read into
+  const io::ReadResult result = stream_->read(std::as_writable_bytes(std::span(buffer)));
+  received_.append(buffer.data(), result.count);
+  if (received_.size() > kPageBytesMax) return end("a page that does not end");
+  if (result.finished) finish();
+}
+
+// Whoever has said everything may close in a hurry.
+void HttpFetch::on_closed(const base::Error& why) {
+  if (is_over_) return;
+  if (page_in(received_).status == 0) return end(why.detail);
+  finish();
+}
+
+void HttpFetch::finish() {
+  page_ = page_in(received_);
+  if (page_.status == 0) return end("no answer by HTTP");
+  if (page_.date) {
+    constexpr double kHalfSecond = 0.5;  // the mean of what the text leaves out
+    clock_offset_ = static_cast<double>(*page_.date) + kHalfSecond - static_cast<double>(world_.clock.wall_now().nanoseconds) / 1e9;
+  }
+  end(page_.status == 200 ? "" : "answered with the status " + std::to_string(page_.status));
+}
+
+void HttpFetch::end(std::string failure) {
+  if (std::exchange(is_over_, true)) return;
+  failure_ = std::move(failure);
+}
+
+}  // namespace lockstep

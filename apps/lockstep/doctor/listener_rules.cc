@@ -1,0 +1,137 @@
+// Certificates, and who may come in.
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <set>
+
+#include "apps/lockstep/client/format.h"
+#include "apps/lockstep/doctor/rules.h"
+
+namespace lockstep {
+
+namespace {
+
+using io::real::tls::Validity;
+
+constexpr std::int64_t kDay = 86400;
+constexpr std::int64_t kDaysLeftMin = 14;
+// Some live for a day only, and are exchanged each hour: they end soon when a fifth of their time is left.
+constexpr std::int64_t kLifeShare = 5;
+constexpr std::string_view kEnded = "certificate has expired";
+
+std::string day_text(std::int64_t time) {
+  const std::time_t seconds = time;
+  std::tm parts{};
+  std::array<char, 32> text{};
+  ::gmtime_r(&seconds, &parts);
+  std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC", &parts);
+  return text.data();
+}
+
+std::string left_text(std::int64_t seconds) {
+  return seconds >= 2 * kDay ? format("%lld days", static_cast<long long>(seconds / kDay))
+                             : format("%lld hours", static_cast<long long>(seconds / 3600));
+}
+
+void judge_one(const ClusterFacts& facts, const Validity& one, const std::string& whose, const std::vector<std::string>& members,
+               std::string_view todo, Findings& findings) {
+  const std::int64_t left = one.ends - facts.now;
+  if (one.ends == 0 || left >= std::min(kDaysLeftMin * kDay, (one.ends - one.begins) / kLifeShare)) return;
+  const std::string seen = "`" + one.name + "` is good until " + day_text(one.ends);
+  const bool has_ended = left <= 0;
+  findings.push_back({has_ended ? Cause::certificate_ended : Cause::certificate_ends,
+                      has_ended ? "A certificate " + whose + " has ended" : "A certificate " + whose + " ends in " + left_text(left),
+                      members,
+                      seen,
+                      std::string(todo),
+                      {}});
+}
+
+// A handshake that failed for it says so, and shows nothing else.
+void judge_failures(const ClusterFacts& facts, Findings& findings) {
+  std::vector<std::string> seen;
+  for (const ProbeResult& answer : facts.answers) {
+    if (answer.failure.find(kEnded) != std::string::npos) seen.push_back(answer.url + ": " + answer.failure);
+  }
+  if (seen.empty()) return;
+  findings.push_back(
+      {Cause::certificate_ended,
+       "A member shows a certificate that has ended: clients refuse it",
+       {},
+       joined(seen, "; "),
+       "Issue a new one, and put it in the place of its --cert-file and --key-file. No restart is needed: the next connection has it",
+       {}});
+}
+
+void judge_open(const ClusterFacts& facts, Findings& findings) {
+  const auto is_off = [](const MemberFacts& member) { return member.answer && member.answer->has_auth == false; };
+  const bool has_no_users = std::any_of(facts.members.begin(), facts.members.end(), is_off);
+  std::vector<std::string> open;
+  std::vector<std::string> pages;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer || is_on_this_machine(member.answer->url) || facts.shows_certificate) continue;
+    const std::string& url = member.answer->url;
+    if (has_no_users) open.push_back(url);
+    const bool is_plain = url.starts_with("http://");
+    if (member.answer->has_profiles) pages.push_back(url + "/debug/pprof/");
+    else if (is_plain && !has_no_users && !member.answer->figures.is_empty()) pages.push_back(url + "/metrics");
+  }
+  if (!open.empty()) {
+    findings.push_back(
+        {Cause::open_to_all,
+         "Whoever reaches the members may read and delete everything",
+         {},
+         "authentication is off, and no certificate was asked for at " + joined(open),
+         "Let only clients reach these ports; or start members with --client-cert-auth and --trusted-ca-file, or enable users",
+         {command(facts, "auth enable")}});
+  }
+  if (!pages.empty()) {
+    findings.push_back(
+        {Cause::open_pages,
+         "Pages about the processes are open to whoever reaches them",
+         {},
+         joined(pages),
+         "Leave out --enable-pprof, and serve figures at --listen-metrics-urls on an address that only your monitoring reaches",
+         {}});
+  }
+}
+
+}  // namespace
+
+void judge_certificates(const ClusterFacts& facts, Findings& findings) {
+  judge_failures(facts, findings);
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer) continue;
+    const std::string name = name_of(member.listed);
+    for (const Validity& one : member.answer->certificates) {
+      judge_one(
+          facts, one, "of " + name, {name},
+          "Issue a new one, and put it in the place of its --cert-file and --key-file. No restart is needed: the next connection has it",
+          findings);
+    }
+  }
+  for (const Validity& one : facts.own_certificates) {
+    judge_one(facts, one, "that this tool shows", {}, "Issue a new one for --cert and --key", findings);
+  }
+}
+
+void judge_listeners(const ClusterFacts& facts, Findings& findings) {
+  judge_open(facts, findings);
+  if (!facts.has_list && !facts.members.empty()) {
+    findings.push_back({Cause::user_needed,
+                        "Authentication is on: without a user only the figures of the named members can be seen",
+                        {},
+                        "nobody lists the members",
+                        "Name a user, and all members where nobody can log in for want of a leader",
+                        {"lockstep doctor ENDPOINTS --user NAME:PASSWORD"}});
+  }
+  std::set<std::string> failures;
+  for (const ProbeResult& answer : facts.answers) {
+    if (!answer.login_failure.empty()) failures.insert(answer.login_failure);
+  }
+  for (const std::string& failure : failures) {
+    findings.push_back({Cause::login_refused, "The user could not log in", {}, failure, "Look at --user and --password", {}});
+  }
+}
+
+}  // namespace lockstep

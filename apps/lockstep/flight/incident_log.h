@@ -1,0 +1,50 @@
+// apps/lockstep/flight/incident_log.h: notes of what happened last in the recordings of one cluster, for a page or a plan.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "apps/flight/recording.h"
+#include "apps/lockstep/flight/player.h"
+
+namespace lockstep {
+
+struct Note {
+  enum class Kind : std::uint8_t {
+    event,      // `code` is a sim::StoryKind
+    sent,       // a raft message; `code` is a sim::MessageKind, and `index` its ordinal on the connection
+    read,       // likewise
+    request,    // `other` is the client's connection, and `index` the call
+    answer,     // likewise
+    status,     // likewise; `code` is an rpc::StatusCode
+    gap,        // the member had no turn for the `index` nanoseconds before
+    peer_lost,  // a connection with `other` has ended
+  };
+  Kind kind = Kind::event;
+  int code = 0;
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;
+  std::uint64_t other = 0;  // a member
+  std::string text{};
+  std::string path{};   // of a call
+  std::string bytes{};  // of a request, or the beginning of an answer
+  std::uint64_t turn = 0;
+  std::int64_t at = 0;  // nanoseconds since 1970, by the member's clock at its start
+
+  bool is(sim::StoryKind what) const { return kind == Kind::event && code == static_cast<int>(what); }
+};
+
+struct IncidentLog {
+  flight::Recording recording;
+  Played played;
+  std::uint64_t self = 0;        // the member's id
+  std::vector<Note> notes;       // by turn
+  std::int64_t detail_from = 0;  // before this, notes say only who ran, led and voted
+  std::int64_t end = 0;          // the time of its last turn
+};
+
+// The incident is the end of the first recording, or its turn `until_turn`. The others are replayed to that time.
+base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight::Recording>& recordings, std::uint64_t until_turn);
+
+}  // namespace lockstep

@@ -1,0 +1,65 @@
+// apps/lockstep/flight/replay_observer.h: hears what a replayed member does, reads and writes, as calls and raft messages.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/raft/message.h"
+#include "core/rpc/overheard.h"
+#include "io/recording/context.h"
+#include "sim/report/story.h"
+
+namespace lockstep {
+
+// It works in the process of the replay. Only findings() leaves that.
+class ReplayObserver : public io::recording::TrafficObserver {
+ public:
+  ReplayObserver();
+  virtual ~ReplayObserver();
+
+  // False: the replay ends before this turn.
+  virtual bool on_turn(const sim::StoryMoment& turn);
+  virtual void on_event(const io::Event& /*event*/) {}
+  virtual void on_process(sim::StoryKind /*what*/, std::string_view /*text*/) {}  // also rare branches and lines of the log
+  virtual std::string findings() { return {}; }
+
+  void on_opened(std::uint64_t stream, io::Redaction::Origin origin) final;
+  void on_read(std::uint64_t stream, std::string_view bytes) final;
+  void on_written(std::uint64_t stream, std::string_view bytes) final;
+  void on_gone(std::uint64_t stream) final;
+
+ protected:
+  // Of a client, by gRPC.
+  struct Call {
+    std::uint64_t connection = 0;
+    std::uint32_t stream = 0;
+    std::string_view path;
+  };
+  // Of a raft message.
+  struct Passage {
+    bool is_sent = false;
+    base::MemberId other;
+    std::uint64_t ordinal = 0;  // on its connection: the other side counts the same
+  };
+  virtual void on_request(const Call& call, std::string_view message) = 0;
+  virtual void on_answer(const Call& call, std::string_view message) = 0;
+  virtual void on_status(const Call& call, const rpc::Status& status) = 0;
+  virtual void on_raft(const Passage& /*passage*/, const raft::Message& /*message*/) {}
+  virtual void on_peer_lost(base::MemberId /*other*/) {}
+
+  const sim::StoryMoment& now() const { return now_; }
+  static std::string request_words(const Call& call, std::string_view message);
+  static std::string answer_words(const Call& call, std::string_view message);
+  // Of an entry of the log; empty: it is no command.
+  static std::string entry_words(const io::Appended& entry);
+
+ private:
+  class Connection;
+  sim::StoryMoment now_;
+  std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
+};
+
+}  // namespace lockstep

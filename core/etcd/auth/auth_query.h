@@ -1,0 +1,67 @@
+// core/etcd/auth/auth_query.h: what the service Auth tells of users and roles (behaviour reference §6.2). Nothing of it is older than the question,
+// and the rules of that instant say who may know it.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "core/api/auth.pb.h"
+#include "core/etcd/answer.h"
+#include "core/etcd/pool.h"
+#include "core/etcd/request/callers.h"
+#include "core/etcd/request/linearizable_read.h"
+#include "core/etcd/request/typed_handler.h"
+
+namespace etcd {
+
+// Into `response`, which has no header yet; or why not.
+Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
+             etcdserverpb::AuthStatusResponse& response);
+Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
+             etcdserverpb::AuthUserGetResponse& response);
+Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& request,
+             etcdserverpb::AuthUserListResponse& response);
+Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
+             etcdserverpb::AuthRoleGetResponse& response);
+Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& request,
+             etcdserverpb::AuthRoleListResponse& response);
+
+template <typename Request, typename Response>
+class AuthQuery final : private LinearizableRead {
+ public:
+  AuthQuery(ServiceContext& context, Pool<AuthQuery>& pool) : LinearizableRead(context), pool_(pool) {}
+  void start(rpc::UnaryCall& call, Request& request) {
+    request_.Swap(&request);
+    wait(call);
+  }
+
+ private:
+  void answer(rpc::UnaryCall& call) override {
+    const Request request = std::exchange(request_, {});
+    pool_.give_back(*this);
+    const tl::expected<Access, ErrorId> asker = context_.callers.access_of(call);
+    if (!asker) return call.fail(to_status(asker.error()));
+    Response response;
+    if (const Refusal refused = tell(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
+    std::string bytes;
+    append_header(bytes, context_.machine.header());
+    response.AppendToString(&bytes);
+    call.respond(bytes);
+  }
+  void abandoned() override { pool_.give_back(*this); }
+
+  Pool<AuthQuery>& pool_;
+  Request request_;
+};
+
+template <typename Request, typename Response>
+class AuthQueryHandler final : public TypedHandler<Request> {
+ public:
+  using TypedHandler<Request>::TypedHandler;
+
+ private:
+  void serve(rpc::UnaryCall& call, Request& request) override { questions_.take(this->context_, questions_).start(call, request); }
+  Pool<AuthQuery<Request, Response>> questions_;
+};
+
+}  // namespace etcd

@@ -1,0 +1,37 @@
+// core/etcd/debug/profile_endpoint.h: where the process spends its time, below /debug/pprof/, with --enable-pprof or --log-level debug.
+//
+//   go tool pprof http://127.0.0.1:2379/debug/pprof/profile?seconds=10
+//   curl 'http://127.0.0.1:2379/debug/pprof/profile?seconds=10&debug=1' | flamegraph.pl >profile.svg
+//
+// The first form is the one that etcd answers with, so that whoever knows how to look into etcd can look into this. Noting what happens costs the
+// loop next to nothing. Names are found by a worker afterwards.
+#pragma once
+
+#include "core/etcd/debug/process_tools.h"
+#include "core/etcd/request/service_context.h"
+#include "core/rpc/http.h"
+#include "core/rpc/server.h"
+#include "io/clock.h"
+
+namespace etcd {
+
+// idle -> noting -> finding names -> idle. A caller who goes away ends it early.
+class ProfileEndpoint final : public rpc::HttpHandler, private io::Timer, private rpc::CallCancelled {
+ public:
+  // Requires: the configuration has tools.
+  explicit ProfileEndpoint(ServiceContext& context) : context_(context) {}
+  ~ProfileEndpoint() { context_.world.clock.disarm(*this); }
+  void handle(rpc::HttpCall& call) override;
+
+ private:
+  class Naming;
+  void begin(rpc::HttpCall& call);
+  void on_timer() override;
+  void on_cancelled() override;
+
+  ServiceContext& context_;
+  rpc::HttpCall* call_ = nullptr;  // who waits for the profile
+  ProcessTools::ProfileForm form_ = ProcessTools::ProfileForm::pprof;
+};
+
+}  // namespace etcd

@@ -1,0 +1,38 @@
+// core/etcd/metrics/process_sample.h: one look at the process, off the loop.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "core/etcd/metrics/process_stats.h"
+#include "core/etcd/state/off_loop.h"
+
+namespace etcd {
+
+class ProcessSampleListener {
+ public:
+  // On a turn of its own.
+  virtual void on_sampled(const ProcessStats& figures) = 0;
+
+ protected:
+  ~ProcessSampleListener() = default;
+};
+
+class ProcessSample final : public WorkerTask {
+ public:
+  ProcessSample(std::shared_ptr<ProcessMonitor> watch, ProcessSampleListener& listener) : watch_(std::move(watch)), listener_(&listener) {}
+
+  void run() override { figures_ = watch_->look(); }
+  void finished() override {
+    if (listener_ != nullptr) listener_->on_sampled(figures_);
+  }
+  // Nobody waits for it any more.
+  void forget() { listener_ = nullptr; }
+
+ private:
+  const std::shared_ptr<ProcessMonitor> watch_;
+  ProcessSampleListener* listener_;
+  ProcessStats figures_;
+};
+
+}  // namespace etcd

@@ -1,0 +1,73 @@
+// core/etcd/redaction/hpack.h: blanks tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each.
+//
+// A library's decoder cannot do this: it does not tell where a value stands before the whole value has come. This one decodes only names
+// and paths that are new. A filler is a literal without Huffman's code, as long as the coded token. It is never longer than the decoded
+// one, so the table of a member that replays it keeps at least the same entries, and indices count from the newest.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/etcd/redaction/headers.h"
+
+namespace etcd::redaction {
+
+class HeaderRedactor final : public io::Redactor {
+ public:
+  explicit HeaderRedactor(Placeholder& placeholder) : placeholder_(placeholder) {}
+  void feed(std::span<char> bytes) override;
+  // By the last path since the last call.
+  Body take_body() { return std::exchange(body_, {}).value_or(Body()); }
+
+ private:
+  enum class Name : std::uint8_t { secret, path, other };
+  struct Field {
+    Name name = Name::secret;  // also of an index that the table does not have
+    Body body = {};            // of a path
+  };
+  enum class Stage : std::uint8_t { field, string_head, number, string };
+  enum class Number : std::uint8_t { index, name_index, table_size, length };
+  static constexpr std::size_t kTableMax = 128;  // 4096 bytes, at 32 for each entry
+
+  Field at(std::uint64_t index) const;
+  void walk(std::span<char> bytes);
+  std::span<char> behind_indexed_fields(std::span<char> bytes);
+  void on_field(std::uint8_t byte);
+  void begin_number(Number what, std::uint8_t byte, unsigned mask);
+  void on_number();
+  void on_string();
+  Field meaning_of_text();
+
+  Placeholder& placeholder_;
+  std::array<Field, kTableMax> table_{};  // a ring
+  std::uint64_t added_ = 0;
+  std::vector<std::pair<std::string, Field>> known_;  // by text_: some clients spell the path out in each request
+  std::optional<Body> body_;
+
+  // Many clients send one block again and again. Bytes that hold no secret and add nothing to the table need no second look.
+  struct Repeatable {
+    std::string bytes;
+    std::optional<Body> body;
+  };
+  Repeatable last_;             // empty since the table has changed
+  bool is_repeatable_ = false;  // the bytes that are being fed
+
+  Stage stage_ = Stage::field;
+  Number reading_ = Number::index;
+  std::uint64_t number_ = 0;  // of a string, what is left of it
+  unsigned shift_ = 0;
+  Field field_;
+  bool is_to_add_ = false;
+  bool is_at_name_ = false;
+  // Of a name or a path: its length with the flag of Huffman's code, and its coded bytes. None that matters is longer.
+  std::array<char, 127> text_{};
+  std::size_t text_size_ = 0;
+};
+
+}  // namespace etcd::redaction

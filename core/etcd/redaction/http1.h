@@ -1,0 +1,52 @@
+// core/etcd/redaction/http1.h: blanks requests by HTTP/1.1 (RFC 9112), and the messages of a WebSocket (RFC 6455) that one of them opens.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "core/etcd/redaction/json.h"
+
+namespace etcd::redaction {
+
+class WebSocketRedactor final : public io::Redactor {
+ public:
+  explicit WebSocketRedactor(Placeholder& placeholder) : placeholder_(placeholder), json_(std::in_place, placeholder) {}
+  void feed(std::span<char> bytes) override;
+
+ private:
+  void on_head_byte(std::uint8_t byte);
+  void apply_mask(std::span<char> part) const;
+
+  Placeholder& placeholder_;
+  std::optional<JsonRedactor> json_;
+  std::string head_;  // of the frame; its last four bytes are the mask
+  std::uint64_t left_ = 0;
+  std::uint64_t done_ = 0;
+};
+
+class Http1Redactor final : public io::Redactor {
+ public:
+  explicit Http1Redactor(Placeholder& placeholder) : placeholder_(placeholder) {}
+  void feed(std::span<char> bytes) override;
+
+ private:
+  enum class Stage : std::uint8_t { request_line, headers, body, chunk_size, chunk, trailers, socket, lost };
+  void on_letter(char& letter);
+  void on_line();
+  void on_header();
+  bool is_kept(char letter) const;
+
+  Placeholder& placeholder_;
+  Stage stage_ = Stage::request_line;
+  std::string name_;  // of the header, once its colon has come; in lower case
+  std::string line_;  // its beginning, or that of the header's value; of a cookie, that of the last one
+  std::uint64_t left_ = 0;
+  bool is_chunked_ = false;
+  bool wants_upgrade_ = false;
+  std::optional<JsonRedactor> body_;
+  WebSocketRedactor socket_{placeholder_};
+};
+
+}  // namespace etcd::redaction

@@ -1,0 +1,34 @@
+// core/etcd/redaction/json.h: blanks a body of JSON by the names of its fields, whatever path it was sent to.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "core/etcd/redaction/placeholder.h"
+#include "io/redaction.h"
+
+namespace etcd::redaction {
+
+// Where the body stops being JSON, as when a shell has taken the quotes away, all the rest of it is blanked.
+class JsonRedactor final : public io::Redactor {
+ public:
+  explicit JsonRedactor(Placeholder& placeholder) : placeholder_(placeholder) {}
+  void feed(std::span<char> bytes) override;
+
+ private:
+  enum class Holds : std::uint8_t { nothing, password, hash, value };
+  void between_strings(char& letter);
+  void in_string(char& letter);
+  Holds behind_name() const;
+
+  Placeholder& placeholder_;
+  bool is_lost_ = false;
+  bool is_in_string_ = false;
+  bool is_behind_backslash_ = false;
+  unsigned digits_left_ = 0;  // of a \u
+  Holds holds_ = Holds::nothing;
+  std::string name_;  // the beginning of the last string, in lower case
+};
+
+}  // namespace etcd::redaction

@@ -1,0 +1,82 @@
+// core/etcd/redaction/message.h: blanks fields of a protobuf message, and of the log's commands in it.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "core/etcd/redaction/placeholder.h"
+#include "io/redaction.h"
+
+namespace etcd::redaction {
+
+// The messages that hold a secret or a value, or lead to one.
+enum class Schema : std::uint8_t {
+  none,
+  authenticate,
+  user_add,
+  change_password,
+  login,
+  auth_row,
+  user,
+  put,
+  txn,
+  compare,
+  operation,
+  campaign,
+  proclaim,
+  key_row,
+  raft_message,
+  append,
+  entry,
+  proposal,
+  proposal_item,
+  command,  // no protobuf: the record of docs/formats/command.md
+};
+
+// Of the rows of a bucket of the store, by its number.
+Schema schema_of_bucket(unsigned bucket);
+
+// Is fed one message after the other.
+class MessagesRedactor : public io::Redactor {
+ public:
+  virtual void begin_message() {}
+};
+
+// Where a message stops making sense, all the rest of it is blanked.
+class FieldRedactor final : public MessagesRedactor {
+ public:
+  FieldRedactor(Placeholder& placeholder, Schema schema) : placeholder_(placeholder) { begin(schema); }
+  void begin(Schema schema);
+  void begin_message() override { begin(root_); }
+  void feed(std::span<char> bytes) override;
+
+ private:
+  enum class Stage : std::uint8_t { tag, number, length, bytes, user_length, command_kind };
+  struct Frame {
+    Schema schema = Schema::none;
+    std::uint64_t end = 0;  // as a position
+    bool holds_command = false;
+  };
+
+  void enter(Schema schema, std::uint64_t end);
+  void pass(std::uint64_t count, Fill fill, Stage next = Stage::tag);
+  void pass_rest(Fill fill) { pass(frames_.back().end - position_, fill); }
+  void on_byte(std::uint8_t byte);
+  void on_tag(std::uint64_t tag);
+  void on_length(std::uint64_t length);
+
+  Placeholder& placeholder_;
+  Schema root_ = Schema::none;
+  std::vector<Frame> frames_;
+  std::uint64_t position_ = 0;
+  Stage stage_ = Stage::tag;
+  std::uint64_t field_ = 0;
+  std::uint64_t number_ = 0;  // as far as it is read
+  unsigned shift_ = 0;
+  std::uint64_t left_ = 0;  // of Stage::bytes, as are the next two
+  Fill fill_ = Fill::none;
+  Stage next_ = Stage::tag;
+};
+
+}  // namespace etcd::redaction

@@ -1,0 +1,69 @@
+#include "core/etcd/server/http_access.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace etcd {
+namespace {
+
+constexpr base::Duration kTimeBetweenLines = std::chrono::seconds(1);
+
+// An empty list allows everything, as `*` does.
+bool allows(const std::vector<std::string>& list, std::string_view one) {
+  return list.empty() || std::any_of(list.begin(), list.end(), [one](const std::string& each) { return each == "*" || each == one; });
+}
+
+bool is_for_gateway(std::string_view path) { return path.starts_with("/v3/") || path.starts_with("/v3beta/"); }
+
+std::vector<rpc::HttpHeader> headers_for(std::string_view origin) {
+  return {{"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},
+          {"Access-Control-Allow-Origin", std::string(origin)},
+          {"Access-Control-Allow-Headers", "accept, content-type, authorization"}};
+}
+
+}  // namespace
+
+// Go's net.SplitHostPort: what has no such form is all host.
+std::string_view host_without_port(std::string_view host) {
+  const std::size_t colon = host.rfind(':');
+  if (colon == std::string_view::npos) return host;
+  const std::string_view name = host.substr(0, colon);
+  if (host.find_first_of("[]", colon) != std::string_view::npos) return host;
+  if (name.starts_with('[') && name.find_first_of("[]", 1) == name.size() - 1 && name.back() == ']') return name.substr(1, name.size() - 2);
+  return name.find_first_of(":[]") == std::string_view::npos ? name : host;
+}
+
+rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
+  const ServerConfig& config = context_.config;
+  const rpc::HttpRequest& request = call.request();
+  if (!call.is_secure()) {
+    const std::string_view host = host_without_port(request.header("host").value_or(std::string_view()));
+    if (!allows(config.host_whitelist, host)) {
+      tell(host);
+      return {{},
+              rpc::http_error(421, "this member serves no host \"" + std::string(host) +
+                                       "\": add it to --host-whitelist of the server, or use https, where any host is served")};
+    }
+  } else if (config.auth.has_users_of_certificates && config.has_json_gateway && is_for_gateway(request.path) &&
+             !call.verified_identity().empty() && context_.machine.users().is_enabled()) {
+    return {{}, rpc::http_error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected")};
+  }
+  rpc::HttpAdmission admission;
+  const std::string_view origin = request.header("origin").value_or(std::string_view());
+  if (allows(config.cors_origins, "*")) {
+    admission.headers = headers_for("*");
+  } else if (allows(config.cors_origins, origin)) {
+    admission.headers = headers_for(origin);
+  }
+  if (request.method == "OPTIONS") admission.answer.emplace();
+  return admission;
+}
+
+void HttpAccess::tell(std::string_view host) {
+  const base::Instant now = context_.world.clock.now();
+  if (now < quiet_until_) return;
+  quiet_until_ = now + kTimeBetweenLines;
+  context_.world.observer.log(io::Level::warn, "refused an HTTP request for a host that is not in --host-whitelist", {{"host", host}});
+}
+
+}  // namespace etcd

@@ -1,0 +1,61 @@
+// core/etcd/tracing/request_observer.h: what is told of requests once they have ended: slow ones in the log, traced ones to a collector.
+//
+// The lines are etcd's (behaviour reference §9, §11.7): `apply request took too long` for reads and for what went through the log, and `request stats`
+// for any call. Each has the way of the request behind etcd's fields (request_steps.h). At --log-level debug every request has its `request stats`.
+// No second has more than a hundred lines; the first one of a later second says how many were left out.
+//
+// For the page at /ui the slowest ones are kept, whether or not they are logged, and a sample says for which keys clients ask.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "core/etcd/request/service_context.h"
+#include "core/etcd/tracing/busy_groups.h"
+#include "core/etcd/tracing/slowest_requests.h"
+#include "core/etcd/tracing/tracer.h"
+#include "core/rpc/call_observer.h"
+
+namespace etcd {
+
+class RequestObserver final : public rpc::CallObserver {
+ public:
+  static constexpr std::uint32_t kLinesPerSecond = 100;
+
+  explicit RequestObserver(ServiceContext& context);
+  unsigned interest(const rpc::CallContext& call) override {
+    set_patience();
+    return (tracer_ && tracer_->wants(call) ? kTraced : 0U) | (context_.world.observer.hears(io::Level::debug) ? kLogged : 0U) |
+           (groups_.draws() ? kSampled : 0U);
+  }
+  void on_ended(const rpc::EndedCall& call) override;
+  // What waits for the collector leaves.
+  void flush() {
+    if (tracer_) tracer_->exporter().flush();
+  }
+  const BusyGroups& groups() const { return groups_; }
+  SlowestRequests& slowest() { return slowest_; }
+
+ private:
+  static constexpr unsigned kTraced = 1;
+  static constexpr unsigned kLogged = 2;
+  static constexpr unsigned kSampled = 4;
+
+  void set_patience() { patience_ = std::min(slow_, slowest_.bound(context_.world.clock.now())); }
+  void sample(const rpc::EndedCall& call);
+  void keep(const rpc::EndedCall& call);
+  void log(const rpc::EndedCall& call);
+  bool has_line();
+
+  ServiceContext& context_;
+  std::optional<Tracer> tracer_;
+  base::Duration slow_;  // what takes longer may have a line
+  BusyGroups groups_;
+  SlowestRequests slowest_;
+  base::Instant second_;  // in which lines are counted
+  std::uint32_t lines_ = 0;
+  std::uint64_t left_out_ = 0;
+};
+
+}  // namespace etcd

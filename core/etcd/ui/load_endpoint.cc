@@ -1,0 +1,81 @@
+#include "core/etcd/ui/load_endpoint.h"
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/etcd/gateway/gateway_caller.h"
+#include "core/etcd/gateway/gateway_response.h"
+#include "core/etcd/tracing/key_groups.h"
+#include "core/etcd/ui/json_endpoint.h"
+#include "core/rpc/base64.h"
+
+namespace etcd {
+namespace {
+
+constexpr std::size_t kRequestsShown = 20;
+constexpr std::size_t kStreamsShown = 10;
+
+std::int64_t in_milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }
+
+nlohmann::json busy_groups(const BusyGroups& groups, const Access& asker) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const BusyGroups::Level& level : groups.levels()) {
+    for (const auto& [name, requests] : level) {
+      if (asker.reads(name, end_of_group(name))) continue;
+      list.push_back({{"name", rpc::base64_encode(name)}, {"requests", requests.all}, {"writes", requests.writes}});
+    }
+  }
+  return list;
+}
+
+nlohmann::json slowest_requests(SlowestRequests& requests, base::Instant now, bool is_root) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const SlowRequest* const one : requests.all(now)) {
+    if (list.size() == kRequestsShown) break;
+    list.push_back({{"milliseconds_ago", in_milliseconds(now - one->ended)},
+                    {"microseconds", std::chrono::duration_cast<std::chrono::microseconds>(one->took).count()},
+                    {"method", one->method},
+                    {"content", is_root ? one->content : std::string()},
+                    {"steps", one->steps},
+                    {"failure", one->failure},
+                    {"others", one->others}});
+  }
+  return list;
+}
+
+nlohmann::json lagging_streams(const std::vector<LaggingStream>& streams) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const LaggingStream& one : streams) {
+    list.push_back({{"client", one.client},
+                    {"watchers", one.watchers},
+                    {"behind", one.behind},
+                    {"revisions", one.revisions},
+                    {"key", rpc::base64_encode(one.key)}});
+  }
+  return list;
+}
+
+}  // namespace
+
+void LoadEndpoint::handle(rpc::HttpCall& call) {
+  if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
+  GatewayCaller caller;
+  caller.begin(call, std::nullopt);
+  const tl::expected<Access, ErrorId> asker = context_.callers.access_without_waiting(caller);
+  if (const Refusal refused = asker ? asker->as_any_user() : asker.error()) return call.respond(gateway_error(to_status(*refused)));
+  const bool is_root = !asker->as_admin();
+  const io::Measures& measures = context_.world.observer.measures();
+  nlohmann::json page;
+  page["is_root"] = is_root;
+  page["requests"] = requests_.groups().total().all;
+  page["groups"] = busy_groups(requests_.groups(), *asker);
+  page["slowest"] = slowest_requests(requests_.slowest(), context_.world.clock.now(), is_root);
+  page["watchers"] = measures.of(io::Present::watchers);
+  page["watchers_behind"] = measures.of(io::Present::watchers) - measures.of(io::Present::synced_watchers);
+  page["streams"] = is_root ? lagging_streams(watchers_.lagging(kStreamsShown)) : nlohmann::json::array();
+  call.respond(json_page(page));
+}
+
+}  // namespace etcd

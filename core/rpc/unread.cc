@@ -1,0 +1,42 @@
+#include "core/rpc/unread.h"
+
+namespace rpc {
+namespace {
+
+constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less is no progress
+constexpr int kSeenPerTurn = 500;
+
+}  // namespace
+
+void UnreadOutputs::note(UnreadOutput& output, std::uint64_t written_bytes) {
+  if (output.is_linked() && written_bytes < output.written_bytes_ + kTakenBytesMin) return;
+  put_last(output, written_bytes);
+  if (!is_armed()) clock_.arm(*this, output.since_ + patience_);
+}
+
+void UnreadOutputs::put_last(UnreadOutput& output, std::uint64_t written_bytes) {
+  output.unlink();
+  output.written_bytes_ = written_bytes;
+  output.since_ = clock_.now();
+  outputs_.push_back(output);
+}
+
+// The timer runs when there may be something to do, not for each output.
+void UnreadOutputs::on_timer() {
+  const base::Instant now = clock_.now();
+  for (int count = 0; !outputs_.is_empty(); ++count) {
+    UnreadOutput& output = outputs_.front();
+    const base::Instant due = output.since_ + patience_;
+    if (now < due || count == kSeenPerTurn) return clock_.arm(*this, due);
+    if (!output.is_in_the_way()) {
+      put_last(output, output.written_bytes_);  // it has all its time again
+      continue;
+    }
+    output.unlink();
+    output.on_unread();
+    if (!outputs_.is_empty()) clock_.arm(*this, now);  // one a turn: it may have been enough
+    return;
+  }
+}
+
+}  // namespace rpc

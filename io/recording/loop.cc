@@ -1,0 +1,151 @@
+#include "io/recording/loop.h"
+
+#include <utility>
+
+namespace io::recording {
+
+namespace {
+
+// Both wrap, so that any two instants have a distance.
+std::uint64_t distance(base::Instant from, base::Instant to) {
+  return static_cast<std::uint64_t>(to.since_start().count()) - static_cast<std::uint64_t>(from.since_start().count());
+}
+base::Instant later_by(base::Instant from, std::uint64_t nanoseconds) {
+  return base::Instant(base::Duration(static_cast<std::int64_t>(static_cast<std::uint64_t>(from.since_start().count()) + nanoseconds)));
+}
+
+}  // namespace
+
+Loop::Loop(Context& context) : context_(context) {
+  if (context_.inner != nullptr) share_budget_of(context_.inner->loop);
+}
+
+Loop::~Loop() {
+  if (context_.inner != nullptr) context_.inner->loop.forget(*this);
+}
+
+void Loop::pay_up_to(std::uint64_t kilobytes) {
+  if (kilobytes > paid()) budget().pay(Work::kilobyte, kilobytes - paid());
+}
+
+void Loop::begin() {
+  if (is_in_turn_) return;
+  open_turn();
+  context_.inner->loop.at_end_of_turn(*this);
+}
+
+// An input may come behind the end of a turn of ours and within the same turn below, whose budget it then goes on with.
+void Loop::open_turn() {
+  is_in_turn_ = true;
+  const base::Instant before = std::exchange(now_, context_.inner->clock.now());
+  context_.log.strand().buffer.add({Entry::turn, budget().steps() > 0 ? 1U : 0U, 0, distance(before, now_)});
+}
+
+void Loop::begin(const Record& turn) {
+  now_ = later_by(now_, turn.number);
+  if (turn.object == 0) budget().begin_turn();
+}
+
+void Loop::input(Entry entry, std::uint64_t object, std::string_view bytes) {
+  begin();
+  context_.log.strand().buffer.add({entry, object, paid(), 0, bytes});
+}
+
+void Loop::at_end_of_turn(io::EndOfTurn& hook) {
+  ending_.ask(hook);
+  // Asked for between turns it makes one.
+  if (!is_in_turn_ && context_.inner != nullptr) context_.inner->loop.at_end_of_turn(*this);
+}
+
+void Loop::on_end_of_turn() {
+  if (!is_in_turn_) open_turn();
+  input(Entry::turn_end, 0);
+  end_turn();
+  context_.log.hand_over();
+}
+
+void Loop::end_turn() {
+  ending_.run();
+  is_in_turn_ = false;
+}
+
+void Loop::on_next_turn(io::EndOfTurn& hook) {
+  Later*& later = later_by_hook_[&hook];
+  if (later != nullptr) return;
+  later = &later_.take(*this);
+  later->hook = &hook;
+  if (context_.inner != nullptr) context_.inner->loop.on_next_turn(*later);
+}
+
+void Loop::forget(io::EndOfTurn& hook) {
+  ending_.forget(hook);
+  const auto found = later_by_hook_.find(&hook);
+  if (found == later_by_hook_.end()) return;
+  if (context_.inner != nullptr) context_.inner->loop.forget(*found->second);
+  release(*found->second);
+}
+
+io::EndOfTurn& Loop::release(Later& later) {
+  later_by_hook_.erase(later.hook);
+  later_.give_back(later);
+  return *std::exchange(later.hook, nullptr);
+}
+
+void Loop::Later::on_end_of_turn() {
+  loop.input(Entry::later_hook, number);
+  loop.release(*this).on_end_of_turn();
+}
+
+bool Loop::run_later(std::uint64_t number) {
+  Later* const later = later_.find(number);
+  if (later == nullptr || later->hook == nullptr) return false;
+  release(*later).on_end_of_turn();
+  return true;
+}
+
+base::WallTime Clock::wall_now() const {
+  return {static_cast<std::int64_t>(context_.log.number({Entry::wall_time}, [&] { return context_.inner->clock.wall_now().nanoseconds; }))};
+}
+
+// Each request asks several times, and no measure is finer than this.
+base::Instant Clock::moment() const {
+  constexpr std::uint64_t kStepNanoseconds = 1024;
+  const std::uint64_t steps =
+      context_.log.number({Entry::moment}, [&] { return distance(loop_.now(), context_.inner->clock.moment()) / kStepNanoseconds; });
+  return later_by(loop_.now(), steps * kStepNanoseconds);
+}
+
+void Clock::arm(io::Timer& timer, base::Instant at) {
+  Armed& armed = timer.is_armed() ? *armed_.find(order_of(timer)) : armed_.take(*this);
+  armed.timer = &timer;
+  mark_armed(timer, at, armed.number);
+  context_.log.say({Entry::arm, armed.number, distance(loop_.now(), at)});
+  if (context_.inner != nullptr) context_.inner->clock.arm(armed, at);
+}
+
+void Clock::disarm(io::Timer& timer) {
+  if (!timer.is_armed()) return;
+  Armed& armed = *armed_.find(order_of(timer));
+  if (context_.inner != nullptr) context_.inner->clock.disarm(armed);
+  release(armed);
+}
+
+io::Timer& Clock::release(Armed& armed) {
+  mark_idle(*armed.timer);
+  armed_.give_back(armed);
+  return *std::exchange(armed.timer, nullptr);
+}
+
+void Clock::Armed::on_timer() {
+  clock.loop_.input(Entry::timer, number);
+  clock.release(*this).on_timer();
+}
+
+bool Clock::fire(std::uint64_t number) {
+  Armed* const armed = armed_.find(number);
+  if (armed == nullptr || armed->timer == nullptr) return false;
+  release(*armed).on_timer();
+  return true;
+}
+
+}  // namespace io::recording

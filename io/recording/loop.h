@@ -1,0 +1,89 @@
+// io/recording/loop.h: turns, with whoever waits for their end or for a later one, and the timers.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <string_view>
+
+#include "io/clock.h"
+#include "io/hooks.h"
+#include "io/loop.h"
+#include "io/recording/context.h"
+#include "io/recording/slots.h"
+
+namespace io::recording {
+
+class Loop final : public io::Loop, private io::EndOfTurn {
+ public:
+  explicit Loop(Context& context);
+  ~Loop() override;
+
+  void at_end_of_turn(io::EndOfTurn& hook) override;
+  void on_next_turn(io::EndOfTurn& hook) override;
+  void forget(io::EndOfTurn& hook) override;
+
+  base::Instant now() const { return now_; }       // of the turn
+  bool is_in_turn() const { return is_in_turn_; }  // while writing
+  // The world below pays for kilobytes too, where it speaks TLS. A playback catches up with that.
+  std::uint64_t paid() { return budget().count(Work::kilobyte); }
+  void pay_up_to(std::uint64_t kilobytes);
+
+  // While writing. The first input of a turn begins it.
+  void begin();
+  void input(Entry entry, std::uint64_t object, std::string_view bytes = {});
+
+  // While playing.
+  void begin(const Record& turn);
+  void end_turn();
+  bool run_later(std::uint64_t number);  // false: nobody waits there
+
+ private:
+  struct Later final : io::EndOfTurn {
+    Later(Loop& of, std::uint64_t place) : loop(of), number(place) {}
+    void on_end_of_turn() override;
+    Loop& loop;
+    const std::uint64_t number;
+    io::EndOfTurn* hook = nullptr;  // null: free
+  };
+  void on_end_of_turn() override;  // of the world below
+  void open_turn();
+  io::EndOfTurn& release(Later& later);
+
+  Context& context_;
+  base::Instant now_;
+  bool is_in_turn_ = false;
+  Hooks ending_;
+  Slots<Later> later_;
+  absl::flat_hash_map<const io::EndOfTurn*, Later*> later_by_hook_;
+};
+
+class Clock final : public io::Clock {
+ public:
+  Clock(Context& context, Loop& loop) : context_(context), loop_(loop) {}
+
+  base::Instant now() const override { return loop_.is_in_turn() || context_.inner == nullptr ? loop_.now() : context_.inner->clock.now(); }
+  base::WallTime wall_now() const override;
+  base::Instant moment() const override;
+  void arm(io::Timer& timer, base::Instant at) override;
+  void disarm(io::Timer& timer) override;
+
+  // While playing. False: there is none.
+  bool fire(std::uint64_t number);
+
+ private:
+  struct Armed final : io::Timer {
+    Armed(Clock& of, std::uint64_t place) : clock(of), number(place) {}
+    void on_timer() override;
+    Clock& clock;
+    const std::uint64_t number;
+    io::Timer* timer = nullptr;  // null: free
+  };
+  io::Timer& release(Armed& armed);
+
+  Context& context_;
+  Loop& loop_;
+  Slots<Armed> armed_;
+};
+
+}  // namespace io::recording

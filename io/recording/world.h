@@ -1,0 +1,162 @@
+// io/recording/world.h: a world that writes down what it tells its member, and one that tells it again.
+//
+//   Recording recording(world, tape);       // around any world
+//   Server server(recording.world(), …);
+//   …
+//   recording.end();
+//
+//   Playback playback(tape, driver);
+//   Server again(playback.world(), …);      // made and started as the first one
+//   playback.play();                        // the same calls in the same order; no network, no time
+//   playback.difference();                  // empty: it has asked and written the same
+//
+// A difference means that something reaches the member past these interfaces: memory that is not initialised, an address, a global variable.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "io/recording/context.h"
+#include "io/recording/disk.h"
+#include "io/recording/log.h"
+#include "io/recording/loop.h"
+#include "io/recording/network.h"
+#include "io/recording/workers.h"
+#include "io/world.h"
+
+namespace io::recording {
+
+class Random final : public io::Random, private io::ReplayHook {
+ public:
+  explicit Random(Context& context) : context_(context) {}
+  std::uint64_t draw(std::string_view purpose, std::initializer_list<std::uint64_t> identity) override;
+  std::uint64_t draw_secret(std::string_view purpose, std::initializer_list<std::uint64_t> identity) override;
+  io::ReplayHook& replay_hook() override { return *this; }
+
+ private:
+  std::uint64_t number(std::uint64_t found) override;
+  std::string text(std::string found) override;
+  void enter() override { context_.log.enter_section(); }
+  void leave() override { context_.log.leave_section(); }
+
+  Context& context_;
+};
+
+// Its measures are the member's own: nobody below hears of them.
+class Observer final : public io::Observer {
+ public:
+  explicit Observer(Context& context) : context_(context) {}
+  void on_event(const io::Event& event) override;
+  void reached(base::Mark mark) override;
+  void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override;
+  using io::Observer::log;
+  using io::Observer::reached;
+
+  // In a turn, in both directions: the observer below may hear other lines than before.
+  void follow_level();
+
+ private:
+  [[gnu::noinline]] void compare(const io::Event& event);
+
+  Context& context_;
+};
+
+// The parts, in both directions.
+struct Parts {
+  explicit Parts(Context& context)
+      : loop(context),
+        clock(context, loop),
+        disk(context, loop),
+        network(context, loop),
+        chance(context),
+        workers(context, loop),
+        observer(context),
+        world{clock, loop, disk, network, chance, workers, observer} {}
+
+  Loop loop;
+  Clock clock;
+  Disk disk;
+  Network network;
+  Random chance;
+  Workers workers;
+  Observer observer;
+  const io::World world;
+};
+
+// Context has the meanings.
+struct RecordingOptions {
+  bool is_complete = true;
+  Redaction* redaction = nullptr;  // null: the tape has secrets too
+};
+struct PlaybackOptions {
+  FileCopies* files = nullptr;
+  JobStacks* stacks = nullptr;
+  io::Observer* audience = nullptr;
+  TrafficObserver* wiretap = nullptr;
+};
+
+class Recording {
+ public:
+  // In a turn of `inner`. All that it is given outlives it.
+  Recording(const io::World& inner, Sink& sink, const RecordingOptions& options = {});
+  Recording(const Recording&) = delete;
+  Recording& operator=(const Recording&) = delete;
+
+  const io::World& world() const { return parts_.world; }
+  Observer& observer() { return parts_.observer; }
+  // In a turn: whoever drives the member is about to do something with it. The driver of the playback is told both.
+  void mark(std::uint64_t number, std::string_view bytes = {}) { parts_.loop.input(Entry::mark, number, bytes); }
+  // Between turns, for the member's metrics.
+  void on_turn_over(base::Duration length);
+  // Nothing that comes later is on the tape.
+  void end() { log_.end(); }
+  // For the handler of a fatal signal: whether this thread runs a job, and its records that the sink does not have yet.
+  bool is_in_job() { return log_.strand().id != kLoopStrand; }
+  Chunk unwritten() { return {log_.strand().id, log_.strand().buffer.bytes()}; }
+
+ private:
+  Log log_;
+  Context context_;
+  Parts parts_{context_};
+};
+
+class Driver {
+ public:
+  virtual void on_mark(std::uint64_t number, std::string_view bytes) = 0;
+  // Before anything happens in it. Turns count from 1.
+  virtual void on_turn(std::uint64_t /*turn*/, base::Instant /*now*/) {}
+  // The tape has ended, or there is a difference. The member may be in the middle of a call, also in a job. If this returns, every further
+  // call of the member fails. Requires: with JobStacks it does not return.
+  virtual void on_over(const std::string& /*difference*/) {}
+
+ protected:
+  ~Driver() = default;
+};
+
+class Playback {
+ public:
+  // Begins the first turn. All that it is given outlives it.
+  Playback(Source& source, Driver& driver, const PlaybackOptions& options = {});
+  Playback(const Playback&) = delete;
+  Playback& operator=(const Playback&) = delete;
+
+  const io::World& world() const { return parts_.world; }
+  Observer& observer() { return parts_.observer; }
+  // To the end of the tape, or to the first difference. Once.
+  void play();
+  std::uint64_t input_count() const { return log_.input_count(); }
+  std::uint64_t turn() const { return log_.turn(); }
+  const std::string& difference() const { return log_.difference(); }
+
+ private:
+  bool step();
+  bool perform(const Record& input);
+
+  Driver& driver_;
+  Log log_;
+  Context context_;
+  Parts parts_{context_};
+};
+
+}  // namespace io::recording

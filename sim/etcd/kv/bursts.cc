@@ -1,0 +1,151 @@
+#include "sim/etcd/kv/bursts.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "io/random.h"
+#include "sim/etcd/client/stock_network.h"
+#include "sim/etcd/text/line_words.h"
+
+namespace sim::etcd {
+
+namespace {
+
+constexpr std::string_view kTogetherWord = "together";
+constexpr std::uint32_t kTogetherRequestsMax = 1000;
+constexpr std::uint32_t kTogetherReadsMax = 128;  // that a transaction may have
+constexpr std::uint32_t kTogetherKeyBytesMax = 1000;
+
+KvOperation reading(const BurstLine& line, std::uint32_t request) {
+  KvOperation txn;
+  txn.kind = OperationKind::txn;
+  for (std::uint32_t i = 0; i < line.reads; ++i) {
+    KvOperation get;
+    get.key = "k" + std::to_string((request + i) % line.reads);
+    get.is_serializable = line.is_stale;
+    // One of them may be there.
+    if (i > 0) get.key.resize(std::max<std::size_t>(get.key.size(), line.key_bytes), '-');
+    txn.success.push_back(std::move(get));
+  }
+  return txn;
+}
+
+}  // namespace
+
+std::string to_text(const BurstLine& line) {
+  return std::string(kTogetherWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.reads) + " " +
+         std::to_string(line.key_bytes) + (line.is_stale ? " stale" : "");
+}
+
+base::Result<std::optional<BurstLine>> parse_together_line(const Operation& line) {
+  const std::vector<std::string_view> words = split_words(line.what);
+  if (words.empty() || words[0] != kTogetherWord) return std::optional<BurstLine>();
+  BurstLine out{line.number, line.at, 0, 0, 0, words.back() == "stale"};
+  const bool is_read = words.size() == (out.is_stale ? 5 : 4) && parse_decimal(words[1], out.requests) &&
+                       parse_decimal(words[2], out.reads) && parse_decimal(words[3], out.key_bytes);
+  const bool is_fit = out.requests <= kTogetherRequestsMax && out.reads <= kTogetherReadsMax && out.key_bytes <= kTogetherKeyBytesMax;
+  if (!is_read || !is_fit) {
+    return base::fail(
+        base::Code::invalid,
+        "`" + line.what +
+            "` is no `together REQUESTS READS BYTES [stale]` with up to 1000 requests, 128 reads in each and keys of 1000 bytes");
+  }
+  return std::optional<BurstLine>(out);
+}
+
+void draw_together(io::sim::Decisions& decisions, Plan& plan) {
+  constexpr std::uint32_t kHalfOfThem = 500'000;
+  if (!decisions.happens("plan-together", {}, kHalfOfThem)) return;
+  const std::uint64_t count = 1 + decisions.below("plan-together-lines", {}, 2);
+  std::vector<Operation> lines;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    BurstLine line;
+    line.at = decisions.between("plan-together-at", {i}, std::chrono::milliseconds(500), plan.faults_until);
+    line.requests = 30 + static_cast<std::uint32_t>(decisions.below("plan-together-requests", {i}, 50));
+    line.reads = 1 + static_cast<std::uint32_t>(decisions.below("plan-together-reads", {i}, kTogetherReadsMax));
+    line.key_bytes = 20 + static_cast<std::uint32_t>(decisions.below("plan-together-key", {i}, 180));
+    // Calls are parked when many come in one read, and the first ones use up the turn.
+    if (i == 1 && plan.sizes.count("parked_calls") > 0) line = {0, line.at, 4 * line.requests, 1 + line.reads % 8, 1, true};
+    lines.push_back({plan.clients, static_cast<std::uint32_t>(i), line.at, to_text(line)});
+  }
+  std::sort(lines.begin(), lines.end(),
+            [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
+  plan.operations.insert(plan.operations.end(), lines.begin(), lines.end());
+  ++plan.clients;
+}
+
+// --- the client ---------------------------------------------------------------------------------------
+
+BurstClient::BurstClient(const io::World& world, const ClientSetting& setting, std::vector<BurstLine> lines, KvOracle& oracle)
+    : world_(world), setting_(setting), oracle_(oracle) {
+  std::stable_sort(lines.begin(), lines.end(), [](const BurstLine& a, const BurstLine& b) { return a.at < b.at; });
+  lines_.assign(lines.begin(), lines.end());
+}
+
+BurstClient::~BurstClient() {
+  world_.clock.disarm(*this);
+  world_.loop.forget(*this);
+}
+
+void BurstClient::on_timer() {
+  while (!lines_.empty() && base::Instant(lines_.front().at) <= world_.clock.now()) {
+    begin(lines_.front());
+    lines_.pop_front();
+  }
+  if (!lines_.empty()) world_.clock.arm(*this, base::Instant(lines_.front().at));
+}
+
+void BurstClient::begin(const BurstLine& line) {
+  const std::uint64_t server = io::below(world_.random.draw("together-server", {line.number}), setting_.servers.size());
+  Batch& batch = batches_.emplace_back();
+  batch.channel = std::make_unique<rpc::Channel>(world_, setting_.servers[server], channel_options_of(setting_.library), nullptr);
+  rpc::CallOptions options;
+  options.is_packed = setting_.speaks_gzip;
+  options.deadline = world_.clock.now() + setting_.request_timeout;
+  for (std::uint32_t i = 0; i < line.requests; ++i) {
+    Request request = oracle_.send(setting_.client, line.number * kTogetherRequestsMax + i, reading(line, i));
+    Call& call = batch.calls.emplace_back(*this, batch, std::move(request));
+    ++batch.open;
+    batch.channel->unary(call.request().wire.path, call.request().wire.bytes, options, call);
+  }
+}
+
+void BurstClient::Call::on_message(std::string_view message) {
+  ASSERT(!has_answer_);
+  has_answer_ = true;
+  owner_.oracle_.on_answer(request_, message);
+}
+
+void BurstClient::Call::on_status(const rpc::Status& status) {
+  if (!has_answer_) owner_.oracle_.on_error(request_, status);
+  --batch_.open;
+  owner_.world_.loop.at_end_of_turn(owner_);
+}
+
+void BurstClient::on_end_of_turn() {
+  batches_.remove_if([](const Batch& batch) { return batch.open == 0; });
+}
+
+// --- all of them --------------------------------------------------------------------------------------
+
+base::Result<bool> BurstClients::take(const Operation& line) {
+  base::Result<std::optional<BurstLine>> parsed = parse_together_line(line);
+  if (!parsed) return base::fail(parsed.error());
+  if (!*parsed) return false;
+  requests_ += (*parsed)->requests;
+  lines_.add(line.client, **parsed);
+  return true;
+}
+
+std::unique_ptr<io::sim::Program> BurstClients::start(io::sim::Node& node, ClientSetting setting) {
+  const std::uint32_t client = setting.client;
+  return std::make_unique<StockProgram<BurstClient>>(node, setting.library, setting, lines_.of(client), oracle_);
+}
+
+void BurstClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {
+  if (lines_.has_any()) counts["together"] = requests_;
+}
+
+}  // namespace sim::etcd

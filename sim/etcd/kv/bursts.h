@@ -1,0 +1,98 @@
+// sim/etcd/kv/bursts.h: clients that ask for much at once, over one connection, as lines of a trace.
+//
+//   together 60 100 80            sends sixty transactions without waiting for an answer. Each reads a hundred keys, whose names have 80 bytes
+//   together 300 4 1 stale        likewise, but the reads are serializable, so the member serves each as it comes
+//
+// Programs with many threads and one client do that. Answers are judged like all others; who gets none asks for nothing again.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/rpc/client.h"
+#include "io/sim/decisions.h"
+#include "sim/etcd/client/client_kind.h"
+#include "sim/etcd/kv/kv_oracle.h"
+#include "sim/plan/plan.h"
+
+namespace sim::etcd {
+
+struct BurstLine {
+  std::uint32_t number = 0;  // of the line
+  base::Duration at{};
+  std::uint32_t requests = 0;
+  std::uint32_t reads = 0;      // of each
+  std::uint32_t key_bytes = 0;  // of each key
+  bool is_stale = false;
+};
+
+std::string to_text(const BurstLine& line);
+// nullopt: the line is something else. invalid: it looks like one, and is none.
+base::Result<std::optional<BurstLine>> parse_together_line(const Operation& line);
+
+// Adds one such client after those that there are, in half of the seeds.
+void draw_together(io::sim::Decisions& decisions, Plan& plan);
+
+class BurstClient final : private io::Timer, private io::EndOfTurn {
+ public:
+  BurstClient(const io::World& world, const ClientSetting& setting, std::vector<BurstLine> lines, KvOracle& oracle);
+  ~BurstClient();
+  void start() { on_timer(); }
+
+ private:
+  struct Batch;
+  class Call final : public rpc::ClientCall {
+   public:
+    Call(BurstClient& owner, Batch& batch, Request request) : owner_(owner), batch_(batch), request_(std::move(request)) {}
+    const Request& request() const { return request_; }
+
+   private:
+    void on_message(std::string_view message) override;
+    void on_status(const rpc::Status& status) override;
+
+    BurstClient& owner_;
+    Batch& batch_;
+    const Request request_;
+    bool has_answer_ = false;
+  };
+  struct Batch {
+    std::deque<Call> calls;
+    std::size_t open = 0;
+    std::unique_ptr<rpc::Channel> channel;  // last: it goes before its calls
+  };
+
+  void on_timer() override;
+  void on_end_of_turn() override;
+  void begin(const BurstLine& line);
+
+  const io::World& world_;
+  const ClientSetting setting_;
+  KvOracle& oracle_;
+  std::deque<BurstLine> lines_;  // by time
+  std::list<Batch> batches_;
+};
+
+class BurstClients final : public ClientKind {
+ public:
+  BurstClients(const Plan& plan, KvOracle& oracle) : oracle_(oracle), lines_(plan.clients) {}
+
+  base::Result<bool> take(const Operation& line) override;
+  bool has(std::uint32_t client) const override { return lines_.has(client); }
+  std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
+  void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
+
+ private:
+  KvOracle& oracle_;
+  ClientLines<BurstLine> lines_;
+  std::uint64_t requests_ = 0;
+};
+
+}  // namespace sim::etcd

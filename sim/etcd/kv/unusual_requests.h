@@ -1,0 +1,43 @@
+// sim/etcd/kv/unusual_requests.h: makes some operations of a workload unusual: rare options, and requests that a member has to refuse.
+//
+// Nothing here knows which of them are valid. model/validation_model.h decides that when they are sent.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "io/sim/decisions.h"
+#include "sim/etcd/kv/operation.h"
+
+namespace sim::etcd {
+
+class UnusualRequests {
+ public:
+  // Draws how odd this seed is: a third of them is not at all. The workload has the keys k0 up to k`keys - 1`.
+  UnusualRequests(io::sim::Decisions& decisions, std::uint64_t keys);
+
+  // Leaves most operations as they are, and the kind of each.
+  void vary(std::uint32_t client, std::uint32_t number, KvOperation& operation);
+
+ private:
+  std::uint64_t below(std::uint64_t bound);
+  bool one_in(std::uint64_t count) { return below(count) == 0; }
+  std::string any_key() { return "k" + std::to_string(below(keys_)); }
+  void vary_part(KvOperation& operation, bool is_in_txn);
+  void vary_read(KvOperation& read, bool is_in_txn);
+  void vary_put(KvOperation& put, bool is_in_txn);
+  void vary_txn(KvOperation& txn);
+  void vary_compare(KvCompare& compare);
+  void fill_up(KvOperation& txn);
+  KvOperation crowded_txn(int depth);
+
+  io::sim::Decisions& decisions_;
+  const std::uint64_t keys_;
+  const std::uint64_t per_thousand_;
+  // Of the draws for one operation.
+  std::uint32_t client_ = 0;
+  std::uint32_t number_ = 0;
+  std::uint32_t count_ = 0;
+};
+
+}  // namespace sim::etcd

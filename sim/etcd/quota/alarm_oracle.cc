@@ -1,0 +1,81 @@
+#include "sim/etcd/quota/alarm_oracle.h"
+
+#include <algorithm>
+
+namespace sim::etcd {
+
+namespace {
+
+constexpr std::int64_t kPageBytes = 8192;
+constexpr std::int64_t kRowBytes = 200;
+constexpr std::int64_t kLargeBytes = 2'000;  // a row of that size may have a page to itself
+constexpr std::int64_t kEmptyStoreBytes = 40'000;
+constexpr std::int64_t kCostMax = 64 << 10;  // of one request in a plan
+
+ModelAlarms alarms_in(const etcdserverpb::AlarmResponse& answer) {
+  ModelAlarms alarms;
+  for (const etcdserverpb::AlarmMember& one : answer.alarms()) alarms.emplace(one.alarm(), one.memberid());
+  return alarms;
+}
+
+}  // namespace
+
+void AlarmOracle::on_committed(const base::Entry& entry) {
+  committed_ = entry.id.index;
+  const Model& model = log_.model();
+  // A put that keeps a value writes it again, and its entry does not have it.
+  std::size_t value_bytes = 0;
+  for (const std::string_view key : model.changed_keys()) {
+    if (const ModelKeyValue* const kv = model.revision() > revision_ ? model.find(key, model.revision()) : nullptr)
+      value_bytes += kv->value.size();
+  }
+  revision_ = model.revision();
+  const auto bytes = static_cast<std::int64_t>(std::max(entry.bytes().size(), value_bytes));
+  const auto rows = 1 + static_cast<std::int64_t>(model.changed_keys().size());
+  // Pages may be half empty.
+  written_bytes_ += 2 * (bytes + rows * kRowBytes) + (bytes > kLargeBytes ? rows * kPageBytes : 0);
+  const ModelAlarms& now = log_.alarms().newest();
+  if (now == active_) return;
+  for (const ModelAlarm& one : now) {
+    if (active_.count(one) == 0) check_reason(one);
+  }
+  counts_.ended += now.size() < active_.size() ? 1 : 0;
+  active_ = now;
+}
+
+void AlarmOracle::check_reason(const ModelAlarm& alarm) {
+  if (asked_for_.count(alarm) > 0) return;
+  ++counts_.raised;
+  const bool can_be_full = quota_bytes_ > 0 && written_bytes_ + kEmptyStoreBytes + kCostMax >= quota_bytes_;
+  if (alarm.first == etcdserverpb::NOSPACE && !can_be_full) {
+    findings_.safety(kName, to_text({alarm}) + " was raised, and no store can have reached its quota of " + std::to_string(quota_bytes_) +
+                                " bytes: all that was ever written comes to " + std::to_string(written_bytes_) + " at most");
+  }
+}
+
+void AlarmOracle::on_listed(const etcdserverpb::AlarmResponse& answer, base::LogIndex asked_at) {
+  ++counts_.listed;
+  const ModelAlarms told = alarms_in(answer);
+  const auto& states = log_.alarms().states();
+  auto state = std::prev(states.upper_bound(asked_at));
+  while (state != states.end() && state->second != told) ++state;
+  if (state == states.end()) {
+    findings_.safety(kName, "a list says " + to_text(told) + ", which was not so since it was asked for: it was " +
+                                to_text(std::prev(states.upper_bound(asked_at))->second));
+  }
+}
+
+void AlarmOracle::on_ended(const ModelAlarm& alarm, const etcdserverpb::AlarmResponse& answer, base::LogIndex asked_at) {
+  const auto& states = log_.alarms().states();
+  auto state = std::prev(states.upper_bound(asked_at));
+  while (state != states.end() && state->second.count(alarm) > 0) ++state;
+  if (state == states.end()) findings_.safety(kName, to_text({alarm}) + " is said to have ended, and was active all the time");
+  // Whoever names it in the answer has ended it.
+  state = std::prev(states.upper_bound(asked_at));
+  while (state != states.end() && state->second.count(alarm) == 0) ++state;
+  if (answer.alarms_size() > 0 && state == states.end())
+    findings_.safety(kName, to_text({alarm}) + " is said to have been ended, and was not active");
+  if (answer.alarms_size() > 1) findings_.safety(kName, "one alarm was to end, and more are said to have ended");
+}
+
+}  // namespace sim::etcd

@@ -1,0 +1,134 @@
+// The oracle of alarms, and what that of keys and values makes of them, fed good and bad histories.
+#include "sim/etcd/quota/alarm_oracle.h"
+
+#include <doctest/doctest.h>
+
+#include <memory>
+#include <string>
+
+#include "core/api/kv.pb.h"
+#include "core/replica/command.h"
+
+namespace sim::etcd {
+
+namespace {
+
+constexpr std::int64_t kQuotaOfTest = 500'000;
+const rpc::Status kNoSpace = {rpc::StatusCode::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
+
+// A log that the test writes by hand.
+struct AlarmFixture {
+  void commit(::etcd::CommandKind kind, const google::protobuf::MessageLite& message) {
+    const std::string record = replica::encode_command({1, "", 0}, ::etcd::encode_command(kind, message));
+    last = last.next();
+    const base::Entry entry{{base::Term(1), last}, base::EntryKind::command, std::make_shared<const std::string>(record)};
+    log.on_committed(entry);
+    oracle.on_committed(entry);
+  }
+  void alarm(bool is_active, std::uint64_t member) {
+    etcdserverpb::AlarmRequest request;
+    request.set_action(is_active ? etcdserverpb::AlarmRequest::ACTIVATE : etcdserverpb::AlarmRequest::DEACTIVATE);
+    request.set_alarm(etcdserverpb::NOSPACE);
+    request.set_memberid(member);
+    commit(::etcd::CommandKind::alarm, request);
+  }
+  Request put(const char* text) {
+    Request request = log.send(0, ++number, *parse_operation(text));
+    etcdserverpb::PutRequest put;
+    REQUIRE(put.ParseFromString(request.wire.bytes));
+    commit(::etcd::CommandKind::put, put);
+    return request;
+  }
+  void fill() {
+    for (int i = 0; i < 20; ++i) put("put q0 20000");
+  }
+  void acknowledge(const Request& request) {
+    etcdserverpb::PutResponse put;
+    put.mutable_header()->set_revision(log.model().revision());
+    log.on_answer(request, put.SerializeAsString());
+  }
+  static etcdserverpb::AlarmResponse list(std::initializer_list<std::uint64_t> members) {
+    etcdserverpb::AlarmResponse response;
+    for (const std::uint64_t member : members) {
+      etcdserverpb::AlarmMember& one = *response.add_alarms();
+      one.set_alarm(etcdserverpb::NOSPACE);
+      one.set_memberid(member);
+    }
+    return response;
+  }
+  std::string verdict() const { return findings.verdict().message; }
+
+  base::LogIndex last;
+  std::uint32_t number = 0;
+  Findings findings;
+  KvOracle log{findings, StaleReads::anything};
+  AlarmOracle oracle{log, kQuotaOfTest, findings};
+};
+
+}  // namespace
+
+TEST_CASE("while an alarm is active a put is refused, and has no effect") {
+  AlarmFixture f;
+  f.acknowledge(f.put("put a 10"));
+  f.fill();
+  f.alarm(true, 7);
+  const std::int64_t revision = f.log.model().revision();
+  const Request refused = f.put("put a 10");
+  CHECK_EQ(f.log.model().revision(), revision);
+  SUBCASE("so its client is told") {
+    f.log.on_error(refused, kNoSpace);
+    f.alarm(false, 7);
+    f.acknowledge(f.put("put a 10"));
+    CHECK_EQ(f.verdict(), "");
+    CHECK_EQ(f.oracle.counts().raised, 1);
+    CHECK_EQ(f.oracle.counts().ended, 1);
+  }
+  SUBCASE("which says nothing of a change of the group after it") {
+    CHECK(f.log.newest_refusal().has_value());
+    f.log.on_committed({{base::Term(1), f.last.next()}, base::EntryKind::configuration, std::make_shared<const std::string>()});
+    CHECK_FALSE(f.log.newest_refusal().has_value());
+  }
+  SUBCASE("and must not be told otherwise") {
+    f.acknowledge(refused);
+    CHECK_NE(f.verdict().find("an alarm was active"), std::string::npos);
+  }
+}
+
+TEST_CASE("no alarm comes of nothing") {
+  AlarmFixture f;
+  f.put("put a 10");
+  SUBCASE("a member with hardly anything in its store raises none") {
+    f.alarm(true, 7);
+    CHECK_NE(f.verdict().find("no store can have reached its quota"), std::string::npos);
+  }
+  SUBCASE("unless an operator wants it") {
+    f.oracle.on_raise({etcdserverpb::NOSPACE, 7});
+    f.alarm(true, 7);
+    CHECK_EQ(f.verdict(), "");
+  }
+}
+
+TEST_CASE("a list has the alarms of some moment since it was asked for") {
+  AlarmFixture f;
+  f.fill();
+  f.alarm(true, 7);
+  const base::LogIndex asked = f.oracle.committed();
+  f.alarm(true, 8);
+  f.oracle.on_listed(AlarmFixture::list({7}), asked);
+  f.oracle.on_listed(AlarmFixture::list({7, 8}), asked);
+  CHECK_EQ(f.verdict(), "");
+  SUBCASE("none of before") { f.oracle.on_listed(AlarmFixture::list({}), asked); }
+  SUBCASE("and none that never was") { f.oracle.on_listed(AlarmFixture::list({8}), asked); }
+  SUBCASE("nor does somebody end one that is over") {
+    f.alarm(false, 7);
+    const base::LogIndex late = f.oracle.committed();
+    f.alarm(false, 7);
+    f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({}), late);
+    CHECK_EQ(f.verdict(), "");
+    f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({7}), late);
+  }
+  SUBCASE("nor has one ended that stands") { f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({7}), asked); }
+  CHECK_NE(f.verdict(), "");
+}
+
+}  // namespace sim::etcd
