@@ -11,12 +11,6 @@ namespace {
 
 base::Error refused(std::string text) { return {base::Code::invalid, std::move(text)}; }
 
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return result;
-}
-
 std::string quoted(std::string_view text) { return '"' + base::escaped_utf8(text) + '"'; }
 
 std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
@@ -76,7 +70,7 @@ bool is_literal_address(std::string_view host) {
 
 bool is_host_name(std::string_view name) {
   char before = '.';
-  for (const char c : lower(name)) {
+  for (const char c : base::lower(name)) {
     const bool may_begin_label = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
     if (!may_begin_label && (before == '.' || (c != '.' && c != '-'))) return false;
     before = c;
@@ -92,9 +86,9 @@ base::Status check_host(const Certificate& certificate, std::string_view host) {
     }
     return base::fail(refused("x509: certificate is valid for " + joined(certificate.ip_addresses, ", ") + ", not " + std::string(host)));
   }
-  const std::string wanted = lower(host);
+  const std::string wanted = base::lower(host);
   for (const std::string& name : certificate.dns_names) {
-    if (is_match(lower(name), wanted)) return {};
+    if (is_match(base::lower(name), wanted)) return {};
   }
   if (certificate.dns_names.empty()) {
     return base::fail(refused("x509: certificate is not valid for any names, but wanted to match " + std::string(host)));

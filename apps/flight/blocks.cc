@@ -44,8 +44,8 @@ std::string_view BlockReader::next() {
 std::optional<io::recording::Chunk> RecordingReader::next() {
   for (;;) {
     std::string_view rest = std::string_view(bytes_).substr(used_);
-    const std::optional<std::uint64_t> strand = io::recording::take_varint(rest);
-    const std::optional<std::uint64_t> length = io::recording::take_varint(rest);
+    const std::optional<std::uint64_t> strand = base::take_varint(rest);
+    const std::optional<std::uint64_t> length = base::take_varint(rest);
     if (strand && length && *length <= rest.size()) {
       used_ = bytes_.size() - rest.size() + *length;
       return io::recording::Chunk{*strand, rest.substr(0, *length)};

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "apps/flight/file_calls.h"
+#include "core/base/varint.h"
 #include "io/recording/medium.h"
 #include "io/recording/record.h"
 
@@ -50,12 +51,11 @@ class BlockReader {
 class ChunkHead {
  public:
   explicit ChunkHead(const io::recording::Chunk& chunk)
-      : size_(static_cast<std::size_t>(io::recording::put_varint(io::recording::put_varint(bytes_, chunk.strand), chunk.records.size()) -
-                                       bytes_)) {}
+      : size_(static_cast<std::size_t>(base::put_varint(base::put_varint(bytes_, chunk.strand), chunk.records.size()) - bytes_)) {}
   std::string_view bytes() const { return {bytes_, size_}; }
 
  private:
-  char bytes_[2 * io::recording::kVarintBytesMax];
+  char bytes_[2 * base::kVarintBytesMax];
   std::size_t size_;
 };
 

@@ -2,13 +2,13 @@
 bench_deps = [progress_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
 bench_lib = static_library('lockstep_bench', 'bench/figures.cc', 'bench/lease.cc', 'bench/lease_tracker.cc', 'bench/lease_report.cc',
   'bench/load.cc', 'client/login.cc', 'bench/options.cc', 'client/server_process.cc', 'bench/report.cc', 'bench/run.cc', 'client/session.cc', 'bench/target.cc',
-  'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/histogram.cc', 'bench/precise_timer.cc',
+  'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/precise_timer.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: bench_deps)
 bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc, dependencies: bench_deps)
 
 test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lease_report_test.cc', 'bench/lease_test.cc', 'bench/load_test.cc', 'client/login_test.cc',
   'bench/options_test.cc', 'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_tracker_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc',
-  'bench/histogram_test.cc', implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
+  implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
 
 # The parts of `lockstep snapshot`.
 snapshot_deps = [bench_dep, etcd_dep, flags_dep, json_dep]

@@ -10,6 +10,7 @@
 
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 namespace {
@@ -97,7 +98,7 @@ using Variables = std::map<std::string, std::string, std::less<>>;
 // ETCD_EXPERIMENTAL_…, which set what other variables set since. etcd ignores them, so they yield to their successors and never end the start.
 void add_renamed(Variables& ours, Settings& settings) {
   for (auto next = ours.begin(); next != ours.end();) {
-    std::string name = lower(next->first.substr(std::string_view("ETCD_").size()));
+    std::string name = base::lower(next->first.substr(std::string_view("ETCD_").size()));
     std::replace(name.begin(), name.end(), '_', '-');
     const std::optional<Successor> successor = successor_of(name);
     if (!successor) {

@@ -19,6 +19,7 @@
 #include "apps/lockstepd/small_file.h"
 #include "apps/lockstepd/values.h"
 #include "apps/lockstepd/yaml_document.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 namespace {
@@ -26,7 +27,7 @@ namespace {
 constexpr std::size_t kGuessesMax = 50;  // each takes about a millisecond
 
 bool is_any_of(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::find(words.begin(), words.end(), lower(text)) != words.end();
+  return std::find(words.begin(), words.end(), base::lower(text)) != words.end();
 }
 
 // A whole number in any of YAML's spellings (+16, 0x1_0, 16.0, 1.6e+01), in decimal.
@@ -49,7 +50,7 @@ std::optional<std::string> whole_number_of(std::string text) {
 // As the command line has it.
 std::string value_for(Kind kind, std::string_view text) {
   if (kind == Kind::text) return std::string(text);
-  std::string value(without_blanks(text));
+  std::string value(base::trimmed(text));
   if (kind == Kind::boolean) {
     if (is_any_of(value, {"yes", "y", "on", "true"})) return "true";
     if (is_any_of(value, {"no", "n", "off", "false"})) return "false";
@@ -65,7 +66,7 @@ bool is_unset(const Setting& setting) {
 
 // Whether more clients or members could connect without this key of a map such as client-transport-security.
 bool restricts_access(const Setting& part) {
-  if (lower(part.key) == "client-cert-auth") return parse_boolean(value_for(Kind::boolean, part.text)) == true;
+  if (base::lower(part.key) == "client-cert-auth") return parse_boolean(value_for(Kind::boolean, part.text)) == true;
   return is_any_of(part.key, {"trusted-ca-file", "allowed-cn", "allowed-hostname"}) && !(part.text.empty() && part.parts.empty());
 }
 
@@ -95,10 +96,10 @@ class Reader {
   // As in etcd, a repeated key replaces the earlier one as a whole, and keys that differ only in case are applied in byte order.
   std::optional<Refusal> read_map(const Setting& map, const std::string& section) {
     std::map<std::string, std::map<std::string_view, const Setting*>> spellings;
-    for (const Setting& setting : map.parts) spellings[lower(setting.key)][setting.key] = &setting;
+    for (const Setting& setting : map.parts) spellings[base::lower(setting.key)][setting.key] = &setting;
     for (const Setting& setting : map.parts) {
       const std::string path = section.empty() ? setting.key : section + "." + setting.key;
-      const auto& alike = spellings[lower(setting.key)];
+      const auto& alike = spellings[base::lower(setting.key)];
       if (const Setting* const last = alike.at(setting.key); last != &setting) {
         if (std::optional<Refusal> refused = ignore_replaced(setting, *last, is_section(path))) return refused;
       } else if (alike.begin()->second == &setting) {
@@ -120,9 +121,9 @@ class Reader {
     if (!is_known_map) return std::nullopt;
     for (const Setting& part : earlier.parts) {
       const auto is_same = [&part](const Setting& other) {
-        return other.key.size() == part.key.size() && lower(other.key) == lower(part.key);
+        return other.key.size() == part.key.size() && base::lower(other.key) == base::lower(part.key);
       };
-      if (!restricts_access(part) || !compared_.emplace(&last, lower(part.key), earlier.is_merged).second) continue;
+      if (!restricts_access(part) || !compared_.emplace(&last, base::lower(part.key), earlier.is_merged).second) continue;
       if (std::any_of(last.parts.begin(), last.parts.end(), is_same)) continue;
       const std::string what = part.key + " has no effect, since line " + std::to_string(last.line) + " replaces all of " + last.key;
       if (!earlier.is_merged && !last.is_merged) return refusal(part, what + "; join the two maps");
@@ -134,7 +135,7 @@ class Reader {
   std::optional<Refusal> ignore_rest() {
     if (document_.rest_line == 0) return std::nullopt;
     const std::string what = place(document_.rest_line) + "another document begins here, and only the first one is read";
-    if (lower(document_.rest).find("-transport-security") != std::string::npos) {
+    if (base::lower(document_.rest).find("-transport-security") != std::string::npos) {
       return Refusal{ExitCode::failed, what + "; move its TLS settings into the first one, or remove them"};
     }
     settings_.warnings.push_back(what);
@@ -152,7 +153,7 @@ class Reader {
     const Flag* const flag = flag_of_key(section, setting.key);
     if (is_obsolete_key(section, setting.key)) {
       if (setting.kind != Setting::Kind::nothing) warn(setting, "key " + setting.key + " has no effect since etcd 3.6");
-    } else if (section.empty() && successor_of(lower(setting.key))) {
+    } else if (section.empty() && successor_of(base::lower(setting.key))) {
       renamed_.push_back(&setting);
     } else if (flag == nullptr) {
       ignore_unknown(setting, section);
@@ -215,7 +216,7 @@ class Reader {
   }
 
   void read_renamed(const Setting& setting) {
-    const Successor successor = *successor_of(lower(setting.key));
+    const Successor successor = *successor_of(base::lower(setting.key));
     const std::string value = value_for(successor.gate.empty() ? successor.flag->kind : Kind::boolean, setting.text);
     const std::string ignored = is_unset(setting) ? "" : add_renamed_value(settings_, successor, value, Origin::file);
     warn(setting, "key " + setting.key + " is called " + successor.to_text() + " since etcd 3.6" + ignored);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/lockstepd/values.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 namespace {
@@ -128,12 +129,12 @@ std::vector<Key> all_keys() {
 }  // namespace
 
 const Flag* flag_of_key(std::string_view section, std::string_view key) {
-  const std::string name = lower(key);
+  const std::string name = base::lower(key);
   if (section.empty()) {
     const Flag* const flag = find_flag(name);
     return flag == nullptr || has_no_key(*flag) ? nullptr : flag;
   }
-  const std::string path = lower(section);
+  const std::string path = base::lower(section);
   for (const Key& key_in_map : is_go_section(path) ? std::span<const Key>(kGoKeys) : kKeys) {
     if (key_in_map.section == path && key_in_map.name == name) return find_flag(key_in_map.flag);
   }
@@ -142,22 +143,22 @@ const Flag* flag_of_key(std::string_view section, std::string_view key) {
 
 bool is_section(std::string_view path) {
   return is_go_section(path) ||
-         std::any_of(std::begin(kKeys), std::end(kKeys), [name = lower(path)](const Key& key) { return key.section == name; });
+         std::any_of(std::begin(kKeys), std::end(kKeys), [name = base::lower(path)](const Key& key) { return key.section == name; });
 }
 
 bool is_go_section(std::string_view path) {
-  return std::any_of(std::begin(kGoKeys), std::end(kGoKeys), [name = lower(path)](const Key& key) { return key.section == name; });
+  return std::any_of(std::begin(kGoKeys), std::end(kGoKeys), [name = base::lower(path)](const Key& key) { return key.section == name; });
 }
 
 bool is_obsolete_key(std::string_view section, std::string_view key) {
-  return section.empty() && std::find(std::begin(kObsolete), std::end(kObsolete), lower(key)) != std::end(kObsolete);
+  return section.empty() && std::find(std::begin(kObsolete), std::end(kObsolete), base::lower(key)) != std::end(kObsolete);
 }
 
 std::string guess_of_key(std::string_view section, std::string_view key) {
   if (key.size() > 100) return "";  // nothing is near, and it would take long to see
-  const std::string here = lower(section);
+  const std::string here = base::lower(section);
   // Somebody writes a flag's name, or forgets to indent.
-  const std::string name = lower(key);
+  const std::string name = base::lower(key);
   for (const Key& known : kKeys) {
     if (known.section != here && (known.flag == name || known.name == name)) {
       return "write it as " + std::string(known.name) + " in " + std::string(known.section);

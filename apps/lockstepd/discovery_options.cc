@@ -6,6 +6,7 @@
 #include "apps/lockstepd/urls.h"
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/base/url.h"
 #include "core/base/utf8.h"
 #include "io/address.h"
@@ -36,7 +37,7 @@ Parsed<io::Address> endpoint_of(std::string_view text, bool has_tls) {
 Parsed<std::vector<io::Address>> endpoints_of(const std::vector<std::string>& items, bool has_tls) {
   std::vector<io::Address> endpoints;
   for (const std::string& item : items) {
-    const std::string_view one = without_blanks(item);
+    const std::string_view one = base::trimmed(item);
     if (one.empty()) return no_discovery("--discovery-endpoints must not contain empty endpoints");
     Parsed<io::Address> endpoint = endpoint_of(one, has_tls);
     if (!endpoint) return tl::unexpected(endpoint.error());

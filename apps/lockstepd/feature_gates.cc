@@ -12,6 +12,7 @@
 #include "apps/lockstepd/flags.h"
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 
@@ -48,12 +49,6 @@ std::string_view name_of_stage(std::string_view all) { return all == kAllBeta ? 
 // What was set by name, the last one of a name winning.
 using Named = std::map<std::string, bool, std::less<>>;
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(' ');
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(' ') - first + 1);
-}
-
 bool is_known(std::string_view name) {
   return name == kAllAlpha || name == kAllBeta ||
          std::any_of(kGates.begin(), kGates.end(), [name](const Gate& gate) { return gate.name == name; });
@@ -63,13 +58,13 @@ bool is_known(std::string_view name) {
 std::string read_gates(std::string_view text, Named& named) {
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view one = trimmed(text.substr(0, comma));
+    const std::string_view one = base::trimmed(text.substr(0, comma), " ");
     text.remove_prefix(std::min(comma + 1, text.size()));
     if (one.empty()) continue;
     const std::size_t equals = one.find('=');
     if (equals == std::string_view::npos) return "missing bool value for " + std::string(one);
-    const std::string name(trimmed(one.substr(0, equals)));
-    const std::optional<bool> value = parse_boolean(trimmed(one.substr(equals + 1)));
+    const std::string name(base::trimmed(one.substr(0, equals), " "));
+    const std::optional<bool> value = parse_boolean(base::trimmed(one.substr(equals + 1), " "));
     if (!value) return "invalid value in " + std::string(one) + ": it is true or false";
     if (!is_known(name)) return "unrecognized feature gate: " + name;
     named[name] = *value;

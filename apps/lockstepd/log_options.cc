@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "apps/lockstepd/values.h"
+#include "core/base/text.h"
 #include "io/real/descriptor.h"
 #include "io/real/log_file.h"
 #include "io/real/log_journal.h"
@@ -72,7 +73,7 @@ Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
   if (json.is_null()) return rotation;
   if (!json.is_object()) return refused_log(std::string(kInvalid) + R"(it looks like {"maxsize": 100, "maxbackups": 5})");
   for (const auto& [name, value] : json.items()) {
-    const std::string key = lower(name);
+    const std::string key = base::lower(name);
     if (key == "localtime" || key == "compress") {
       if (!value.is_boolean() && !value.is_null())
         return refused_log(std::string(kInvalid) + key + " is true or false, not " + text_of(value));

@@ -13,6 +13,7 @@
 #include "apps/lockstepd/urls.h"
 #include "apps/lockstepd/values.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 namespace {
@@ -265,7 +266,7 @@ void fill_access(const Settings& settings, etcd::ServerConfig& config) {
     config.cors_origins = texts_of(*urls);
   }
   if (settings.get("host-whitelist").empty()) return;
-  for (const std::string& host : settings.list("host-whitelist")) config.host_whitelist.emplace_back(without_blanks(host));
+  for (const std::string& host : settings.list("host-whitelist")) config.host_whitelist.emplace_back(base::trimmed(host));
   if (config.host_whitelist.size() > 1 && config.host_whitelist.back().empty()) config.host_whitelist.pop_back();  // a trailing comma
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/lockstepd/values.h"
+#include "core/base/text.h"
 
 namespace lockstepd {
 
@@ -19,7 +20,7 @@ constexpr std::string_view kUrlBlanks = " \t\n\v\f\r";
 }  // namespace
 
 base::Result<base::Url> read_url(std::string_view text) {
-  std::string url(without_blanks(text));
+  std::string url(base::trimmed(text));
   if (url.find_first_of(kUrlBlanks) != std::string::npos) return base::fail(Code::invalid, "URL has a blank inside: " + url);
   const std::size_t scheme_end = std::min(url.find("://"), url.size());
   for (std::size_t i = 0; i < scheme_end; ++i) {

@@ -5,6 +5,8 @@
 #include <limits>
 #include <string>
 
+#include "core/base/text.h"
+
 namespace lockstepd {
 namespace {
 
@@ -143,21 +145,8 @@ std::optional<base::Duration> parse_duration(std::string_view text) {
   return base::Duration(is_negative ? -nanoseconds : nanoseconds);
 }
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\n\v\f\r";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), lower_case);
-  return out;
-}
-
 std::optional<io::Level> parse_level(std::string_view text) {
-  const std::string name = lower(text);
+  const std::string name = base::lower(text);
   if (name == "debug") return io::Level::debug;
   if (name == "info" || name.empty()) return io::Level::info;
   if (name == "warn" || name == "warning") return io::Level::warn;

@@ -11,8 +11,6 @@
 
 namespace lockstepd {
 
-std::string_view without_blanks(std::string_view text);  // at its ends
-std::string lower(std::string_view text);                // of the letters that flags and keys have
 
 // Each: nothing when the text is not of that kind, or too large for it.
 std::optional<bool> parse_boolean(std::string_view text);        // Go's strconv.ParseBool

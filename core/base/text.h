@@ -14,4 +14,10 @@ std::string hex(std::uint64_t value);
 // `"` and `\` escaped, everything else as \u00XX. Never longer than six times the input.
 std::string escaped(std::string_view text);
 
+// `text` with its ASCII letters in lower case.
+std::string lower(std::string_view text);
+
+// `text` without leading and trailing `characters`; by default, ASCII white space.
+std::string_view trimmed(std::string_view text, std::string_view characters = " \t\n\v\f\r");
+
 }  // namespace base

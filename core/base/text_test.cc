@@ -19,3 +19,11 @@ TEST_CASE("hexadecimal is lower case without padding") {
 }
 
 }  // namespace base
+
+TEST_CASE("lower changes ASCII letters only") { CHECK_EQ(base::lower("Content-TYPE @[\xc3\x84"), "content-type @[\xc3\x84"); }
+
+TEST_CASE("trimmed removes the given characters from both ends") {
+  CHECK(base::trimmed("\t a b \r\n") == "a b");
+  CHECK(base::trimmed(" \ta ", " ") == "\ta");
+  CHECK(base::trimmed(" \n ").empty());
+}

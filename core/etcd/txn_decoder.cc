@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "core/etcd/parse.h"
 #include "storage/mvcc/proto_wire.h"
 
@@ -24,12 +25,12 @@ struct Field {
 // Takes the next field off the front. nullopt: there is none, or one that only protobuf can judge.
 std::optional<Field> take_field(std::string_view& in, bool is_in_txn) {
   std::string_view rest = in;
-  const std::optional<std::uint64_t> tag = mvcc::wire::take_varint(rest);
+  const std::optional<std::uint64_t> tag = base::take_varint(rest);
   if (!tag) return std::nullopt;
   Field field{*tag >> 3U};
   switch (*tag & 7U) {
     case mvcc::wire::kVarint:
-      if (!mvcc::wire::take_varint(rest)) return std::nullopt;
+      if (!base::take_varint(rest)) return std::nullopt;
       break;
     case mvcc::wire::kBytes: {
       const std::optional<std::string_view> payload = mvcc::wire::take_bytes(rest);

@@ -11,6 +11,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
+#include "core/base/varint.h"
 #include "core/peer/peer.pb.h"
 
 namespace peer {
@@ -33,13 +34,7 @@ constexpr std::uint64_t kOrdinalMax = std::uint64_t{1} << 62U;
 
 // --- encoding -------------------------------------------------------------------------------------
 
-void put_varint(std::uint64_t value, std::string& out) {
-  std::uint8_t bytes[10];
-  const std::uint8_t* const end = CodedOutputStream::WriteVarint64ToArray(value, bytes);
-  out.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(end - bytes));
-}
-
-void put_tag(int field, WireFormatLite::WireType type, std::string& out) { put_varint(WireFormatLite::MakeTag(field, type), out); }
+void put_tag(int field, WireFormatLite::WireType type, std::string& out) { base::append_varint(out, WireFormatLite::MakeTag(field, type)); }
 
 // The fields of an entry and of an item, which differ in their numbers; a field of no value is left out (proto3).
 struct Payload {
@@ -72,15 +67,15 @@ std::size_t size_of(const Payload& payload) {
 void put(const Payload& payload, const PayloadFields& fields, std::string& out) {
   if (payload.term_step != 0) {
     put_tag(fields.term_step, WireFormatLite::WIRETYPE_VARINT, out);
-    put_varint(payload.term_step, out);
+    base::append_varint(out, payload.term_step);
   }
   if (payload.kind != base::EntryKind::empty) {
     put_tag(fields.kind, WireFormatLite::WIRETYPE_VARINT, out);
-    put_varint(static_cast<std::uint64_t>(payload.kind), out);
+    base::append_varint(out, static_cast<std::uint64_t>(payload.kind));
   }
   if (const std::size_t data = data_size(payload); data > 0) {
     put_tag(fields.data, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
-    put_varint(data, out);
+    base::append_varint(out, data);
     out.append(*payload.data);
   }
 }
@@ -96,14 +91,14 @@ void put_with(int alternative, const google::protobuf::MessageLite& head, int re
     size += 1 + CodedOutputStream::VarintSize64(element) + element;
   }
   put_tag(alternative, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
-  put_varint(size, out);
+  base::append_varint(out, size);
   out.reserve(out.size() + size);
   const std::size_t begin = out.size();
   head.AppendToString(&out);
   for (std::size_t i = 0; i < elements.size(); ++i) {
     const Payload payload = payload_of(i);
     put_tag(repeated_field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
-    put_varint(size_of(payload), out);
+    base::append_varint(out, size_of(payload));
     put(payload, fields, out);
   }
   ASSERT(out.size() - begin == size);

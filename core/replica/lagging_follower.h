@@ -61,7 +61,6 @@ class LaggingFollower {
 
   // The other side has all of the snapshot, durably.
   void on_arrived(base::Instant now);
-  bool has_arrived() const { return phase_ == Phase::following; }
 
   // Once a tick. `matched`: as far as the member is known to have the log, whose last entry is `last`.
   void look(base::Instant now, base::LogIndex matched, base::LogIndex last);

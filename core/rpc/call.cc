@@ -39,6 +39,11 @@ bool is_grpc(std::string_view content_type) {
   return rest.empty() || rest.front() == '+' || rest.front() == ';';
 }
 
+void free_first_part(std::deque<SendQueue::Part>& parts, io::Budget& budget) {
+  budget.pay(io::Work::kilobyte, 1 + parts.front().own.size() / 1024);
+  parts.pop_front();
+}
+
 }  // namespace
 
 Call::Call() : reader_(0) {}
@@ -361,7 +366,7 @@ void Call::on_gone() {
   stage_ = Stage::gone;
   connection_->core().world.clock.disarm(*this);
   connection_->note_dequeued(use_, queue_.size());
-  connection_->core().leavings.take(queue_.take_parts());
+  connection_->core().deferred_free.take(queue_.take_parts(), free_first_part);
   queue_.clear();
   count_parked(0);
   stop_building();

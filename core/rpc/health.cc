@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 
 namespace rpc {
 namespace {
@@ -15,26 +16,15 @@ enum class ServingStatus : std::uint8_t { unknown = 0, serving = 1, not_serving 
 //   HealthCheckResponse { ServingStatus status = 1; }
 std::string encode_response(ServingStatus status) { return {'\x08', static_cast<char>(status)}; }
 
-std::optional<std::uint64_t> read_varint(std::string_view& in) {
-  std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(in.front());
-    in.remove_prefix(1);
-    value |= static_cast<std::uint64_t>(byte & 0x7FU) << shift;
-    if ((byte & 0x80U) == 0) return value;
-  }
-  return std::nullopt;
-}
-
 // The service named in a request; nothing when it is malformed. Other fields than strings are not expected.
 std::optional<std::string_view> parse_request(std::string_view request) {
   constexpr std::uint64_t kServiceTag = 1U << 3U | 2U;
   constexpr std::uint64_t kLengthDelimited = 2;
   std::string_view service;
   while (!request.empty()) {
-    const std::optional<std::uint64_t> tag = read_varint(request);
+    const std::optional<std::uint64_t> tag = base::take_varint(request);
     if (!tag || (*tag & 7U) != kLengthDelimited) return std::nullopt;
-    const std::optional<std::uint64_t> size = read_varint(request);
+    const std::optional<std::uint64_t> size = base::take_varint(request);
     if (!size || *size > request.size()) return std::nullopt;
     if (*tag == kServiceTag) service = request.substr(0, *size);
     request.remove_prefix(*size);

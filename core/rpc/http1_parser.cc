@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
 namespace rpc {
@@ -13,17 +14,12 @@ namespace {
 
 constexpr std::size_t kChunkLineBytesMax = 256;  // a number, and extensions that nobody uses
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = std::min(text.find_first_not_of(" \t"), text.size());
-  return text.substr(first, text.find_last_not_of(" \t") + 1 - first);
-}
-
 // In a list such as that of Connection.
 bool has_option(std::string_view list, std::string_view option) {
   while (!list.empty()) {
     const std::string_view one = list.substr(0, list.find(','));
     list.remove_prefix(std::min(list.size(), one.size() + 1));
-    if (lower(trimmed(one)) == option) return true;
+    if (base::lower(base::trimmed(one, " \t")) == option) return true;
   }
   return false;
 }
@@ -157,7 +153,7 @@ void Http1Parser::on_header(bool is_kept) {
   const std::size_t colon = line.find(':');
   if (colon == std::string_view::npos || !is_token(line.substr(0, colon))) return refuse(400, "a header without a name");
   if (++header_count_ > limits_.header_count_max) return refuse(431, "more than " + std::to_string(limits_.header_count_max) + " headers");
-  if (is_kept) request_.headers.push_back({lower(line.substr(0, colon)), std::string(trimmed(line.substr(colon + 1)))});
+  if (is_kept) request_.headers.push_back({base::lower(line.substr(0, colon)), std::string(base::trimmed(line.substr(colon + 1), " \t"))});
 }
 
 void Http1Parser::on_head() {
@@ -178,7 +174,7 @@ void Http1Parser::on_head() {
   }
   keeps_alive_ = stays && !closes;
   if (const std::optional<std::string_view> expected = request_.header("expect"); expected && request_.is_1_1) {
-    if (lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
+    if (base::lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
     waits_for_continue_ = true;
   }
   on_framing();
@@ -194,7 +190,7 @@ void Http1Parser::on_framing() {
   if (!codings.empty()) {
     if (!lengths.empty()) return refuse(400, "both Content-Length and Transfer-Encoding");
     if (!request_.is_1_1) return refuse(400, "a Transfer-Encoding in HTTP/1.0");
-    if (codings.size() > 1 || lower(codings[0]) != "chunked") return refuse(501, "a Transfer-Encoding other than chunked");
+    if (codings.size() > 1 || base::lower(codings[0]) != "chunked") return refuse(501, "a Transfer-Encoding other than chunked");
     stage_ = Stage::chunk_size;
     return;
   }

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "core/base/text.h"
 #include "core/rpc/connection.h"
 #include "core/rpc/h2.h"
 #include "core/rpc/http_syntax.h"
@@ -161,7 +162,7 @@ void Http2Exchange::submit(const HttpResponse& head, bool is_in_parts, bool has_
   fields.reserve(headers.size() + 1);
   fields.push_back(header(":status", status, Copy::both));
   for (HttpHeader& one : headers) {
-    one.name = lower(one.name);
+    one.name = base::lower(one.name);
     fields.push_back(header(one.name, one.value, Copy::both));
   }
   nghttp2_data_provider body = data_provider();

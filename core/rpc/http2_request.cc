@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/release.h"
+#include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
 namespace rpc {
@@ -69,7 +70,7 @@ void Http2Request::on_headers_end() {
   if (!is_host(host_)) return refuse(400, "malformed Host header");
   if (!host_.empty()) request_.headers.push_back({"host", host_});
   if (const std::optional<std::string_view> expected = request_.header("expect")) {
-    if (lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
+    if (base::lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
     waits_for_continue_ = true;
   }
   on_length();

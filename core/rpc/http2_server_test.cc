@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 #include "core/rpc/test_programs.h"
 #include "core/rpc/test_responses.h"
@@ -171,7 +172,7 @@ TEST_CASE("an answer has the headers that it has over HTTP/1") {
     std::string as_http1 = "HTTP/1.1 " + answer.status + ' ' + std::string(http_reason(std::stoi(answer.status))) + "\r\n";
     for (std::size_t i = 1; i < answer.headers.size(); ++i) as_http1 += answer.headers[i].first + ": " + answer.headers[i].second + "\r\n";
     as_http1 += "connection: close\r\n\r\n" + answer.body;
-    CHECK_EQ(lower(as_http1), lower(old.peer.received));
+    CHECK_EQ(base::lower(as_http1), base::lower(old.peer.received));
     CHECK_EQ(value_of(answer.headers, "access-control-allow-origin"), "*");
   }
 }

@@ -5,6 +5,8 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/text.h"
+
 namespace rpc {
 namespace {
 
@@ -38,12 +40,6 @@ bool is_control(char c) { return (static_cast<unsigned char>(c) < 0x20 && c != '
 
 bool is_host(std::string_view value) { return std::all_of(value.begin(), value.end(), is_host_letter); }
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return out;
-}
-
 std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
   std::uint64_t number = 0;
   const std::from_chars_result parsed = std::from_chars(text.data(), text.data() + text.size(), number, base);
@@ -59,7 +55,7 @@ std::string_view read_target(std::string_view target, HttpRequest& request, std:
     return {};
   }
   const std::size_t scheme_end = target.find("://");
-  const std::string scheme = scheme_end == std::string_view::npos ? "" : lower(target.substr(0, scheme_end));
+  const std::string scheme = scheme_end == std::string_view::npos ? "" : base::lower(target.substr(0, scheme_end));
   if (scheme == "http" || scheme == "https") {
     target.remove_prefix(scheme_end + 3);
     const std::string_view authority = target.substr(0, target.find_first_of("/?"));

@@ -17,8 +17,6 @@ bool is_control(char c);
 // What a Host header may say.
 bool is_host(std::string_view value);
 
-std::string lower(std::string_view text);
-
 // All of it, without a sign or a space; nullopt beyond 64 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text, int base);
 

@@ -8,10 +8,10 @@
 #include "core/rpc/compression.h"
 #include "core/rpc/h2.h"
 #include "core/rpc/http_router.h"
-#include "core/rpc/leavings.h"
 #include "core/rpc/routes.h"
 #include "core/rpc/server.h"
 #include "core/rpc/unread.h"
+#include "io/deferred_free.h"
 #include "io/memory_ledger.h"
 
 namespace rpc {
@@ -40,7 +40,7 @@ struct ServerCore {
   std::string input;    // of one read
   std::string scratch;  // of one flush
   Compression compression;
-  Leavings leavings{world.loop};
+  io::DeferredFree deferred_free{world.loop};
   io::MemoryLedger own_memory{world.loop};  // for who was given none
   io::MemoryLedger& memory = options.memory != nullptr ? *options.memory : own_memory;
   io::MemoryLedger own_http_memory{world.loop};

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
 namespace rpc {
@@ -36,7 +37,7 @@ void append_big_endian(std::string& out, std::uint64_t value, unsigned width) {
 bool lists(const HttpRequest& request, std::string_view name, std::string_view word) {
   std::string words = ",";
   for (const HttpHeader& one : request.headers) {
-    if (one.name == name) words += lower(one.value) + ",";
+    if (one.name == name) words += base::lower(one.value) + ",";
   }
   std::erase_if(words, [](char c) { return c == ' ' || c == '\t'; });
   return words.find("," + std::string(word) + ",") != std::string::npos;

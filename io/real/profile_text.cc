@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/varint.h"
+
 namespace io::real {
 
 namespace {
@@ -32,17 +34,13 @@ std::string name_or_address(const Symbols& symbols, std::uintptr_t address) {
 }
 
 // Fields of protobuf.
-void append_varint(std::string& out, std::uint64_t value) {
-  for (; value >= 0x80U; value >>= 7U) out += static_cast<char>(value | 0x80U);
-  out += static_cast<char>(value);
-}
 void append_number(std::string& out, unsigned field, std::uint64_t value) {
-  append_varint(out, field << 3U);
-  append_varint(out, value);
+  base::append_varint(out, field << 3U);
+  base::append_varint(out, value);
 }
 void append_bytes(std::string& out, unsigned field, std::string_view bytes) {
-  append_varint(out, field << 3U | 2U);
-  append_varint(out, bytes.size());
+  base::append_varint(out, field << 3U | 2U);
+  base::append_varint(out, bytes.size());
   out += bytes;
 }
 

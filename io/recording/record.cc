@@ -4,18 +4,6 @@
 
 namespace io::recording {
 
-std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
-  std::uint64_t value = 0;
-  for (std::size_t i = 0; i < bytes.size() && i < kVarintBytesMax; ++i) {
-    const auto byte = static_cast<std::uint8_t>(bytes[i]);
-    value |= std::uint64_t{byte & 0x7fU} << (7 * i);
-    if (byte >= 0x80U) continue;
-    bytes.remove_prefix(i + 1);
-    return value;
-  }
-  return std::nullopt;
-}
-
 std::optional<Record> take_record(std::string_view& bytes) {
   if (bytes.size() < 2) return std::nullopt;
   const auto entry = static_cast<Entry>(bytes[0]);
@@ -25,7 +13,7 @@ std::optional<Record> take_record(std::string_view& bytes) {
   bytes.remove_prefix(2);
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if ((present >> i & 1U) == 0) continue;
-    const std::optional<std::uint64_t> value = take_varint(bytes);
+    const std::optional<std::uint64_t> value = base::take_varint(bytes);
     if (!value) return std::nullopt;
     fields[i] = *value;
   }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/varint.h"
 #include "io/recording/entry.h"
 
 namespace io::recording {
@@ -24,16 +25,7 @@ struct Record {
   std::uint32_t content = 0;  // a hash of what the member wrote; 0: none was kept
 };
 
-inline constexpr std::size_t kVarintBytesMax = 10;
-
-inline char* put_varint(char* at, std::uint64_t value) {
-  for (; value >= 0x80U; value >>= 7U) *at++ = static_cast<char>(value | 0x80U);
-  *at++ = static_cast<char>(value);
-  return at;
-}
-
-// Both take from the front of `bytes`. Nothing: the bytes end first, or make no sense.
-std::optional<std::uint64_t> take_varint(std::string_view& bytes);
+// Removes a record from the front of `bytes`. Returns nothing if the bytes end first or are malformed.
 std::optional<Record> take_record(std::string_view& bytes);
 
 // Records, one behind the other. A signal handler of the thread that adds them sees whole records only, and these as `edit` left them.
@@ -42,7 +34,7 @@ class RecordBuffer {
   // `edit` may change the copy of the record's bytes. Inlined, so that fields which the caller leaves at 0 cost nothing.
   template <typename Edit>
   [[gnu::always_inline]] void add(const Record& record, const Edit& edit) {
-    constexpr std::size_t kHeadBytesMax = 2 + 5 * kVarintBytesMax;
+    constexpr std::size_t kHeadBytesMax = 2 + 5 * base::kVarintBytesMax;
     if (room_.size() - size_ < kHeadBytesMax + record.bytes.size()) grow(kHeadBytesMax + record.bytes.size());
     char* const begin = room_.data() + size_;
     char* at = begin + 2;
@@ -71,7 +63,7 @@ class RecordBuffer {
   [[gnu::always_inline]] static void field(char*& at, unsigned& present, unsigned bit, std::uint64_t value) {
     if (value == 0) return;
     present |= 1U << bit;
-    at = put_varint(at, value);
+    at = base::put_varint(at, value);
   }
   void grow(std::size_t more);
 

@@ -139,8 +139,6 @@ Host* Fabric::find(std::string_view name) const {
   return found == machines_.end() ? nullptr : found->second.host;
 }
 
-Life* Fabric::life_of(const Host& host) const { return machines_.at(host.key()).life; }
-
 bool Fabric::is_powered(const Host& host) const { return machines_.at(host.key()).is_powered; }
 
 Listener* Fabric::listener(const Host& host, std::uint16_t port) const {

@@ -75,7 +75,6 @@ class Fabric {
   WireListener* wire_listener() const { return wire_listener_; }
   Link& link(const Host& from, const Host& to);
   Host* find(std::string_view name) const;  // null when there is none
-  Life* life_of(const Host& host) const;    // null while it is down
   void count_blocked_dial() {
     ++blocked_dial_count_;
     universe_.counters.count(FaultKind::network_one_way);

@@ -5,7 +5,7 @@ io_sim_sources = files('clock.cc', 'connection.cc', 'decisions.cc', 'dial.cc', '
 io_sim_lib = static_library('lockstep_io_sim', io_sim_sources, kwargs: library_settings, dependencies: io_sim_deps)
 io_sim_dep = declare_dependency(link_with: io_sim_lib, include_directories: root_inc, dependencies: io_sim_deps)
 
-test('io_sim', executable('io_sim_test', '../certificate_test.cc', '../measures_test.cc', 'budget_test.cc', 'decisions_test.cc', 'disk_test.cc', 'inode_test.cc', 'late_accept_test.cc', 'memory_ledger_test.cc', 'network_test.cc',
+test('io_sim', executable('io_sim_test', '../certificate_test.cc', '../histogram_test.cc', '../measures_test.cc', 'budget_test.cc', 'decisions_test.cc', 'disk_test.cc', 'inode_test.cc', 'late_accept_test.cc', 'memory_ledger_test.cc', 'network_test.cc',
   'simulation_test.cc', 'volume_test.cc',
   implicit_include_directories: false,
   dependencies: [io_sim_dep, test_dep]))

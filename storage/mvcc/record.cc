@@ -1,6 +1,7 @@
 #include "storage/mvcc/record.h"
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "storage/mvcc/proto_wire.h"
 
 namespace mvcc {
@@ -19,14 +20,14 @@ constexpr std::size_t kOverheadBytesMax = 7 + 4 * 10 + 2 * 5;  // tags, numbers 
 
 // One field of `record` off the front of `in`; false when there is none that we write.
 bool take_field(std::string_view& in, Record& record) {
-  const std::optional<std::uint64_t> tag = wire::take_varint(in);
+  const std::optional<std::uint64_t> tag = base::take_varint(in);
   if (!tag) return false;
   if (*tag == wire::tag(kKey, wire::kBytes) || *tag == wire::tag(kValue, wire::kBytes)) {
     const std::optional<std::string_view> bytes = wire::take_bytes(in);
     if (bytes) (*tag == wire::tag(kKey, wire::kBytes) ? record.key : record.value) = *bytes;
     return bytes.has_value();
   }
-  const std::optional<std::uint64_t> number = wire::take_varint(in);
+  const std::optional<std::uint64_t> number = base::take_varint(in);
   if (!number) return false;
   const auto value = static_cast<std::int64_t>(*number);
   switch (*tag) {

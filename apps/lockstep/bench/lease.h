@@ -7,9 +7,9 @@
 #include <chrono>
 #include <cstdint>
 
-#include "apps/lockstep/bench/histogram.h"
 #include "apps/lockstep/bench/load.h"
 #include "apps/lockstep/bench/run.h"
+#include "io/histogram.h"
 
 namespace lockstep {
 
@@ -33,7 +33,7 @@ struct LeaseResult {
   // When they ran out, else 0: from the answer to the last renewal until the first was gone, and the last.
   double first_gone_seconds = 0;
   double last_gone_seconds = 0;
-  Histogram overdue;  // how much longer than its TTL each stood
+  io::PreciseHistogram overdue;  // how much longer than its TTL each stood
 };
 
 // One lease for every key of `load`, which is of the kind `lease`. Errors as of run_load(), and when one cannot be granted.

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "apps/lockstep/bench/figures.h"
-#include "apps/lockstep/bench/histogram.h"
+#include "io/histogram.h"
 
 namespace lockstep {
 
@@ -33,7 +33,7 @@ class LeaseLedger {
   // Of the first lease to go, and of the last. Nothing: none has gone.
   std::optional<Clock::time_point> first_gone() const { return first_gone_; }
   std::optional<Clock::time_point> last_gone() const { return last_gone_; }
-  const Histogram& overdue() const { return overdue_; }  // how long leases stood beyond their TTL
+  const io::PreciseHistogram& overdue() const { return overdue_; }  // how long leases stood beyond their TTL
   const ErrorCounts& errors() const { return errors_; }
 
  private:
@@ -46,7 +46,7 @@ class LeaseLedger {
   std::size_t gone_count_ = 0;
   std::optional<Clock::time_point> first_gone_;
   std::optional<Clock::time_point> last_gone_;
-  Histogram overdue_;
+  io::PreciseHistogram overdue_;
   ErrorCounts errors_;
 };
 

@@ -9,11 +9,11 @@
 #include <optional>
 
 #include "apps/lockstep/bench/figures.h"
-#include "apps/lockstep/bench/histogram.h"
 #include "apps/lockstep/bench/load.h"
 #include "apps/lockstep/client/login.h"
 #include "apps/runs/progress_line.h"
 #include "core/base/result.h"
+#include "io/histogram.h"
 #include "io/network.h"
 #include "io/real/signals.h"
 #include "io/real/tls/settings.h"
@@ -71,7 +71,7 @@ struct RunCosts {
 };
 
 struct RunResult : RunCosts {  // from the first start to the last answer
-  Histogram taken;  // of operations that succeeded
+  io::PreciseHistogram taken;  // of operations that succeeded
   ErrorCounts errors;  // `CODE: message` of those that did not
   AnswerCounts answers;
 

@@ -9,9 +9,9 @@
 #include <cstdint>
 
 #include "apps/lockstep/bench/figures.h"
-#include "apps/lockstep/bench/histogram.h"
 #include "apps/lockstep/bench/options.h"
 #include "apps/lockstep/bench/run.h"
+#include "io/histogram.h"
 
 namespace lockstep {
 
@@ -35,8 +35,8 @@ struct WatchPlan {
 };
 
 struct WatchResult : RunCosts {  // from the first put until all live watchers were told of the last
-  Histogram told;      // from a put being sent until an event of it is received, of live watchers
-  Histogram answered;  // from a put being sent, or due, until its answer
+  io::PreciseHistogram told;      // from a put being sent until an event of it is received, of live watchers
+  io::PreciseHistogram answered;  // from a put being sent, or due, until its answer
   ErrorCounts errors;
   std::uint64_t deliveries = 0;  // to live watchers
   std::uint64_t messages = 0;    // that these came in

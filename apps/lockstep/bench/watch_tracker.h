@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "apps/lockstep/bench/figures.h"
-#include "apps/lockstep/bench/histogram.h"
+#include "io/histogram.h"
 
 namespace lockstep {
 
@@ -54,7 +54,7 @@ class WatchLedger {
 
   // Of live watchers, from when a put was sent; from here on only later events count.
   void clear_measured() { latency_.clear(); }
-  const Histogram& latency() const { return latency_; }
+  const io::PreciseHistogram& latency() const { return latency_; }
   const ErrorCounts& errors() const { return errors_; }
 
  private:
@@ -83,7 +83,7 @@ class WatchLedger {
   Sum present_;  // and of the others
   std::uint64_t deliveries_[3] = {0, 0, 0};
   std::uint64_t last_told_ = 0;
-  Histogram latency_;
+  io::PreciseHistogram latency_;
   ErrorCounts errors_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "apps/lockstep/bench/options.h"
 #include "apps/lockstepd/values.h"
+#include "core/base/text.h"
 
 namespace lockstep {
 
@@ -95,7 +96,7 @@ base::Result<bool> read_client_tls(const Flags& flags, io::real::tls::Settings& 
 base::Status read_client_endpoints(std::string_view list, bool wants_tls, ClientOptions& out) {
   while (!list.empty()) {
     const std::size_t end = std::min(list.find(','), list.size());
-    const std::string one(lockstepd::without_blanks(list.substr(0, end)));
+    const std::string one(base::trimmed(list.substr(0, end)));
     list.remove_prefix(std::min(end + 1, list.size()));
     if (one.empty()) continue;
     const std::optional<io::Address> address = parse_address(one, wants_tls);

@@ -39,12 +39,12 @@ std::uint64_t take_sqlite_varint(Bytes bytes, std::size_t& at) {
 std::vector<std::uint64_t> column_bounds(Bytes record) {
   constexpr std::array<std::uint64_t, 12> kWidths = {0, 1, 2, 3, 4, 6, 8, 8};
   std::size_t at = 0;
-  std::vector<std::uint64_t> limits = {take_sqlite_varint(record, at)};
-  while (at < std::min<std::uint64_t>(limits.front(), record.size())) {
+  std::vector<std::uint64_t> bounds = {take_sqlite_varint(record, at)};
+  while (at < std::min<std::uint64_t>(bounds.front(), record.size())) {
     const std::uint64_t type = take_sqlite_varint(record, at);
-    limits.push_back(limits.back() + (type < kWidths.size() ? kWidths[type] : (type - 12) / 2));
+    bounds.push_back(bounds.back() + (type < kWidths.size() ? kWidths[type] : (type - 12) / 2));
   }
-  return limits;
+  return bounds;
 }
 
 // The frames of `db-wal` whose checksums follow each other (§4.1).
@@ -181,15 +181,15 @@ class PageWalk {
     if (local > kLocalMax) local = kLocalMin;
     if (at + local > kUsable) return SIZE_MAX;
     const Bytes record = page.subspan(at, local);
-    const std::vector<std::uint64_t> limits = column_bounds(record);
-    if (limits.size() < 2 || !std::ranges::is_sorted(limits) || limits[limits.size() - 2] > local) return SIZE_MAX;
-    if (node.lists_tables && limits.size() == 6) {  // §2.6: the second column is the name, the fourth the root
-      const std::string_view name(record.data() + limits[1], limits[2] - limits[1]);
+    const std::vector<std::uint64_t> bounds = column_bounds(record);
+    if (bounds.size() < 2 || !std::ranges::is_sorted(bounds) || bounds[bounds.size() - 2] > local) return SIZE_MAX;
+    if (node.lists_tables && bounds.size() == 6) {  // §2.6: the second column is the name, the fourth the root
+      const std::string_view name(record.data() + bounds[1], bounds[2] - bounds[1]);
       const Schema schema = name == "key" ? Schema::key_row : name == "auth" ? Schema::auth_row : Schema::none;
-      to_visit_.push_back({big_endian(record, limits[3], limits[4] - limits[3]), schema});
+      to_visit_.push_back({big_endian(record, bounds[3], bounds[4] - bounds[3]), schema});
     }
     etcd::redaction::FieldRedactor value(placeholder_, node.schema);
-    value.feed(record.subspan(limits[limits.size() - 2]));
+    value.feed(record.subspan(bounds[bounds.size() - 2]));
     left -= local;
     if (left == 0) return at + local;
     for (Bytes more = visit(big_endian(page, at + local, 4)); !more.empty(); more = visit(big_endian(more, 0, 4))) {  // §1.7

@@ -6,19 +6,12 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/base/url.h"
 
 namespace etcd {
 
 namespace {
-
-constexpr std::string_view kRegisterBlanks = " \t\n\v\f\r";
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(kRegisterBlanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kRegisterBlanks) + 1 - begin);
-}
 
 // etcd makes paths of its keys, and so `a//b` and `x/../a/b` are one token.
 std::string register_path(std::string_view token, std::string_view rest) {
@@ -50,7 +43,7 @@ base::Result<InitialMember> parse_registered(std::string_view text) {
   std::string_view rest = text;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find(','), rest.size());
-    const std::string_view one = trimmed(rest.substr(0, end));
+    const std::string_view one = base::trimmed(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (one.empty()) continue;
     const std::size_t equals = one.find('=');
@@ -93,9 +86,9 @@ std::string registered_text(const std::string& name, std::vector<std::string> pe
 std::vector<RegisteredMember> registered_members(const etcdserverpb::RangeResponse& response) {
   std::vector<RegisteredMember> members;
   for (const mvccpb::KeyValue& kv : response.kvs()) {
-    const std::string_view text = trimmed(kv.value());
+    const std::string_view text = base::trimmed(kv.value());
     if (text.find('=') == std::string_view::npos) continue;
-    members.push_back({std::string(trimmed(kv.key())), std::string(text), kv.create_revision()});
+    members.push_back({std::string(base::trimmed(kv.key())), std::string(text), kv.create_revision()});
   }
   std::sort(members.begin(), members.end(), [](const RegisteredMember& left, const RegisteredMember& right) {
     return left.create_revision != right.create_revision ? left.create_revision < right.create_revision : left.key < right.key;

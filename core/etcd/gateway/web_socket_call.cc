@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "core/base/text.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {
@@ -29,7 +30,7 @@ std::string accept_of(std::string_view key) {
 }
 #pragma GCC diagnostic pop
 
-std::string_view without_blanks(std::string_view text) {
+std::string_view base::trimmed(std::string_view text) {
   while (text.starts_with(' ')) text.remove_prefix(1);
   while (text.ends_with(' ')) text.remove_suffix(1);
   return text;
@@ -39,7 +40,7 @@ std::string_view without_blanks(std::string_view text) {
 std::string_view token_in_cookie(std::string_view cookies) {
   constexpr std::string_view kName = "token=";
   while (!cookies.empty()) {
-    const std::string_view cookie = without_blanks(cookies.substr(0, cookies.find(';')));
+    const std::string_view cookie = base::trimmed(cookies.substr(0, cookies.find(';')));
     if (cookie.starts_with(kName)) return cookie.substr(kName.size());
     cookies.remove_prefix(std::min(cookies.size(), cookies.find(';') == std::string_view::npos ? cookies.size() : cookies.find(';') + 1));
   }
@@ -56,7 +57,7 @@ rpc::HttpRequest request_for_gateway(const rpc::HttpRequest& came) {
   const std::string_view protocol = came.header("sec-websocket-protocol").value_or("");
   const std::string_view cookie = token_in_cookie(came.header("cookie").value_or(""));
   const std::string_view token = !cookie.empty()                 ? cookie
-                                 : protocol.starts_with(kScheme) ? without_blanks(protocol.substr(kScheme.size()))
+                                 : protocol.starts_with(kScheme) ? base::trimmed(protocol.substr(kScheme.size()))
                                                                  : "";
   if (!token.empty()) request.headers.push_back({"authorization", "Bearer " + std::string(token)});
   return request;

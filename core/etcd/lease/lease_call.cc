@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "core/etcd/forwarding/paths.h"
 #include "core/etcd/state/response_header.h"
 #include "core/peer/sealed.h"
@@ -47,7 +48,7 @@ void LeaseCall::look_at_keys() {
     std::string_view rest = std::string_view(keys_[part_]).substr(at_);
     while (!refused && !rest.empty()) {
       if (!slice.take(io::Work::key_seen)) return slices_.add(look_);
-      const std::optional<std::uint64_t> tag = mvcc::wire::take_varint(rest);
+      const std::optional<std::uint64_t> tag = base::take_varint(rest);
       const std::optional<std::string_view> key = tag ? mvcc::wire::take_bytes(rest) : std::nullopt;
       refused = key ? access->reads(*key, {}) : ErrorId::permission_denied;
       at_ = keys_[part_].size() - rest.size();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "core/etcd/forwarding/paths.h"
 #include "core/etcd/parse.h"
 #include "io/slice.h"
@@ -23,9 +24,9 @@ std::string_view keys_in(std::string_view response) {
   std::string_view rest = response;
   while (!rest.empty()) {
     const std::string_view field = rest;
-    const std::optional<std::uint64_t> tag = mvcc::wire::take_varint(rest);
+    const std::optional<std::uint64_t> tag = base::take_varint(rest);
     if (tag == mvcc::wire::tag(kKeys, mvcc::wire::kBytes)) return field;
-    if (!tag || !mvcc::wire::take_varint(rest)) break;
+    if (!tag || !base::take_varint(rest)) break;
   }
   return {};
 }

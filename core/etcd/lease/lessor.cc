@@ -21,6 +21,13 @@ constexpr LeaseId kFirstLeaseId{std::numeric_limits<std::int64_t>::min()};
 // A checkpoint or a restored lease may hold any number.
 base::Duration seconds(std::int64_t count) { return std::chrono::seconds(std::min(count, kLeaseTtlMax)); }
 
+// Erasing 16 elements costs as much as checking one lease.
+template <typename Container>
+void erase_some_leases(Container& container, io::Budget& budget) {
+  budget.pay(io::Work::lease_seen);
+  for (int i = 0; i < 16 && !container.empty(); ++i) container.erase(container.begin());
+}
+
 }  // namespace
 
 Lessor::Lessor(const io::World& world, const ServerConfig& config, replica::Replica& replica, StateMachine& machine,
@@ -32,7 +39,7 @@ Lessor::Lessor(const io::World& world, const ServerConfig& config, replica::Repl
       timeouts_(timeouts),
       limits_(config.tuning.limits),
       ttl_min_(config.lease_ttl_min()),
-      remains_(world.loop) {
+      deferred_free_(world.loop) {
   AppliedLeaseListener& listener = *this;
   machine_.set_lease_listener(&listener);
 }
@@ -110,9 +117,9 @@ void Lessor::demote() {
   term_.reset();
   world_.clock.disarm(*this);
   replica::ReadWait::unlink();
-  remains_.take(std::exchange(timings_, {}));
-  remains_.take(std::exchange(looks_, {}));
-  remains_.take(std::exchange(checkpoints_, {}));
+  deferred_free_.take(std::exchange(timings_, {}), erase_some_leases);
+  deferred_free_.take(std::exchange(looks_, {}), erase_some_leases);
+  deferred_free_.take(std::exchange(checkpoints_, {}), erase_some_leases);
   expired_.clear();
   queue_from_.reset();
   spread_.reset();

@@ -30,10 +30,10 @@
 #include "core/etcd/config.h"
 #include "core/etcd/lease/expiry_spread.h"
 #include "core/etcd/pool.h"
-#include "core/etcd/request/remains.h"
 #include "core/etcd/request/request_timeouts.h"
 #include "core/etcd/state/state_machine.h"
 #include "core/replica/replica.h"
+#include "io/deferred_free.h"
 #include "io/loop.h"
 #include "io/world.h"
 
@@ -209,7 +209,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   std::vector<Command*> under_way_;  // in the order in which they were proposed
 
   base::IntrusiveList<LeaseFollower> followers_;
-  Remains remains_;
+  io::DeferredFree deferred_free_;
   Later later_{*this};
 };
 

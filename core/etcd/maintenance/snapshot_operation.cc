@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/base/release.h"
+#include "core/base/varint.h"
 #include "core/etcd/request/callers.h"
 #include "storage/mvcc/proto_wire.h"
 
@@ -124,8 +125,8 @@ bool SnapshotOperation::send_some() {
 void SnapshotOperation::send(std::string_view blob) {
   std::string before;
   mvcc::wire::append_int64(before, kRemainingBytes, static_cast<std::int64_t>(file_->size() - sent_));
-  mvcc::wire::append_varint(before, mvcc::wire::tag(kBlob, mvcc::wire::kBytes));
-  mvcc::wire::append_varint(before, blob.size());
+  base::append_varint(before, mvcc::wire::tag(kBlob, mvcc::wire::kBytes));
+  base::append_varint(before, blob.size());
   std::string after;
   mvcc::wire::append_bytes(after, kVersion, file_->storage_version());
   call_->send({before, blob, after});

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
 namespace etcd::redaction {
@@ -155,7 +156,7 @@ HeaderRedactor::Field HeaderRedactor::meaning_of_text() {
   }
   placeholder_.owe(kKilobytesPerDecoding);
   const std::string text = decoded_literal(coded);
-  const Name name = text == ":path" ? Name::path : text.empty() || is_secret_header(rpc::lower(text)) ? Name::secret : Name::other;
+  const Name name = text == ":path" ? Name::path : text.empty() || is_secret_header(base::lower(text)) ? Name::secret : Name::other;
   if (known_.size() == kKnownMax) known_.clear();
   return known_.emplace_back(coded, Field{name, body_of(text, placeholder_)}).second;
 }

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/etcd/redaction/headers.h"
 #include "core/rpc/http_syntax.h"
 
@@ -79,7 +80,7 @@ void Http1Redactor::on_letter(char& letter) {
   if (letter == '\n') return on_line();
   if (letter == '\r' || (line_.empty() && (letter == ' ' || letter == '\t'))) return;
   if (letter == ':' && name_.empty() && (stage_ == Stage::headers || stage_ == Stage::trailers)) {
-    name_ = rpc::lower(line_.substr(0, line_.find(' ')));
+    name_ = base::lower(line_.substr(0, line_.find(' ')));
     return line_.clear();
   }
   if (is_secret_header(name_) && !is_kept(letter)) placeholder_.fill(Fill::plain, letter);

@@ -25,7 +25,7 @@ void OffLoop::submit() {
 
 void OffLoop::run() {
   if (current_->task != nullptr) current_->task->run();
-  current_->remains.reset();
+  current_->garbage.reset();
 }
 
 // The first one stays where it is until it has been told: it may bring further work.
@@ -33,8 +33,8 @@ void OffLoop::finished() {
   if (work_.front().task != nullptr) {
     --task_count_;
     work_.front().task->finished();
-    std::shared_ptr<void> remains = std::move(work_.front().task);
-    work_.push_back({nullptr, std::move(remains)});
+    std::shared_ptr<void> garbage = std::move(work_.front().task);
+    work_.push_back({nullptr, std::move(garbage)});
   }
   work_.pop_front();
   if (!work_.empty()) return submit();

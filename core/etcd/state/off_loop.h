@@ -33,7 +33,7 @@ class OffLoop final : private io::Job {
     add({std::move(task), nullptr});
   }
   // Whatever the last pointer to it leads to.
-  void free(std::shared_ptr<void> remains) { add({nullptr, std::move(remains)}); }
+  void free(std::shared_ptr<void> garbage) { add({nullptr, std::move(garbage)}); }
   // The parts of an answer that nobody wants any more, however many; they are empty afterwards.
   void free(std::vector<std::string>& parts);
 
@@ -46,7 +46,7 @@ class OffLoop final : private io::Job {
  private:
   struct Work {
     std::unique_ptr<WorkerTask> task;
-    std::shared_ptr<void> remains;
+    std::shared_ptr<void> garbage;
   };
 
   void run() override;

@@ -40,16 +40,16 @@ TEST_CASE("work off the loop is done in its order, may bring more, and is freed 
   OffLoop off_loop(node.world().workers);
   CHECK_FALSE(off_loop.is_busy());
   off_loop.run(std::make_unique<Walker>(off_loop, story, 1));
-  const auto remains = std::make_shared<int>(1);
-  off_loop.free(std::shared_ptr<void>(remains));
+  const auto garbage = std::make_shared<int>(1);
+  off_loop.free(std::shared_ptr<void>(garbage));
   CHECK_EQ(off_loop.task_count(), 1);
-  CHECK_EQ(remains.use_count(), 2);
+  CHECK_EQ(garbage.use_count(), 2);
   OffLoopIdle done;
   off_loop.wait(done);
   CHECK_EQ(story, "");
   REQUIRE(sim.run_until([&] { return done.is_told; }, 10s));
   CHECK_EQ(story, "ran finished ran finished freed freed ");
-  CHECK_EQ(remains.use_count(), 1);
+  CHECK_EQ(garbage.use_count(), 1);
   CHECK_EQ(off_loop.task_count(), 0);
   CHECK_FALSE(off_loop.is_busy());
 }

@@ -8,9 +8,9 @@ namespace etcd {
 namespace {
 
 // What an old store had in memory: as many pieces as there are keys and leases.
-struct StoreRemains {
+struct RetiredStore {
   // Leaves the store without them. It is of no use but to be destroyed.
-  explicit StoreRemains(OpenStore& store) : keys(std::move(store.store())), leases(std::move(store.leases())) {}
+  explicit RetiredStore(OpenStore& store) : keys(std::move(store.store())), leases(std::move(store.leases())) {}
   mvcc::Store keys;
   Leases leases;
 };
@@ -76,7 +76,7 @@ void StoreSwitch::on_new_open(const base::Status& status) {
   if (!installed) return std::exchange(installed_, nullptr)->complete(std::move(installed));
   next_->compactor().take_over(open_->compactor());
   next_->store().counts = open_->store().counts;
-  off_loop_.free(std::make_shared<StoreRemains>(*open_));
+  off_loop_.free(std::make_shared<RetiredStore>(*open_));
   open_ = std::move(next_);
   change_ = Change::none;
   listener_.on_store_replaced(old_current);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "core/etcd/state/range.h"
 #include "core/etcd/validation.h"
 #include "storage/mvcc/proto_wire.h"
@@ -258,11 +259,11 @@ void TxnRun::fill_gap(const ResponseParts::Gap& gap, int field) {
   if (response_ == nullptr) return;
   const std::size_t size = response_->size_behind(gap);
   std::string prefix;
-  mvcc::wire::append_varint(prefix, mvcc::wire::tag(static_cast<std::uint32_t>(field), mvcc::wire::kBytes));
-  mvcc::wire::append_varint(prefix, size);
+  base::append_varint(prefix, mvcc::wire::tag(static_cast<std::uint32_t>(field), mvcc::wire::kBytes));
+  base::append_varint(prefix, size);
   std::string text;
-  mvcc::wire::append_varint(text, mvcc::wire::tag(kResponses, mvcc::wire::kBytes));
-  mvcc::wire::append_varint(text, prefix.size() + size);
+  base::append_varint(text, mvcc::wire::tag(kResponses, mvcc::wire::kBytes));
+  base::append_varint(text, prefix.size() + size);
   response_->fill(gap, text + prefix);
 }
 

@@ -1,19 +1,10 @@
 #include "sim/etcd/text/wire_field.h"
 
+#include "core/base/varint.h"
+
 namespace sim::etcd {
 
 namespace {
-
-bool take_varint(std::string_view& message, std::uint64_t& out) {
-  out = 0;
-  for (unsigned shift = 0; shift < 64 && !message.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(message[0]);
-    message.remove_prefix(1);
-    out |= std::uint64_t{byte & 0x7fU} << shift;
-    if (byte < 0x80) return true;
-  }
-  return false;
-}
 
 struct Field {
   std::uint64_t value = 0;
@@ -23,17 +14,17 @@ struct Field {
 Field find_field(std::string_view message, std::uint64_t number) {
   constexpr std::uint64_t kVarint = 0;
   constexpr std::uint64_t kBytes = 2;
-  std::uint64_t tag = 0;
-  while (take_varint(message, tag)) {
-    Field field;
-    const std::uint64_t type = tag & 7U;
-    if ((type != kVarint && type != kBytes) || !take_varint(message, field.value)) return {};
+  while (const std::optional<std::uint64_t> tag = base::take_varint(message)) {
+    const std::uint64_t type = *tag & 7U;
+    const std::optional<std::uint64_t> value = base::take_varint(message);
+    if ((type != kVarint && type != kBytes) || !value) return {};
+    Field field{*value, {}};
     if (type == kBytes) {
       if (field.value > message.size()) return {};
       field.bytes = message.substr(0, field.value);
       message.remove_prefix(field.value);
     }
-    if (tag >> 3U == number) return field;
+    if (*tag >> 3U == number) return field;
   }
   return {};
 }
