@@ -1,4 +1,4 @@
-// apps/flight/recorder.h: the flight recorder of a daemon (docs/flight-recorder.md).
+// apps/flight/recorder.h: the flight recorder of a daemon (docs/operating/flight-recorder.md).
 //
 // The member comes first. Whatever goes wrong with the recording is a line in the log, and the member goes on without it.
 #pragma once

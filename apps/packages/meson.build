@@ -1,4 +1,4 @@
-# What `meson install` puts where Debian expects it, and Debian's packages of that (docs/installing.md).
+# What `meson install` puts where Debian expects it, and Debian's packages of that (docs/operating/install.md).
 python = find_program('/usr/bin/python3', 'python3')  # Debian's has the packages that the test needs
 datadir = get_option('datadir')
 version_text = meson.project_version()

@@ -133,7 +133,7 @@ class PackagesTest(unittest.TestCase):
         for name in ('seats.h', 'seatsd.cc'):
             text = (ROOT / 'apps/examples/seats' / name).read_text(encoding='utf-8')
             (folder / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
-        page = (ROOT / 'docs/installing.md').read_text(encoding='utf-8')
+        page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
         build = re.search(r"```meson\n(.*?)```", page, re.DOTALL)
         assert build is not None
         (folder / 'meson.build').write_text(build[1], encoding='utf-8')

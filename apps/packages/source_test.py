@@ -70,7 +70,7 @@ class SourceTest(unittest.TestCase):
         for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):
             text = (SEATS / name).read_text(encoding='utf-8')
             (project / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
-        page = (ROOT / 'docs/installing.md').read_text(encoding='utf-8')
+        page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
         (project / 'meson.build').write_text(block(page, 'meson'), encoding='utf-8')
         wrap = re.sub('^url = .*$', f'url = {self.url}', block(page, 'ini'), flags=re.MULTILINE)
         (project / 'subprojects/lockstep.wrap').write_text(wrap, encoding='utf-8')

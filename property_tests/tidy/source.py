@@ -32,6 +32,15 @@ def bare_code(text):
     return _SKIPPED.sub(blank, text)
 
 
+def comments_and_literals(text):
+    """(line, text) of each comment and literal of C++ or JavaScript."""
+    line, position = 1, 0
+    for match in _SKIPPED.finditer(text):
+        line += text.count('\n', position, match.start())
+        position = match.start()
+        yield line, match.group(0)
+
+
 class Source:
     """One file of the tree. `path` is relative to its root, with `/`."""
 

@@ -109,7 +109,7 @@ TEST_CASE("CVE-2026-33413: nobody may call anything but what logs in and what te
       CAPTURE(method.full_name());
       if (open.count(method.full_name()) > 0) continue;
       const std::string answer = answer_to_nobody(test, method);
-      if (answer.find("unknown method") != std::string::npos) continue;  // docs/compatibility.md names those that are missing
+      if (answer.find("unknown method") != std::string::npos) continue;  // docs/reference/compatibility.md names those that are missing
       CHECK_NE(answer.find("etcdserver: user name is empty"), std::string::npos);
       ++refused;
     }

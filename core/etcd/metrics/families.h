@@ -1,7 +1,7 @@
 // core/etcd/metrics/families.h: what stands on the page of metrics, by subject (behaviour reference §12).
 //
 // Names, types, labels and bounds are etcd's, so that its dashboards and alerts work. A family without labels is there from the start, one with
-// labels from its first value on. docs/compatibility.md lists what has no counterpart here, and what is ours alone.
+// labels from its first value on. docs/reference/compatibility.md lists what has no counterpart here, and what is ours alone.
 #pragma once
 
 #include "core/etcd/metrics/metrics_text.h"

@@ -1,4 +1,4 @@
-// sim/etcd/client/stock_library.h: which client library a simulated client behaves like (docs/simulator-clients.md).
+// sim/etcd/client/stock_library.h: which client library a simulated client behaves like (docs/simulator/oracles.md).
 #pragma once
 
 #include <cstdint>
