@@ -30,17 +30,11 @@ std::string accept_of(std::string_view key) {
 }
 #pragma GCC diagnostic pop
 
-std::string_view base::trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 // Of the cookie `token`; empty: there is none.
 std::string_view token_in_cookie(std::string_view cookies) {
   constexpr std::string_view kName = "token=";
   while (!cookies.empty()) {
-    const std::string_view cookie = base::trimmed(cookies.substr(0, cookies.find(';')));
+    const std::string_view cookie = base::trimmed(cookies.substr(0, cookies.find(';')), " ");
     if (cookie.starts_with(kName)) return cookie.substr(kName.size());
     cookies.remove_prefix(std::min(cookies.size(), cookies.find(';') == std::string_view::npos ? cookies.size() : cookies.find(';') + 1));
   }

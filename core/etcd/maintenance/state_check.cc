@@ -22,7 +22,7 @@ std::unique_ptr<BackgroundTask> make_state_check(ServiceContext& context) { retu
 
 std::string state_marks_message(const StateMachine& machine) {
   const Header header = machine.header();
-  lockstep::records::StateHashes message;
+  lockstep::records::StateMarks message;
   message.set_cluster_id(header.cluster.value());
   message.set_member_id(header.member.value());
   for (const auto& [index, state] : machine.state_marks().all()) {
@@ -47,7 +47,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   MemberStates states;
   states[self] = context_.machine.state_marks().all();
   for (const PeerResponse& one : answers) {
-    lockstep::records::StateHashes message;
+    lockstep::records::StateMarks message;
     if (!one.answer || !parse(message, *one.answer)) continue;
     // Somebody else may listen there by now.
     if (message.cluster_id() != context_.replica.identity().cluster.value() || message.member_id() != one.member.value()) continue;
