@@ -1,8 +1,8 @@
 base_deps = [xxhash_dep]
-base_sources = files('assert.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
+base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
 base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: base_deps)
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: base_deps)
 
-test('base', executable('base_test', 'codec_test.cc', 'crc32c_test.cc', 'hash_test.cc', 'ids_test.cc', 'intrusive_list_test.cc', 'log_text_test.cc', 'mark_test.cc', 'pem_text_test.cc', 'release_test.cc', 'text_test.cc', 'url_test.cc', 'utf8_test.cc', 'varint_test.cc',
+test('base', executable('base_test', 'byte_size_test.cc', 'codec_test.cc', 'crc32c_test.cc', 'hash_test.cc', 'ids_test.cc', 'intrusive_list_test.cc', 'log_text_test.cc', 'mark_test.cc', 'pem_text_test.cc', 'release_test.cc', 'text_test.cc', 'url_test.cc', 'utf8_test.cc', 'varint_test.cc',
   implicit_include_directories: false,
   dependencies: [base_dep, test_dep]))

@@ -1,0 +1,49 @@
+#include "core/base/byte_size.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <string>
+
+#include "core/base/text.h"
+
+namespace base {
+
+namespace {
+
+// `unit` is in lower case.
+std::optional<std::uint64_t> bytes_per_unit(std::string_view unit) {
+  if (unit.ends_with('b')) unit.remove_suffix(1);
+  if (unit.empty()) return 1;
+  const std::size_t power = std::string_view("kmgt").find(unit.front());
+  if (power == std::string_view::npos || (unit.size() > 1 && unit.substr(1) != "i")) return std::nullopt;
+  std::uint64_t bytes = 1;
+  for (std::size_t i = 0; i <= power; ++i) bytes *= unit.size() > 1 ? 1024U : 1000U;
+  return bytes;
+}
+
+}  // namespace
+
+Result<std::uint64_t> parse_byte_size(std::string_view text) {
+  std::string_view rest = trimmed(text);
+  std::uint64_t whole = 0;
+  const std::from_chars_result number = std::from_chars(rest.data(), rest.data() + rest.size(), whole);
+  rest.remove_prefix(static_cast<std::size_t>(number.ptr - rest.data()));
+  std::string_view fraction;
+  if (rest.starts_with('.')) {
+    rest.remove_prefix(1);
+    fraction = rest.substr(0, rest.find_first_not_of("0123456789"));
+    rest.remove_prefix(fraction.size());
+  }
+  const std::optional<std::uint64_t> unit = bytes_per_unit(lower(trimmed(rest)));
+  // A fraction without a unit is more likely a thousands separator than a part of a byte.
+  if (number.ec == std::errc::invalid_argument || !unit || (*unit == 1 && !fraction.empty())) {
+    return fail(Code::invalid, "expected a size such as 1048576, 1G or 512MiB");
+  }
+  std::uint64_t part = 0;
+  std::for_each(fraction.rbegin(), fraction.rend(), [&](char digit) { part = (part + static_cast<unsigned>(digit - '0') * *unit) / 10; });
+  if (number.ec != std::errc() || whole > (INT64_MAX - part) / *unit) return fail(Code::invalid, "the size is too large");
+  return whole * *unit + part;
+}
+
+}  // namespace base
