@@ -2,17 +2,18 @@
 
 #include <charconv>
 #include <cmath>
-#include <cxxopts.hpp>
-#include <map>
 #include <string_view>
 
 #include "apps/lockstep/bench/options.h"
+#include "apps/lockstep/client/client_flags.h"
+#include "apps/lockstep/commands.h"
 
 namespace lockstep {
 
 namespace {
 
-tl::unexpected<base::Error> refuse(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+using runs::bad_value;
+using runs::usage_error;
 
 bool parse_positive(std::string_view text, double& out) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
@@ -31,154 +32,175 @@ bool parse_endpoints(std::string_view text, bool wants_tls, std::vector<io::Addr
   }
 }
 
-// An option that only drive takes; what is wrong with it, or empty.
-std::string take_drive_option(const std::string& key, const std::string& value, DriveOptions& out) {
+template <typename Number>
+base::Status take_count(const runs::Flags::Value& value, std::uint64_t most, Number& out) {
   std::uint64_t number = 0;
-  double amount = 0;
-  if (key == "clients" || key == "keys") {
-    if (!runs::parse_number(value, number) || number == 0 || number > 10000) return "--" + key + " takes a number from 1 to 10000";
-    if (key == "clients") out.clients = static_cast<unsigned>(number);
-    else out.load.keys = static_cast<std::uint32_t>(number);
-    return {};
+  if (!runs::parse_number(value.text, number) || number == 0 || number > most) {
+    return bad_value(value, most == UINT64_MAX ? "a positive whole number" : "a number from 1 to " + std::to_string(most));
   }
-  if (key == "cacert" || key == "cert" || key == "key") {
-    (key == "cacert" ? out.tls.trusted_ca_file : key == "cert" ? out.tls.own.certificate_file : out.tls.own.key_file) = value;
-    return value.empty() ? "--" + key + " takes a file" : "";
-  }
-  if (key == "user" || key == "password") {
-    (key == "user" ? out.user.name : out.user.password) = value;
-    return value.empty() ? "--" + key + " is empty" : "";
-  }
-  if (!parse_positive(value, amount)) return "--" + key + " takes a positive number";
-  if (key == "seconds") out.seconds = amount;
-  else if (key == "rate") out.rate = amount;
-  else (key == "timeout" ? out.request_timeout : out.settle_timeout) = std::chrono::duration_cast<base::Duration>(std::chrono::duration<double>(amount));
+  out = static_cast<Number>(number);
   return {};
 }
 
-}  // namespace
-
-std::string usage() {
-  return
-      "lockstep bugs    [NAME…] --source DIR --work DIR [--seeds A..B | --bases N] [--cpu-limit SECONDS] [--jobs N] [--json]\n"
-      "                 [--without-fault]   those that need a kind of fault, where it does not happen: none may be found\n"
-      "                 [--guided]   search as `sim --guided` does\n"
-      "lockstep mutate  [PATH…] --source DIR --work DIR [--count N] [--seed N] [--cpu-limit SECONDS] [--jobs N] [--json]\n"
-      "                 small mistakes that nobody has thought of, in the files at PATH: who finds them?\n"
-      "lockstep faults  [SUMMARY…] --source DIR   is the table of docs/fault-model.md right? With summaries of `sim --json` it is written first\n"
-      "lockstep check   HISTORY [--json]   is it strictly serializable?\n"
-      "lockstep check   --generate OPERATIONS [--seed N] [-o HISTORY] [--json]   the same of a history made up, to measure\n"
-      "lockstep drive   --endpoints HOST:PORT,… -o HISTORY [--clients N] [--seconds S] [--rate PER_SECOND] [--seed N] [--keys N]\n"
-      "                 [--timeout S] [--settle S] [--cacert FILE] [--cert FILE --key FILE]\n"
-      "                 [--user NAME[:PASSWORD]] [--password PASSWORD] [--json]   clients against lockstepd or etcd, recorded and checked\n"
-      "lockstep bench   put|range|txn|mixed|footprint --endpoint HOST:PORT | --spawn PROGRAM   see `lockstep bench --help`\n"
-      "lockstep flight  list|save|export   the flight recordings of a member, and how to replay one; see `lockstep flight --help`\n"
-      "lockstep stage   RECORDING… -o TRACE   a recorded incident as a run of the simulator; see `lockstep stage --help`\n"
-      "lockstep doctor  HOST:PORT,…   what is wrong with a cluster, and what to do about it; see `lockstep doctor --help`\n"
-      "lockstep replay  DATA-DIR   does this member start, what has it promised, and what is in it? See `lockstep replay --help`\n"
-      "lockstep report  DATA-DIR -o PAGE.html   its start as one page\n"
-      "lockstep snapshot save FILE   backups, as etcdctl and etcdutl make and read them; see `lockstep snapshot --help`\n"
-      "\n"
-      "Exit codes: 0 all is well, 1 a run failed, or a history, or a planted mistake was not found, 2 the command line or a file is wrong.\n";
+base::Status take_drive_option(const runs::Flags::Value& value, bool wants_tls, DriveOptions& out) {
+  const std::string& key = value.name;
+  if (key == "clients") return take_count(value, 10000, out.clients);
+  if (key == "keys") return take_count(value, 10000, out.load.keys);
+  if (key == "endpoints" && !parse_endpoints(value.text, wants_tls, out.endpoints)) return bad_value(value, "HOST:PORT,HOST:PORT,...");
+  if (key == "seconds" || key == "rate" || key == "timeout" || key == "settle") {
+    double amount = 0;
+    if (!parse_positive(value.text, amount)) return bad_value(value, "a positive number");
+    if (key == "seconds") out.seconds = amount;
+    else if (key == "rate") out.rate = amount;
+    else (key == "timeout" ? out.request_timeout : out.settle_timeout) = std::chrono::duration_cast<base::Duration>(std::chrono::duration<double>(amount));
+  }
+  return value.text.empty() ? usage_error("--" + key + " must not be empty") : base::Status();
 }
 
-base::Result<Arguments> parse_arguments(int argc, const char* const* argv) {
+base::Status take_argument(const runs::Flags::Value& value, Arguments& out) {
+  const std::string& key = value.name;
+  if (key == "bases") return take_count(value, 1000, out.bases);
+  if (key == "count") return take_count(value, 10'000, out.count);
+  if (key == "cpu-limit") return take_count(value, UINT64_MAX, out.cpu_seconds_max);
+  if (key == "jobs") return take_count(value, 256, out.jobs);
+  if (key == "generate") return take_count(value, 100'000'000, out.generate);
+  if ((key == "seed" || key == "seeds") && !runs::parse_seeds(value.text, out.seeds)) return bad_value(value, "a number or a range such as 1..200");
+  return {};
+}
+
+base::Result<Arguments> read_arguments(const runs::Flags& flags) {
   Arguments out;
-  if (argc < 2) return refuse("a command is missing");
-  out.command = argv[1];
-  if (out.command == "mutate") out.cpu_seconds_max = 60;
-  // What each command takes besides --json and --help.
-  const std::map<std::string, std::string> kTakes = {
-      {"bugs", "source work seeds bases cpu-limit jobs without-fault guided"},
-      {"mutate", "source work count seed cpu-limit jobs"},
-      {"faults", "source"},
-      {"check", "generate seed output"},
-      {"drive", "endpoints cacert cert key user password clients seconds rate seed keys timeout settle output"},
-  };
-  const auto takes = kTakes.find(out.command);
-  if (takes == kTakes.end()) return refuse("there is no command `" + out.command + "`");
-  cxxopts::Options options("lockstep " + out.command);
-  options.add_options()("seed", "", cxxopts::value<std::string>())("seeds", "", cxxopts::value<std::string>())(
-      "jobs", "", cxxopts::value<std::string>())("json", "")("without-fault", "")("guided", "")("o,output", "", cxxopts::value<std::string>())(
-      "endpoints", "", cxxopts::value<std::string>())("cacert", "", cxxopts::value<std::string>())(
-      "cert", "", cxxopts::value<std::string>())("key", "", cxxopts::value<std::string>())("user", "", cxxopts::value<std::string>())(
-      "password", "", cxxopts::value<std::string>())("clients", "", cxxopts::value<std::string>())(
-      "seconds", "", cxxopts::value<std::string>())("rate", "", cxxopts::value<std::string>())(
-      "keys", "", cxxopts::value<std::string>())("timeout", "", cxxopts::value<std::string>())(
-      "settle", "", cxxopts::value<std::string>())(
-      "generate", "", cxxopts::value<std::string>())(
-      "bases", "", cxxopts::value<std::string>())("count", "", cxxopts::value<std::string>())("cpu-limit", "", cxxopts::value<std::string>())(
-      "source", "", cxxopts::value<std::string>())("work", "", cxxopts::value<std::string>())(
-      "files", "", cxxopts::value<std::vector<std::string>>());
-  options.parse_positional({"files"});
-  std::vector<std::string> endpoints;  // read once the TLS flags are known
-  try {
-    const cxxopts::ParseResult parsed = options.parse(argc - 1, argv + 1);
-    for (const cxxopts::KeyValue& argument : parsed.arguments()) {
-      const std::string& key = argument.key();
-      const std::string& value = argument.value();
-      if (key != "json" && key != "files" && (" " + takes->second + " ").find(" " + key + " ") == std::string::npos) {
-        return refuse("`lockstep " + out.command + "` takes no --" + key);
-      }
-      std::uint64_t number = 0;
-      if (key == "seed" || key == "seeds") {
-        if (!runs::parse_seeds(value, out.seeds)) return refuse("--" + key + " takes a number or a range such as 1..200, not `" + value + "`");
-      } else if (key == "bases") {
-        if (!runs::parse_number(value, out.bases) || out.bases == 0 || out.bases > 1000) return refuse("--bases takes a number from 1 to 1000");
-      } else if (key == "count") {
-        if (!runs::parse_number(value, out.count) || out.count == 0 || out.count > 10'000) return refuse("--count takes a number from 1 to 10000");
-      } else if (key == "cpu-limit") {
-        if (!runs::parse_number(value, out.cpu_seconds_max) || out.cpu_seconds_max == 0) return refuse("--cpu-limit takes seconds");
-      } else if (key == "jobs") {
-        if (!runs::parse_jobs(value, out.jobs)) return refuse("--jobs takes a number from 1 to 256");
-      } else if (key == "generate") {
-        if (!runs::parse_number(value, number) || number == 0 || number > 100'000'000) return refuse("--generate takes a number up to 100000000");
-        out.generate = static_cast<std::uint32_t>(number);
-      } else if (key == "endpoints") {
-        endpoints.push_back(value);
-      } else if (key == "output") {
-        out.output = value;
-      } else if (key == "source") {
-        out.source = value;
-      } else if (key == "work") {
-        out.work = value;
-      } else if (key == "without-fault") {
-        out.without_fault = true;
-      } else if (key == "guided") {
-        out.guided = true;
-      } else if (key == "json") {
-        out.json = true;
-      } else if (key != "files") {
-        if (const std::string wrong = take_drive_option(key, value, out.drive); !wrong.empty()) return refuse(wrong);
-      }
-    }
-    if (parsed.count("files") > 0) out.files = parsed["files"].as<std::vector<std::string>>();
-  } catch (const cxxopts::exceptions::exception& error) {
-    return refuse(error.what());
+  for (const runs::Flags::Value& value : flags.values()) {
+    if (const base::Status taken = take_argument(value, out); !taken) return base::fail(taken.error());
   }
-  if (out.command == "drive") {
-    for (const std::string& list : endpoints) {
-      if (!parse_endpoints(list, has_tls_files(out.drive.tls), out.drive.endpoints)) return refuse("--endpoints takes HOST:PORT,HOST:PORT…");
-    }
-    if (out.drive.endpoints.empty()) return refuse("`lockstep drive` needs --endpoints HOST:PORT,…");
-    if (out.output.empty()) return refuse("`lockstep drive` needs -o FILE for the history");
-    if (out.drive.tls.own.certificate_file.empty() != out.drive.tls.own.key_file.empty()) return refuse("--cert and --key go together");
-    const std::optional<User> user = parse_user(out.drive.user.name, out.drive.user.password);
-    if (!user) return refuse(std::string(kUserIsNotWhole));
-    out.drive.user = *user;
-    out.drive.load.seed = out.seeds.first;
-    out.drive.output = out.output;
-    out.drive.json = out.json;
-  }
-  if (out.command == "check" && (out.files.size() == 1) == (out.generate > 0)) {
-    return refuse("`lockstep check` takes one history, or --generate OPERATIONS");
-  }
-  if (out.command == "check" && out.generate == 0 && !out.output.empty()) return refuse("`lockstep check -o` goes with --generate");
-  if ((out.command == "bugs" || out.command == "mutate") && out.work.empty()) {
-    return refuse("`lockstep " + out.command + "` needs --work DIR, where it builds");
-  }
-  if (out.command == "drive" && !out.files.empty()) return refuse("`lockstep drive` takes no file: `" + out.files[0] + "`");
+  out.output = flags.text("output");
+  out.source = flags.text("source");
+  out.work = flags.text("work");
+  out.without_fault = flags.has("without-fault");
+  out.guided = flags.has("guided");
+  out.json = flags.has("json");
+  out.files = runs::listed_files(flags);
   return out;
+}
+
+template <int (*Run)(const Arguments&)>
+base::Result<int> run_in_work_directory(const runs::Flags& flags) {
+  if (flags.text("work").empty()) return usage_error("name a directory for the build with --work");
+  return read_arguments(flags).map(Run);
+}
+
+base::Result<int> check_with(const runs::Flags& flags) {
+  const base::Result<Arguments> arguments = read_arguments(flags);
+  if (!arguments) return base::fail(arguments.error());
+  if ((arguments->files.size() == 1) == (arguments->generate > 0)) return usage_error("give either one history file or --generate OPERATIONS");
+  if (arguments->generate == 0 && !arguments->output.empty()) return usage_error("-o requires --generate");
+  return run_check(*arguments);
+}
+
+base::Result<int> drive_with(const runs::Flags& flags) {
+  const base::Result<Arguments> arguments = read_arguments(flags);
+  if (!arguments) return base::fail(arguments.error());
+  if (!arguments->files.empty()) return usage_error("unexpected argument `" + arguments->files[0] + "`");
+  DriveOptions out;
+  out.tls.trusted_ca_file = flags.text("cacert");
+  out.tls.own.certificate_file = flags.text("cert");
+  out.tls.own.key_file = flags.text("key");
+  for (const runs::Flags::Value& value : flags.values()) {
+    if (const base::Status taken = take_drive_option(value, has_tls_files(out.tls), out); !taken) return base::fail(taken.error());
+  }
+  if (out.endpoints.empty()) return usage_error("name the members with --endpoints HOST:PORT,...");
+  if (arguments->output.empty()) return usage_error("name a file for the history with -o");
+  if (out.tls.own.certificate_file.empty() != out.tls.own.key_file.empty()) return usage_error("--cert and --key must be given together");
+  const std::optional<User> user = parse_user(flags.text("user"), flags.text("password"));
+  if (!user) return usage_error(std::string(kIncompleteUser));
+  out.user = *user;
+  out.load.seed = arguments->seeds.first;
+  out.output = arguments->output;
+  out.json = arguments->json;
+  return run_drive(out);
+}
+
+constexpr runs::Flag kSourceFlag{"source", "DIR", "root of the Lockstep source tree", "."};
+constexpr runs::Flag kWorkFlag{"work", "DIR", "directory for a copy of the source tree, its build and the results"};
+
+}  // namespace
+
+runs::Command bugs_command() {
+  return {"bugs", "[NAME...] --work DIR", "check that the simulator finds the planted bugs",
+          "Applies the named patches of sim/bugs (or all of them) one at a time to a copy of the source tree, builds the simulator, "
+          "and measures how long it takes to find each bug.",
+          {kSourceFlag,
+           kWorkFlag,
+           {"seeds", "A..B", "seeds to search; a single number selects 200 seeds, starting there", "1..200"},
+           {"bases", "N", "search N times for each bug, with disjoint seed ranges instead of --seeds; an interrupted run resumes"},
+           {"cpu-limit", "SECONDS", "CPU time limit of one search", "300"},
+           {"jobs", "N", "number of simulations to run in parallel", "1"},
+           {"without-fault", "", "disable the kind of fault that each bug needs, and expect that the bug is not found"},
+           {"guided", "", "search as `lockstep sim --guided` does"},
+           runs::kJsonFlag,
+           runs::kFilesFlag},
+          "bugs --work /tmp/bugs --jobs 4",
+          "0 every search found its bug (with --without-fault: none did); 1 otherwise; 2 invalid command line, or the copy cannot be prepared.",
+          run_in_work_directory<run_bugs>};
+}
+
+runs::Command mutate_command() {
+  return {"mutate", "[PATH...] --work DIR", "run mutation tests",
+          "Generates mutants (small random changes) of the source files under each PATH, by default core and storage, and reports "
+          "whether the simulator or a unit test detects each one. An interrupted run resumes.",
+          {kSourceFlag,
+           kWorkFlag,
+           {"count", "N", "number of mutants", "100"},
+           {"seed", "N", "seed that selects the mutants and the simulations", "1"},
+           {"cpu-limit", "SECONDS", "CPU time limit of the simulator for one mutant", "60"},
+           {"jobs", "N", "number of mutants to test in parallel", "1"},
+           runs::kJsonFlag,
+           runs::kFilesFlag},
+          "mutate core/raft --work /tmp/mutants --count 20",
+          "0 every mutant was detected; 1 a mutant survived; 2 invalid command line, or the copy does not build.",
+          run_in_work_directory<run_mutate>};
+}
+
+runs::Command faults_command() {
+  return {"faults", "[SUMMARY...]", "check or regenerate the table of faults",
+          "Checks the table in docs/fault-model.md against the simulator's fault kinds and the planted bugs. Given files with the "
+          "output of `lockstep sim --json`, it first rewrites the table from them.",
+          {kSourceFlag, runs::kIgnoredJsonFlag, runs::kFilesFlag},
+          "faults --source .",
+          "0 the table is correct; 1 the table is outdated; 2 invalid command line or file.",
+          [](const runs::Flags& flags) { return read_arguments(flags).map(run_faults); }};
+}
+
+runs::Command check_command() {
+  return {"check", "[HISTORY]", "check a history for strict serializability",
+          "Checks whether a history that `lockstep drive` recorded is strictly serializable.",
+          {{"generate", "OPERATIONS", "check a synthetic history of this length instead of a file, to measure the checker"},
+           {"seed", "N", "seed of the synthetic history", "1"},
+           {"output", "FILE", "write the synthetic history to this file", "", 'o'},
+           runs::kJsonFlag,
+           runs::kFilesFlag},
+          "check history.jsonl",
+          "0 the history is strictly serializable; 1 it is not; 2 invalid command line or file.",
+          check_with};
+}
+
+runs::Command drive_command() {
+  return {"drive", "--endpoints HOST:PORT,... -o FILE", "record and check a history of concurrent clients",
+          "Runs concurrent clients against a lockstepd or etcd cluster, records their requests and responses, and checks that this "
+          "history is strictly serializable. The clients write keys, so use a cluster that serves nothing else.",
+          {{"endpoints", "HOST:PORT,...", "client endpoints of the members"},
+           {"output", "FILE", "file for the history", "", 'o'},
+           {"clients", "N", "number of concurrent clients", "16"},
+           {"seconds", "SECONDS", "how long the clients run", "10"},
+           {"rate", "N", "operations per second of all clients together (default: no limit)"},
+           {"seed", "N", "seed of the workload", "1"},
+           {"keys", "N", "number of distinct keys", "24"},
+           {"timeout", "SECONDS", "timeout of one request", "2"},
+           {"settle", "SECONDS", "how long to wait for the cluster to respond after the clients have finished", "60"},
+           kCaFlag, kCertFlag, kKeyFlag, kUserFlag, kPasswordFlag, runs::kJsonFlag},
+          "drive --endpoints 127.0.0.1:2379 --seconds 30 -o history.jsonl",
+          "0 the history is strictly serializable; 1 it is not; 2 invalid command line, or the history could not be recorded.",
+          drive_with};
 }
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// apps/lockstep/arguments.h: the tool's command lines, but for those of apps/runs and of bench.
+// apps/lockstep/arguments.h: the parsed command lines of bugs, mutate, faults and check.
 #pragma once
 
 #include <cstdint>
@@ -7,12 +7,10 @@
 
 #include "apps/lockstep/drive/options.h"
 #include "apps/runs/arguments.h"
-#include "core/base/result.h"
 
 namespace lockstep {
 
 struct Arguments {
-  std::string command;             // bugs, mutate, faults, check, or drive
   runs::Seeds seeds;
   unsigned jobs = 1;
   bool json = false;
@@ -25,12 +23,7 @@ struct Arguments {
   std::uint64_t cpu_seconds_max = 300;  // of bugs: of one search; of mutate: of the simulator for each mistake, 60 unless told
   bool without_fault = false;      // of bugs: each without the kind of fault that it needs
   bool guided = false;             // of bugs: search as `sim --guided` does
-  DriveOptions drive;              // of drive, and of nothing else
   std::vector<std::string> files;  // of check: a history; of bugs: names; of mutate: paths; of faults: summaries
 };
-
-std::string usage();  // of these, and of bench
-// invalid: with one line that says what is wrong.
-base::Result<Arguments> parse_arguments(int argc, const char* const* argv);
 
 }  // namespace lockstep

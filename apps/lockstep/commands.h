@@ -1,23 +1,27 @@
-// apps/lockstep/commands.h: one function per command; each returns the exit code.
+// apps/lockstep/commands.h: the entries of the command table in main.cc. Each is defined beside the code that reads its flags.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "apps/lockstep/arguments.h"
+#include "apps/runs/command_table.h"
 
 namespace lockstep {
+
+runs::Command bench_command();
+runs::Command doctor_command();
+runs::Command replay_directory_command();
+runs::Command report_directory_command();
+
+// These are defined in arguments.cc, and call the functions below, which return the exit code.
+runs::Command bugs_command();
+runs::Command mutate_command();
+runs::Command faults_command();
+runs::Command check_command();
+runs::Command drive_command();
 
 int run_bugs(const Arguments& arguments);
 int run_mutate(const Arguments& arguments);
 int run_faults(const Arguments& arguments);
 int run_check(const Arguments& arguments);
 int run_drive(const DriveOptions& options);
-int run_bench(const std::vector<std::string>& arguments);  // has a command line of its own: options.h
-int run_doctor(const std::vector<std::string>& arguments);  // likewise
-int run_snapshot(const std::vector<std::string>& arguments);  // likewise: commands.h
-// Of `replay` and `report`, which stands in front of their arguments: whether they are about a member's data directory, and not a trace.
-bool is_about_member(const std::vector<std::string>& arguments);
-int run_replay(const std::vector<std::string>& arguments);
 
 }  // namespace lockstep

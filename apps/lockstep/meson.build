@@ -1,5 +1,5 @@
-# The parts of `lockstep bench`.
-bench_deps = [progress_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
+# bench/, and the parts of client/ that every command needs to reach a server.
+bench_deps = [cli_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
 bench_lib = static_library('lockstep_bench', 'bench/figures.cc', 'bench/lease.cc', 'bench/lease_tracker.cc', 'bench/lease_report.cc',
   'bench/load.cc', 'client/login.cc', 'bench/options.cc', 'client/server_process.cc', 'bench/report.cc', 'bench/run.cc', 'client/session.cc', 'bench/target.cc',
   'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/precise_timer.cc',
@@ -10,15 +10,15 @@ test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lea
   'bench/options_test.cc', 'bench/report_test.cc', 'bench/run_test.cc', 'bench/watch_tracker_test.cc', 'bench/watch_report_test.cc', 'bench/watch_test.cc',
   implicit_include_directories: false, dependencies: [bench_dep, test_dep]))
 
-# The parts of `lockstep snapshot`.
+# snapshot/, and the parts of client/ that imitate etcdctl's flags and output.
 snapshot_deps = [bench_dep, etcd_dep, flags_dep, json_dep]
-snapshot_lib = static_library('lockstep_snapshot', 'client/flags.cc', 'snapshot/part_file.cc', 'snapshot/snapshot_command.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
+snapshot_lib = static_library('lockstep_snapshot', 'snapshot/part_file.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
   'snapshot/advertised_check.cc', 'snapshot/backup_source.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
   'snapshot/status.cc', 'client/value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
 
-test('snapshot', executable('snapshot_test', 'client/client_flags_test.cc', 'client/flags_test.cc', 'snapshot/part_file_test.cc', 'snapshot/fetch_test.cc',
+test('snapshot', executable('snapshot_test', 'client/client_flags_test.cc', 'snapshot/part_file_test.cc', 'snapshot/fetch_test.cc',
   'client/value_output_test.cc', implicit_include_directories: false,
   dependencies: [snapshot_dep, test_dep]))
 
@@ -26,7 +26,7 @@ subdir('doctor')
 subdir('replay')
 subdir('flight')
 
-# The parts of `lockstep drive` and `lockstep check`.
+# drive/: `lockstep drive` and `lockstep check`.
 drive_deps = [bench_dep, sim_etcd_dep]
 drive_lib = static_library('lockstep_drive', 'drive/client.cc', 'drive/log.cc', 'drive/reads.cc', 'drive/recorder.cc', 'drive/report.cc',
   'drive/history_file.cc', include_directories: root_inc, implicit_include_directories: false, dependencies: drive_deps,
@@ -35,11 +35,11 @@ drive_dep = declare_dependency(link_with: drive_lib, include_directories: root_i
 
 test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_include_directories: false, dependencies: [drive_dep, test_dep]))
 
-# The tool; its exit codes are in `lockstep --help`.
+# The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
-  dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep, cxxopts_dep],
+  dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
 
 test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'mutation/scoreboard_test.cc', implicit_include_directories: false,

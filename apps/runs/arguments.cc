@@ -1,72 +1,75 @@
 #include "apps/runs/arguments.h"
 
+#include <algorithm>
 #include <charconv>
-#include <cxxopts.hpp>
-#include <map>
 #include <optional>
 #include <vector>
 
+#include "apps/runs/commands.h"
 #include "sim/plan/catalogue.h"
 
 namespace runs {
 
 namespace {
 
-tl::unexpected<base::Error> refuse(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
-
-// Names with commas between them; what is wrong with them, or empty.
-std::string take_kinds(std::string_view names, std::vector<io::sim::FaultKind>& out) {
-  for (;;) {
-    const std::size_t comma = names.find(',');
-    const std::string_view name = names.substr(0, comma);
-    const std::optional<io::sim::FaultKind> kind = sim::fault_named(name);
-    if (!kind) return "takes kinds of faults, with commas; none is called `" + std::string(name) + "`";
-    if (!sim::can_be_left_out(*kind)) return "cannot leave out `" + std::string(name) + "`, which follows from others";
-    out.push_back(*kind);
-    if (comma == std::string_view::npos) return {};
-    names.remove_prefix(comma + 1);
-  }
+std::vector<std::string> split_at_commas(std::string_view list) {
+  std::vector<std::string> out;
+  for (std::size_t at = 0; at <= list.size(); at += out.back().size() + 1) out.emplace_back(list.substr(at, list.find(',', at) - at));
+  return out;
 }
 
-// What is wrong with the value, or empty.
-std::string take(const std::string& key, const std::string& value, Arguments& out) {
-  std::uint64_t number = 0;
-  if (key == "seed" || key == "seeds") {
-    return parse_seeds(value, out.seeds) ? "" : "takes a number or a range such as 1..200, not `" + value + "`";
-  }
-  if (key == "jobs") return parse_jobs(value, out.jobs) ? "" : "takes a number from 1 to 256";
-  if (key == "without") return take_kinds(value, out.without);
-  if (key == "runs") return parse_number(value, out.runs_max) ? "" : "takes a number";
-  if (key == "time-limit") {
-    if (!parse_number(value, number)) return "takes seconds";
-    out.seconds_max = static_cast<double>(number);
-  } else if (key == "cpu-limit") {
-    if (!parse_number(value, number)) return "takes seconds";
-    out.cpu_seconds_max = static_cast<double>(number);
-  } else if (key == "until") {
-    if (!parse_number(value, out.until_turn) || out.until_turn == 0) return "takes the number of a turn, from 1 on";
-  } else if (key == "until-oracle") {
-    out.until_oracle = value;
-  } else if (key == "scenario") {
-    out.scenario = value;
-  } else if (key == "output") {
-    out.output = value;
-  } else if (key == "traces") {
-    out.traces = value;
-  } else if (key == "digests") {
-    out.digests = value;
-  } else if (key == "json") {
-    out.json = true;
-  } else if (key == "guided") {
-    out.guided = true;
-  } else if (key == "twice") {
-    out.twice = true;
-  } else if (key == "stop-at-failure") {
-    out.stop_at_failure = true;
-  } else if (key == "log") {
-    out.log = true;
+base::Status take_kinds(std::string_view names, std::vector<io::sim::FaultKind>& out) {
+  for (const std::string& name : split_at_commas(names)) {
+    const std::optional<io::sim::FaultKind> kind = sim::fault_named(name);
+    if (!kind) return usage_error("--without: unknown fault kind `" + name + "`; docs/fault-model.md lists the kinds");
+    if (!sim::can_be_left_out(*kind)) return usage_error("--without cannot disable `" + name + "`, because it results from other faults");
+    out.push_back(*kind);
   }
   return {};
+}
+
+// The flags whose values need parsing.
+base::Status take(const Flags::Value& value, Arguments& out) {
+  const std::string& key = value.name;
+  if (key == "without") return take_kinds(value.text, out.without);
+  if ((key == "seed" || key == "seeds") && !parse_seeds(value.text, out.seeds)) return bad_value(value, "a number or a range such as 1..200");
+  if (key == "jobs" && !parse_jobs(value.text, out.jobs)) return bad_value(value, "a number from 1 to 256");
+  if (key == "runs" && !parse_number(value.text, out.runs_max)) return bad_value(value, "a number");
+  if (key == "until" && (!parse_number(value.text, out.until_turn) || out.until_turn == 0)) return bad_value(value, "a turn number of 1 or more");
+  if (key == "time-limit" || key == "cpu-limit") {
+    std::uint64_t seconds = 0;
+    if (!parse_number(value.text, seconds)) return bad_value(value, "a whole number of seconds");
+    (key == "time-limit" ? out.seconds_max : out.cpu_seconds_max) = static_cast<double>(seconds);
+  }
+  return {};
+}
+
+enum class Needs : std::uint8_t { nothing, trace, trace_and_output };
+
+base::Result<Arguments> read_arguments(const Flags& flags, Needs needs) {
+  Arguments out;
+  for (const Flags::Value& value : flags.values()) {
+    if (const base::Status taken = take(value, out); !taken) return base::fail(taken.error());
+  }
+  out.scenario = flags.text("scenario");
+  out.until_oracle = flags.text("until-oracle");
+  out.output = flags.text("output");
+  out.traces = flags.text("traces");
+  out.digests = flags.text("digests");
+  out.json = flags.has("json");
+  out.verbose = flags.has("verbose");
+  out.guided = flags.has("guided");
+  out.twice = flags.has("twice");
+  out.stop_at_failure = flags.has("stop-at-failure");
+  out.log = flags.has("log");
+  std::vector<std::string> files = flags.words();
+  if (flags.has("files")) files.push_back(flags.text("files"));
+  if (needs == Needs::nothing && !files.empty()) return usage_error("unexpected argument `" + files[0] + "`");
+  if (needs != Needs::nothing && files.size() != 1) return usage_error("name exactly one trace file");
+  if (needs == Needs::trace_and_output && out.output.empty()) return usage_error("name the output file with -o");
+  if (out.until_turn > 0 && out.json) return usage_error("--until cannot be combined with --json");
+  if (!files.empty()) out.file = files[0];
+  return out;
 }
 
 }  // namespace
@@ -93,53 +96,91 @@ bool parse_jobs(std::string_view text, unsigned& out) {
   return true;
 }
 
-base::Result<Arguments> parse_arguments(const Program& program, int argc, const char* const* argv) {
-  Arguments out;
-  if (argc < 2) return refuse("a command is missing");
-  out.command = argv[1];
-  out.scenario = program.scenarios.front()->name();
-  // What each command takes besides --json.
-  const std::map<std::string, std::string> kTakes = {
-      {"sim", "scenario seed seeds jobs without guided twice stop-at-failure until-oracle time-limit cpu-limit traces digests"},
-      {"replay", "log until"},
-      {"shrink", "output runs"},
-      {"report", "output"},
-      {"compare", "scenario seeds jobs"},
-  };
-  const auto takes = kTakes.find(out.command);
-  if (takes == kTakes.end()) return refuse("there is no command `" + out.command + "`");
-  const std::string who = "`" + program.name + " " + out.command + "`";
-  cxxopts::Options options(program.name + " " + out.command);
-  options.add_options()("json", "")("guided", "")("twice", "")("stop-at-failure", "")("log", "")("scenario", "", cxxopts::value<std::string>())(
-      "seed", "", cxxopts::value<std::string>())("seeds", "", cxxopts::value<std::string>())(
-      "jobs", "", cxxopts::value<std::string>())("time-limit", "", cxxopts::value<std::string>())(
-      "cpu-limit", "", cxxopts::value<std::string>())("until", "", cxxopts::value<std::string>())("until-oracle", "", cxxopts::value<std::string>())(
-      "runs", "", cxxopts::value<std::string>())("o,output", "", cxxopts::value<std::string>())(
-      "without", "", cxxopts::value<std::string>())("traces", "", cxxopts::value<std::string>())("digests", "", cxxopts::value<std::string>())(
-      "files", "", cxxopts::value<std::vector<std::string>>());
-  options.parse_positional({"files"});
-  std::vector<std::string> files;
-  try {
-    const cxxopts::ParseResult parsed = options.parse(argc - 1, argv + 1);
-    for (const cxxopts::KeyValue& argument : parsed.arguments()) {
-      const std::string& key = argument.key();
-      if (key == "files") continue;
-      const bool is_taken = key == "json" || (" " + takes->second + " ").find(" " + key + " ") != std::string::npos;
-      if (!is_taken) return refuse(who + " takes no --" + key);
-      if (const std::string wrong = take(key, argument.value(), out); !wrong.empty()) return refuse("--" + key + " " + wrong);
-    }
-    if (parsed.count("files") > 0) files = parsed["files"].as<std::vector<std::string>>();
-  } catch (const cxxopts::exceptions::exception& error) {
-    return refuse(error.what());
+std::vector<std::string> listed_files(const Flags& flags) {
+  std::vector<std::string> lists = flags.words();
+  for (const Flags::Value& value : flags.values()) {
+    if (value.name == kFilesFlag.name) lists.push_back(value.text);
   }
-  const bool wants_trace = out.command == "replay" || out.command == "shrink" || out.command == "report";
-  if (wants_trace && files.size() != 1) return refuse(who + " takes one trace file");
-  if (!wants_trace && !files.empty()) return refuse(who + " takes no file: `" + files[0] + "`");
-  if (out.command == "shrink" && out.output.empty()) return refuse(who + " needs -o FILE for the smaller trace");
-  if (out.command == "report" && out.output.empty()) return refuse(who + " needs -o FILE for the page");
-  if (out.until_turn > 0 && out.json) return refuse(who + " tells how things stand in words: --until takes no --json");
-  if (wants_trace) out.file = files[0];
+  std::vector<std::string> out;
+  for (const std::string& list : lists) {
+    for (std::string& name : split_at_commas(list)) {
+      if (!name.empty()) out.push_back(std::move(name));
+    }
+  }
   return out;
+}
+
+CommandGroup simulator_commands(const Program& program) {
+  const auto with = [&program](int (*command)(const Program&, const Arguments&), Needs needs) {
+    return [&program, command, needs](const Flags& flags) -> base::Result<int> {
+      const base::Result<Arguments> arguments = read_arguments(flags, needs);
+      if (!arguments) return base::fail(arguments.error());
+      return command(program, *arguments);
+    };
+  };
+  std::string scenarios;
+  for (const auto& one : program.scenarios) scenarios.append(scenarios.empty() ? "\n\nScenarios: " : ", ").append(one->name());
+  const Flag scenario{"scenario", "NAME", "scenario to simulate", program.scenarios.empty() ? "" : program.scenarios.front()->name()};
+  const Flag seeds{"seeds", "A..B", "range of seeds to run, including both ends", "1..1"};
+  std::vector<Command> commands;
+  commands.push_back(
+      {"sim", "", "run simulations with injected faults",
+       "Runs one deterministic simulation per seed, and checks each run with the scenario's oracles. The first 20 failing runs are "
+       "saved as trace files, which you can replay, shrink and report." + scenarios,
+       {scenario,
+        {"seed", "N", "run only this seed"},
+        seeds,
+        {"jobs", "N", "number of simulations to run in parallel", "1"},
+        {"twice", "", "run each seed twice, and fail if the digests of the two runs differ"},
+        {"guided", "", "use half of the seeds to vary the plans of earlier runs that reached a rare coverage probe"},
+        {"without", "FAULT,...", "disable these kinds of faults; docs/fault-model.md lists the kinds"},
+        {"stop-at-failure", "", "stop after the first failing run"},
+        {"until-oracle", "NAME", "stop when this oracle reports a failure, or 30 CPU seconds after the first failure of another oracle"},
+        {"time-limit", "SECONDS", "stop after this wall-clock time; 0 means no limit", "0"},
+        {"cpu-limit", "SECONDS", "stop when all runs together have used this CPU time; 0 means no limit", "0"},
+        {"traces", "DIR", "directory for the traces of failing runs", "."},
+        {"digests", "FILE", "write the seed and the digest of each run to this file"},
+        {"verbose", "", "also print the counts of operations, crashes, faults and coverage probes"},
+        kJsonFlag},
+       "sim --seeds 1..100 --jobs 4",
+       "0 no run failed; 1 a run failed or was not deterministic; 2 invalid command line.",
+       with(run_sim, Needs::nothing)});
+  commands.push_back(
+      {"replay", "TRACE", "run a simulation again from its trace",
+       "Runs the simulation that a trace file describes, and compares its verdict and digest with the recorded ones.",
+       {{"log", "", "print the log lines of the simulated members"},
+        {"until", "TURN", "stop after this turn (one step of the event loop), and print the state of members, disks, clients and messages"},
+        kJsonFlag,
+        kFilesFlag},
+       "replay failure.trace.json --log",
+       "0 the run passed, or --until printed the state; 1 the run failed; 2 invalid command line or trace.",
+       with(run_replay, Needs::trace)});
+  commands.push_back(
+      {"shrink", "TRACE -o FILE", "reduce a failing trace to a smaller one",
+       "Removes machines, operations and faults from a failing trace for as long as the run still fails in the same way.",
+       {{"output", "FILE", "file for the smaller trace", "", 'o'},
+        {"runs", "N", "maximum number of simulations to try", "2000"},
+        kIgnoredJsonFlag,
+        kFilesFlag},
+       "shrink failure.trace.json -o small.trace.json",
+       "0 the smaller trace was written; 2 invalid command line or file, or the trace does not fail.",
+       with(run_shrink, Needs::trace_and_output)});
+  commands.push_back(
+      {"report", "TRACE -o FILE", "draw a simulation as an HTML page",
+       "Replays a trace and writes its timeline as one HTML page, which needs no network access.",
+       {{"output", "FILE", "file for the HTML page", "", 'o'}, kIgnoredJsonFlag, kFilesFlag},
+       "report small.trace.json -o report.html",
+       "0 the run passed; 1 the run failed; 2 invalid command line or file.",
+       with(run_report, Needs::trace_and_output)});
+  commands.push_back(
+      {"compare", "", "measure how removing one operation changes a run",
+       "Runs each seed with and without one of its client operations, and counts the simulator's random decisions that change. "
+       "Shrinking works only if few of them do." + scenarios,
+       {scenario, seeds, kJsonFlag, {"jobs", "N", ""}},
+       "compare --seeds 1..20",
+       "0 less than 1% of the shared decisions of each kind changed; 1 more of them changed; 2 invalid command line.",
+       with(run_compare, Needs::nothing)});
+  return {"Simulate", std::move(commands)};
 }
 
 }  // namespace runs

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
 #include "core/base/result.h"
 #include "io/sim/faults.h"
@@ -18,11 +19,11 @@ struct Seeds {
 };
 
 struct Arguments {
-  std::string command;             // sim, replay, shrink, report, or compare
   std::string scenario;            // of sim and compare
   Seeds seeds;
   unsigned jobs = 1;
   bool json = false;
+  bool verbose = false;            // of sim: print all counters
   bool twice = false;              // run every seed twice and compare digests
   bool guided = false;             // of sim: vary the plans that reached a rare mark
   bool stop_at_failure = false;
@@ -39,8 +40,14 @@ struct Arguments {
   std::string file;                // of replay, shrink and report: a trace
 };
 
-// invalid: with one line that says what is wrong.
-base::Result<Arguments> parse_arguments(const Program& program, int argc, const char* const* argv);
+inline constexpr Flag kJsonFlag{"json", "", "print the result as JSON"};
+inline constexpr Flag kIgnoredJsonFlag{"json", "", ""};
+inline constexpr Flag kFilesFlag{"files", "LIST", ""};  // another way to give positional arguments
+
+// The table entries of sim, replay, shrink, report and compare. `program` must outlive them.
+CommandGroup simulator_commands(const Program& program);
+// The positional arguments and the values of --files, each split at its commas.
+std::vector<std::string> listed_files(const Flags& flags);
 
 // Parts of it, for whoever has commands of its own. False: it is something else.
 bool parse_number(std::string_view text, std::uint64_t& out);

@@ -74,12 +74,12 @@ int run_compare(const Program& program, const Arguments& arguments) {
     is_good = is_good && changed < 1.0;
     json["groups"][group.first] = {{"decisions", share.all}, {"percent_asked_in_both", asked}, {"percent_changed_of_those", changed}};
     if (!arguments.json) {
-      std::printf("%-12s %10llu decisions, %6.2f %% asked for in both runs, %.4f %% of those answered differently\n", group.first.c_str(),
+      std::printf("%-12s %10llu decisions, %6.2f %% made in both runs, %.4f %% of those with a different result\n", group.first.c_str(),
                   static_cast<unsigned long long>(share.all), asked, changed);
     }
   }
   if (arguments.json) std::printf("%s\n", json.dump(1).c_str());
-  else std::printf("%llu passing runs compared with themselves less one client operation\n", static_cast<unsigned long long>(compared));
+  else std::printf("compared %llu passing runs, each with and without one of its client operations\n", static_cast<unsigned long long>(compared));
   return is_good ? 0 : 1;
 }
 

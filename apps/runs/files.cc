@@ -30,7 +30,7 @@ const sim::Scenario& scenario_named(const Program& program, const std::string& n
     if (scenario->name() == name) return *scenario;
     names += (names.empty() ? "" : ", ") + std::string(scenario->name());
   }
-  std::fprintf(stderr, "%s: there is no scenario called `%s`; there are: %s\n", program.name.c_str(), name.c_str(), names.c_str());
+  std::fprintf(stderr, "%s: unknown scenario `%s`; the scenarios are %s\n", program.name.c_str(), name.c_str(), names.c_str());
   std::exit(2);
 }
 

@@ -1,4 +1,4 @@
-// apps/runs/guided_batch.h: the seeds of a batch as the rounds of a guided search (sim/plan/guided.h).
+// apps/runs/guided_batch.h: runs the seeds of a batch in rounds, for a guided search (sim/plan/guided.h).
 #pragma once
 
 #include "apps/runs/isolated_run.h"
@@ -6,7 +6,7 @@
 
 namespace runs {
 
-// As run_batch(). `guided` still has the plan of a seed while the listener hears of it.
+// Like run_batch(). While the listener handles a seed's report, `guided` can still return that seed's plan.
 void run_guided_batch(sim::Guided& guided, const BatchOptions& options, ReportListener& listener);
 
 }  // namespace runs

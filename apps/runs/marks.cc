@@ -54,13 +54,13 @@ std::string MarkTotals::to_text() const {
   for (const base::Mark mark : all) {
     if (runs_[mark] == 1) once.push_back(mark);
   }
-  std::string out = "marks: " + std::to_string(all.size() - missed) + " of " + std::to_string(all.size()) + " reached";
+  std::string out = "coverage probes: " + std::to_string(all.size() - missed) + " of " + std::to_string(all.size()) + " reached";
   std::vector<base::Mark> unlucky;
-  std::copy_if(none.begin(), none.end(), std::back_inserter(unlucky), [](base::Mark mark) { return !luck_for(mark).empty(); });
-  none.erase(std::remove_if(none.begin(), none.end(), [](base::Mark mark) { return !luck_for(mark).empty(); }), none.end());
-  if (!none.empty()) out += "; never: " + listed(none);
-  if (!unlucky.empty()) out += "; not in so few runs: " + listed(unlucky);
-  if (!once.empty()) out += "; in one run only: " + listed(once);
+  std::copy_if(none.begin(), none.end(), std::back_inserter(unlucky), [](base::Mark mark) { return !why_rare(mark).empty(); });
+  none.erase(std::remove_if(none.begin(), none.end(), [](base::Mark mark) { return !why_rare(mark).empty(); }), none.end());
+  if (!none.empty()) out += "\nprobes never reached: " + listed(none);
+  if (!unlucky.empty()) out += "\nrare probes not reached, which need more runs: " + listed(unlucky);
+  if (!once.empty()) out += "\nprobes reached in one run only: " + listed(once);
   return out;
 }
 

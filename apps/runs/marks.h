@@ -20,7 +20,7 @@ class MarkTotals {
   std::uint64_t times(base::Mark mark) const { return times_[mark]; }
   std::uint64_t runs(base::Mark mark) const { return runs_[mark]; }  // that have
 
-  // `marks: 57 of 60 reached; never: a, b; not in so few runs: c; in one run only: d`, of which c takes luck (rare_probes.h)
+  // `coverage probes: 57 of 60 reached`, then a line each for those never reached, the rare ones among them (rare_probes.h), and those reached once.
   std::string to_text() const;
 
  private:

@@ -39,9 +39,9 @@ TEST_CASE("what no run of a batch has reached is named, as far as a run of it co
   CHECK_EQ(totals.wanted().size(), base::kMarkCount);
   CHECK_EQ(totals.never().size(), base::kMarkCount - 1);
   const std::string text = totals.to_text();
-  CHECK_EQ(text.rfind("marks: 1 of " + std::to_string(base::kMarkCount) + " reached; never: ", 0), 0);
+  CHECK_EQ(text.rfind("coverage probes: 1 of " + std::to_string(base::kMarkCount) + " reached\nprobes never reached: ", 0), 0);
   CHECK_EQ(text.find("in one run only"), std::string::npos);
-  const std::size_t unlucky = text.find("; not in so few runs: ");
+  const std::size_t unlucky = text.find("\nrare probes not reached");
   REQUIRE_NE(unlucky, std::string::npos);
   CHECK_GT(text.find("transferee_left_group"), unlucky);
   CHECK_LT(text.find("transfer_given_up"), unlucky);

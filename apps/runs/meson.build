@@ -1,4 +1,4 @@
-# The commands that run scenarios, for the tool and for the simulators of other tenants.
+# The commands that run scenarios, for the tool and for the simulators of other state machines.
 runs_deps = [sim_dep, json_dep]
 # The page of a report stands in the program, so that the program needs no files. The parts of the script follow each other.
 page_scripts = ['data.js', 'state.js', 'view.js', 'diagram.js', 'overview.js', 'panels.js', 'steps.js', 'main.js']
@@ -14,12 +14,13 @@ page_assets = custom_target('page_assets',
     'kStyle=' + meson.current_source_dir() / 'page/page.css', 'kScript=' + ','.join(page_script_paths),
     'kGlossary=' + meson.project_source_root() / 'docs/glossary.md', 'kMarks=' + meson.project_source_root() / 'core/base/mark.h'],
   depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', '../../docs/glossary.md', '../../core/base/mark.h') + page_script_files)
-progress_lib = static_library('lockstep_progress', 'progress_line.cc', kwargs: judge_settings)
-progress_dep = declare_dependency(link_with: progress_lib, include_directories: root_inc)
+# Flags, help and the progress line, for commands that need no simulator too.
+cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', kwargs: judge_settings, dependencies: base_dep)
+cli_dep = declare_dependency(link_with: cli_lib, include_directories: root_inc, dependencies: base_dep)
 runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'guided_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
-  'report_data.cc', 'report_page.cc', 'sim_command.cc', 'stderr_tap.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [progress_dep, cxxopts_dep])
-runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [progress_dep])
+  'report_data.cc', 'report_page.cc', 'sim_command.cc', 'stderr_tap.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [cli_dep])
+runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [cli_dep])
 
 build_text = 'lockstep @0@, sqlite @1@, nghttp2 @2@'.format(meson.project_version(), sqlite_dep.version(), nghttp2_dep.version())
 
-test('runs', executable('runs_test', 'marks_test.cc', 'progress_line_test.cc', 'report_data_test.cc', 'stderr_tap_test.cc', 'up_to_crash_test.cc', implicit_include_directories: false, dependencies: [runs_dep, test_dep]))
+test('runs', executable('runs_test', 'command_table_test.cc', 'flags_test.cc', 'marks_test.cc', 'progress_line_test.cc', 'report_data_test.cc', 'stderr_tap_test.cc', 'up_to_crash_test.cc', implicit_include_directories: false, dependencies: [runs_dep, test_dep]))

@@ -22,7 +22,7 @@ struct Program {
 
 // `sim`, `replay`, `shrink`, `report` or `compare`.
 bool is_command(std::string_view word);
-// One line or two for each of them.
+// One line for each of them. run() also answers `--help`, `COMMAND --help` and `help COMMAND`.
 std::string usage(const Program& program);
 // Performs the command that is argv[1]. The exit code: 0 all is well, 1 a run failed, 2 the command line or a file is wrong.
 int run(const Program& program, int argc, const char* const* argv);

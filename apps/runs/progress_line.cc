@@ -11,9 +11,9 @@ namespace runs {
 namespace {
 
 constexpr std::chrono::milliseconds kBetweenLines(200);
-constexpr double kSecondsToKnow = 1;  // before it nobody can tell how long the rest takes
+constexpr double kSecondsBeforeEstimate = 1;  // an earlier estimate of the remaining time would be unreliable
 
-// A line that is longer than the terminal is wide would stay.
+// A line that wraps could not be erased.
 std::size_t columns() {
   winsize size{};
   return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1 ? size.ws_col - 1U : 79U;
@@ -34,7 +34,7 @@ std::string progress_text(std::string_view what, std::uint64_t done, std::uint64
   if (all == 0) return text;
   const double share = std::min(static_cast<double>(done) / static_cast<double>(all), 1.0);
   text += " (" + std::to_string(static_cast<unsigned>(100 * share)) + " %)";
-  if (done > 0 && done < all && seconds >= kSecondsToKnow) text += ", " + time_text(seconds / share - seconds) + " left";
+  if (done > 0 && done < all && seconds >= kSecondsBeforeEstimate) text += ", " + time_text(seconds / share - seconds) + " left";
   return text;
 }
 

@@ -1,6 +1,6 @@
-// apps/runs/progress_line.h: how far a long command is, in one line that is written anew on a terminal.
+// apps/runs/progress_line.h: a progress indicator that rewrites one line of the terminal.
 //
-// Where stderr is no terminal there is no such line. Nor is there behind the end: whoever prints something else clears it first.
+// It prints nothing unless stderr is a terminal. Call clear() before printing anything else; the destructor clears the line too.
 #pragma once
 
 #include <chrono>
@@ -10,19 +10,19 @@
 
 namespace runs {
 
-// `filling: 1200 of 5000 keys (24 %), 8 s left`. Without a known end, `all` is 0: `saving: 1200 MB`.
+// `filling: 1200 of 5000 keys (24 %), 8 s left`. If the total is unknown, `all` is 0: `saving: 1200 MB`.
 std::string progress_text(std::string_view what, std::uint64_t done, std::uint64_t all, std::string_view unit, double seconds);
 
 class ProgressLine {
  public:
-  // `what` is going on. Not wanted: nothing is ever shown, as for programs that read JSON.
+  // `what` names the activity. If `is_wanted` is false, as with --json, nothing is shown.
   ProgressLine(std::string_view what, std::string_view unit, bool is_wanted);
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
   ~ProgressLine() { clear(); }
 
   bool is_shown() const { return is_shown_; }
-  // As often as one likes: a few times in a second it is written.
+  // Cheap to call often: it redraws the line at most five times per second.
   void show(std::uint64_t done, std::uint64_t all, std::string_view more = {});
   void clear();
 

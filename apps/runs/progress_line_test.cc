@@ -4,7 +4,7 @@
 
 namespace runs {
 
-TEST_CASE("a line of progress says how much there is, and how long the rest takes") {
+TEST_CASE("the progress text shows the total and the remaining time") {
   CHECK_EQ(progress_text("filling", 0, 5000, "keys", 0), "filling: 0 of 5000 keys (0 %)");
   CHECK_EQ(progress_text("filling", 1250, 5000, "keys", 0.5), "filling: 1250 of 5000 keys (25 %)");
   CHECK_EQ(progress_text("filling", 1250, 5000, "keys", 10), "filling: 1250 of 5000 keys (25 %), 30 s left");
@@ -14,6 +14,6 @@ TEST_CASE("a line of progress says how much there is, and how long the rest take
   CHECK_EQ(progress_text("saving", 12, 0, "MB", 40), "saving: 12 MB");
 }
 
-TEST_CASE("who is not wanted shows nothing") { CHECK_FALSE(ProgressLine("filling", "keys", false).is_shown()); }
+TEST_CASE("a disabled progress line shows nothing") { CHECK_FALSE(ProgressLine("filling", "keys", false).is_shown()); }
 
 }  // namespace runs

@@ -4,26 +4,26 @@ namespace runs {
 
 namespace {
 
-struct Lucky {
+struct RareProbe {
   base::Mark mark;
-  std::string_view what_it_takes;
+  std::string_view conditions;
 };
-constexpr Lucky kLucky[] = {
-    {base::Mark::snapshot_replaced_longer_log, "somebody has more entries than a snapshot, and all of them have lost against it"},
-    {base::Mark::snapshot_was_old, "what a snapshot brings is committed here by another leader while it is offered"},
-    {base::Mark::snapshot_not_taken, "somebody is to send a snapshot while he installs one himself"},
-    {base::Mark::transferee_left_group, "the next leader is removed in the milliseconds of the hand-over"},
-    {base::Mark::range_lost_store, "a snapshot takes the store's place between two parts of one stream"},
-    {base::Mark::recall_failed, "a leader cannot read back the very entries that a lagging member needs next"},
-    {base::Mark::connection_ended_for_memory, "a client takes nothing for half a minute, and others wait for its memory just then"},
-    {base::Mark::backup_untaken, "a client with a small window rests for longer than a member with a small queue waits"},
+constexpr RareProbe kRareProbes[] = {
+    {base::Mark::snapshot_replaced_longer_log, "a member's log extends past a snapshot, and conflicts with it"},
+    {base::Mark::snapshot_was_old, "another leader commits a snapshot's entries on the follower during the transfer"},
+    {base::Mark::snapshot_not_taken, "a member must send a snapshot while it installs one"},
+    {base::Mark::transferee_left_group, "the target of a leadership transfer is removed during the transfer"},
+    {base::Mark::range_lost_store, "a snapshot replaces the store between two parts of one streamed range"},
+    {base::Mark::recall_failed, "the leader fails to read the WAL entries that a lagging follower needs next"},
+    {base::Mark::connection_ended_for_memory, "a client reads nothing for 30 s while other clients wait for its memory"},
+    {base::Mark::backup_untaken, "a backup client with a small window pauses for longer than the member's timeout"},
 };
 
 }  // namespace
 
-std::string_view luck_for(base::Mark mark) {
-  for (const Lucky& lucky : kLucky) {
-    if (lucky.mark == mark) return lucky.what_it_takes;
+std::string_view why_rare(base::Mark mark) {
+  for (const RareProbe& probe : kRareProbes) {
+    if (probe.mark == mark) return probe.conditions;
   }
   return {};
 }

@@ -1,6 +1,6 @@
-// apps/runs/rare_probes.h: marks that a few hundred runs may well miss, each with its reason.
+// apps/runs/rare_probes.h: the coverage probes that a few hundred runs are likely to miss, each with the reason.
 //
-// Whatever else a batch never reaches is a finding: no plan draws what it takes, or the branch cannot be reached and should go.
+// Any other probe that a batch never reaches needs attention: either no plan produces its conditions, or its branch is dead code.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,7 @@
 
 namespace runs {
 
-// What has to come together for it; empty: nothing special.
-std::string_view luck_for(base::Mark mark);
+// The conditions that must coincide to reach the probe. Empty if the probe is not rare.
+std::string_view why_rare(base::Mark mark);
 
 }  // namespace runs

@@ -27,7 +27,7 @@ int write_page(const Program& program, const Arguments& arguments, const sim::Tr
   const std::string page = report_page(title, json);
   if (const base::Status written = write_file(arguments.output, page); !written) return refuse(program, written.error());
   std::printf("%s: %s%s%s\n%s: %zu bytes\n", std::string(sim::to_text(outcome->verdict.kind)).c_str(), outcome->verdict.oracle.c_str(),
-              outcome->verdict.oracle.empty() ? "nothing was broken" : ": ", outcome->verdict.message.c_str(), arguments.output.c_str(), page.size());
+              outcome->verdict.oracle.empty() ? "no oracle reported a violation" : ": ", outcome->verdict.message.c_str(), arguments.output.c_str(), page.size());
   std::fflush(stdout);
   return outcome->verdict.is_failure() ? 1 : 0;
 }
@@ -40,7 +40,7 @@ int run_report(const Program& program, const Arguments& arguments) {
   warm_up(scenario_named(program, trace->plan.scenario));
   const std::optional<int> code = run_up_to_crash(0, [&](const Attempt& attempt) { return write_page(program, arguments, *trace, attempt); });
   if (!code) {
-    std::fprintf(stderr, "%s: the run ended its own process, and so it did again: there is no page\n", program.name.c_str());
+    std::fprintf(stderr, "%s: no page was written: the run crashed, and could not be replayed up to the turn before the crash\n", program.name.c_str());
     return 1;
   }
   return *code;

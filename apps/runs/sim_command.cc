@@ -50,14 +50,13 @@ struct BudgetTotals {
     ++refusals[sim::shape_of(outcome.verdict)];
   }
 
-  void print() const {
-    const auto number = [](std::uint64_t value) { return static_cast<unsigned long long>(value); };
-    std::printf("budget: %llu runs without a spoilt disk, %llu with, within it, %llu beyond it, of which %llu refused and %llu passed all the same;", number(unspoilt),
-                number(within), number(beyond), number(refused), number(passed));
-    std::printf(" members whose disk was spoilt, by what: gone %llu", number(gone));
-    for (const auto& loss : losses) std::printf(", %s %llu", loss.first.c_str(), number(loss.second));
-    std::printf("\n");
-    for (const auto& refusal : refusals) std::printf("refused %llu times: %s\n", number(refusal.second), refusal.first.c_str());
+  std::string to_text() const {
+    std::string out = "runs by disk corruption: none " + std::to_string(unspoilt) + ", within the fault budget " + std::to_string(within) +
+                      ", beyond it " + std::to_string(beyond) + " (" + std::to_string(refused) + " refused to start, " + std::to_string(passed) + " passed)\n";
+    out += "members with a corrupted disk: lost " + std::to_string(gone);
+    for (const auto& loss : losses) out += ", " + loss.first + " " + std::to_string(loss.second);
+    for (const auto& refusal : refusals) out += "\nrefused to start in " + std::to_string(refusal.second) + " runs: " + refusal.first;
+    return out + "\n";
   }
 };
 
@@ -96,7 +95,7 @@ class Totals final : public ReportListener {
       progress_.clear();
       ++nondeterministic_;
       has_failed = true;
-      std::fprintf(stderr, "seed %llu is not deterministic: %s, then %s\n", static_cast<unsigned long long>(report.seed),
+      std::fprintf(stderr, "seed %llu is not deterministic: its two runs have the digests %s and %s\n", static_cast<unsigned long long>(report.seed),
                    base::to_text(outcome.digest).c_str(), report.second_digest.c_str());
     }
     if (outcome.verdict.is_failure()) on_failure(report);
@@ -142,6 +141,20 @@ class Totals final : public ReportListener {
     return "sim --scenario " + arguments_.scenario + seeds + std::to_string(seed);
   }
 
+  void print_failure(const Failure& failure) const {
+    const char* const program = program_.name.c_str();
+    const char* const trace = failure.trace.c_str();
+    std::fprintf(stderr, "seed %llu failed (%s, %s): %s\n", static_cast<unsigned long long>(failure.seed),
+                 std::string(sim::to_text(failure.verdict.kind)).c_str(), failure.verdict.oracle.c_str(), failure.verdict.message.c_str());
+    if (failure.trace.empty()) {
+      std::fprintf(stderr, "  rerun: %s %s\n", program, command_for(failure.seed).c_str());
+      return;
+    }
+    std::fprintf(stderr, "  replay: %s replay %s\n", program, trace);
+    std::fprintf(stderr, "  shrink: %s shrink %s -o small.trace.json\n", program, trace);
+    std::fprintf(stderr, "  report: %s report %s -o report.html\n", program, trace);
+  }
+
   void on_failure(const RunReport& report) {
     progress_.clear();
     Failure failure{report.seed, report.outcome.verdict, {}, cpu_seconds_, simulated_seconds(), runs_};
@@ -155,12 +168,7 @@ class Totals final : public ReportListener {
         std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());
         failure.trace.clear();
       }
-      const std::string again = failure.trace.empty() ? command_for(report.seed) : "replay " + failure.trace;
-      std::fprintf(stderr, "seed %llu failed (%s, %s): %s\n  again: %s %s\n", static_cast<unsigned long long>(report.seed),
-                   std::string(sim::to_text(failure.verdict.kind)).c_str(), failure.verdict.oracle.c_str(),
-                   failure.verdict.message.c_str(),
-                   program_.name.c_str(), again.c_str());
-      if (!failure.trace.empty()) std::fprintf(stderr, "  look: %s report %s -o page.html\n", program_.name.c_str(), failure.trace.c_str());
+      print_failure(failure);
     }
     failures_.push_back(std::move(failure));
   }
@@ -234,31 +242,51 @@ class Totals final : public ReportListener {
     return json;
   }
 
-  void print() const {
-    std::printf("%llu runs of %s:", static_cast<unsigned long long>(runs_), arguments_.scenario.c_str());
-    for (const auto& verdict : verdicts_) std::printf(" %llu %s", static_cast<unsigned long long>(verdict.second), verdict.first.c_str());
-    if (arguments_.guided) std::printf(", %llu with a varied plan", static_cast<unsigned long long>(varied_));
-    if (arguments_.twice) std::printf(", each run twice, %llu with another digest", static_cast<unsigned long long>(nondeterministic_));
-    std::printf("\n%.0f simulated seconds in %.1f s (%.1f CPU-s): %.0f simulated s per CPU-s, %.0f turns per CPU-s\n",
-                simulated_seconds(), wall_seconds(), cpu_seconds_, simulated_seconds() / cpu_seconds_,
-                static_cast<double>(turns_) / cpu_seconds_);
-    std::printf("operations:");
-    for (const auto& count : counts_) std::printf(" %s %llu,", count.first.c_str(), static_cast<unsigned long long>(count.second));
-    std::printf(" fewest acknowledged in a run %llu\n", static_cast<unsigned long long>(runs_ == 0 ? 0 : acknowledged_min_));
-    std::printf("crashes: %llu, with a sync in flight %llu, in a store job %llu, in recovery %llu; log writes proven durable %llu\n",
-                static_cast<unsigned long long>(crashes_.total), static_cast<unsigned long long>(crashes_.with_sync_in_flight),
-                static_cast<unsigned long long>(crashes_.in_store_job), static_cast<unsigned long long>(crashes_.in_recovery),
-                static_cast<unsigned long long>(commits_proven_));
-    budget_.print();
-    std::printf("slowest after the faults:");
-    for (const auto& one : slowest_) std::printf(" %s %.1f s", one.first.c_str(), static_cast<double>(one.second.count()) / 1e9);
-    std::printf("\n");
-    std::printf("faults that mattered:");
+  std::string details() const {
+    using std::to_string;
+    const auto add = [](std::string& list, std::string_view name, const std::string& value) {
+      list.append(list.ends_with(':') ? " " : ", ").append(name).append(" ").append(value);
+    };
+    std::string out = "operations:";
+    for (const auto& count : counts_) add(out, count.first, to_string(count.second));
+    if (acknowledged_min_ != UINT64_MAX) out += "\nfewest acknowledged operations in one run: " + to_string(acknowledged_min_);
+    out += "\ncrashes: " + to_string(crashes_.total) + " (" + to_string(crashes_.with_sync_in_flight) + " with a sync in flight, " +
+           to_string(crashes_.in_store_job) + " in a store job, " + to_string(crashes_.in_recovery) + " in recovery)\n";
+    out += "WAL writes verified as durable: " + to_string(commits_proven_) + "\n" + budget_.to_text();
+    out += "longest time to recover after the last fault:";
+    for (const auto& one : slowest_) {
+      const auto tenths = (one.second.count() + 50'000'000) / 100'000'000;
+      add(out, one.first, to_string(tenths / 10) + "." + to_string(tenths % 10) + " s");
+    }
+    out += "\nfaults that took effect:";
     for (std::size_t kind = 0; kind < io::sim::kFaultKindCount; ++kind) {
       const auto fault = static_cast<io::sim::FaultKind>(kind);
-      std::printf(" %s %llu", std::string(io::sim::to_text(fault)).c_str(), static_cast<unsigned long long>(faults_[fault]));
+      add(out, io::sim::to_text(fault), to_string(faults_[fault]));
     }
-    std::printf("\n%s\n", marks_.to_text().c_str());
+    return out + "\n" + marks_.to_text();
+  }
+
+  void print() const {
+    const auto wide = [](std::uint64_t value) { return static_cast<unsigned long long>(value); };
+    std::string line = std::to_string(runs_) + (runs_ == 1 ? " run of " : " runs of ") + arguments_.scenario + ":";
+    for (const auto& verdict : verdicts_) line += (line.ends_with(':') ? " " : ", ") + std::to_string(verdict.second) + " " + verdict.first;
+    if (arguments_.guided) line += "; " + std::to_string(varied_) + " with a varied plan";
+    if (arguments_.twice) line += "; each ran twice, " + std::to_string(nondeterministic_) + " with different digests";
+    std::printf("%s%.0f simulated seconds in %.1f s (%.1f CPU seconds)\n", wrapped(line, 2).c_str(), simulated_seconds(), wall_seconds(), cpu_seconds_);
+    if (arguments_.verbose) {
+      std::printf("per CPU second: %.0f simulated seconds, %.0f turns\n%s", simulated_seconds() / cpu_seconds_,
+                  static_cast<double>(turns_) / cpu_seconds_, wrapped(details(), 2).c_str());
+    } else {
+      std::uint64_t faults = 0;
+      for (std::size_t kind = 0; kind < io::sim::kFaultKindCount; ++kind) faults += faults_[static_cast<io::sim::FaultKind>(kind)];
+      const std::size_t probes = marks_.wanted().size();
+      std::printf("%llu faults, %llu crashes, %zu of %zu coverage probes reached (--verbose prints the details)\n", wide(faults),
+                  wide(crashes_.total), probes - marks_.never().size(), probes);
+      if (budget_.beyond > 0) {
+        std::printf("%llu of the runs lost more data than the cluster tolerates; in %llu of those a member refused to start, as it may\n",
+                    wide(budget_.beyond), wide(budget_.refused));
+      }
+    }
     // One line for each mistake, as far as one can tell.
     std::map<std::string, std::vector<const Failure*>> kinds;
     for (const Failure& failure : failures_) {
@@ -266,7 +294,7 @@ class Totals final : public ReportListener {
     }
     for (const auto& kind : kinds) {
       const Failure& first = **std::min_element(kind.second.begin(), kind.second.end(), [](const Failure* a, const Failure* b) { return a->seed < b->seed; });
-      std::printf("failed %zu times (%s), first with seed %llu\n", kind.second.size(), kind.first.c_str(), static_cast<unsigned long long>(first.seed));
+      std::printf("%zu failed (%s), first with seed %llu\n", kind.second.size(), kind.first.c_str(), static_cast<unsigned long long>(first.seed));
     }
   }
 

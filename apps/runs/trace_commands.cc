@@ -35,7 +35,7 @@ class Progress final : public sim::ShrinkProgress {
  public:
   void on_progress(const sim::Plan& smallest, std::uint64_t runs) override {
     if (runs % 50 != 0) return;
-    std::fprintf(stderr, "%llu runs: %u machines, %zu operations, %zu faults, %zu rates, %zu single faults\n", static_cast<unsigned long long>(runs),
+    std::fprintf(stderr, "%llu runs: %u machines, %zu operations, %zu scheduled faults, %zu fault rates, %zu pinned faults\n", static_cast<unsigned long long>(runs),
                  machines_of(smallest), smallest.operations.size(), smallest.actions.size(), smallest.rates.size(), smallest.pins.size());
   }
 };
@@ -69,7 +69,7 @@ int run_replay(const Program& program, const Arguments& arguments) {
     print_verdict("replayed", report.outcome.verdict);
     const bool is_same = report.outcome.digest == trace->digest;
     std::printf("digest %s: %s\n", base::to_text(report.outcome.digest).c_str(),
-                is_same ? "the recorded run, bit for bit" : "another run than the recorded one (another build?)");
+                is_same ? "identical to the recorded run, bit for bit" : "differs from the recorded run; a different build may have written the trace");
   }
   return report.outcome.verdict.is_failure() ? 1 : 0;
 }
@@ -89,14 +89,15 @@ int run_shrink(const Program& program, const Arguments& arguments) {
   const RunReport after = run_isolated(scenario, shrunk.plan);
   const sim::Trace smaller{shrunk.plan, after.outcome.verdict, after.outcome.digest, program.build};
   if (const base::Status written = write_file(arguments.output, sim::encode(smaller)); !written) return refuse(program, written.error());
-  std::printf("%u -> %u machines, %zu -> %zu operations, %zu -> %zu scheduled faults, %zu -> %zu fault rates, %zu single faults by chance, "
-              "%.1f -> %.1f simulated seconds, in %llu runs and %.1f CPU-s\n",
+  std::printf("%u -> %u machines, %zu -> %zu operations, %zu -> %zu scheduled faults, %zu -> %zu fault rates, %zu pinned faults\n"
+              "%.1f -> %.1f simulated seconds, shrunk in %llu runs and %.1f CPU seconds\n",
               machines_of(trace->plan), machines_of(shrunk.plan), trace->plan.operations.size(), shrunk.plan.operations.size(),
               trace->plan.actions.size(), shrunk.plan.actions.size(), trace->plan.rates.size(), shrunk.plan.rates.size(),
               shrunk.plan.pins.size(), static_cast<double>(trace->plan.duration.count()) / 1e9,
               static_cast<double>(shrunk.plan.duration.count()) / 1e9, static_cast<unsigned long long>(shrunk.runs), cpu_seconds_spent());
-  print_verdict("smaller", smaller.verdict);
-  std::printf("again: %s replay %s\n", program.name.c_str(), arguments.output.c_str());
+  print_verdict("smaller trace", smaller.verdict);
+  std::printf("  replay: %s replay %s\n", program.name.c_str(), arguments.output.c_str());
+  std::printf("  report: %s report %s -o report.html\n", program.name.c_str(), arguments.output.c_str());
   return 0;
 }
 

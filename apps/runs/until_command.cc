@@ -21,9 +21,9 @@ int tell(const Program& program, const Arguments& arguments, const sim::Trace& t
   const sim::Verdict& verdict = attempt.died ? *attempt.died : outcome->verdict;
   const bool has_found = verdict.kind != sim::VerdictKind::pass;
   if (outcome->turns < arguments.until_turn) {
-    std::printf("there is no turn %llu: the run ends behind turn %llu\n", static_cast<unsigned long long>(arguments.until_turn),
+    std::printf("there is no turn %llu: the run ends after turn %llu\n", static_cast<unsigned long long>(arguments.until_turn),
                 static_cast<unsigned long long>(outcome->turns));
-    if (!has_found) std::printf("(its members were stopped, and their files looked at)\n");
+    if (!has_found) std::printf("(at the end, the simulator stopped the members and checked their files)\n");
   }
   if (has_found) std::printf("%s (%s): %s\n", std::string(sim::to_text(verdict.kind)).c_str(), verdict.oracle.c_str(), verdict.message.c_str());
   std::printf("%s", sim::standing_text(recording.story, recording.machines).c_str());
@@ -36,7 +36,7 @@ int run_until(const Program& program, const Arguments& arguments, const sim::Tra
   const std::optional<int> code =
       run_up_to_crash(arguments.until_turn, [&](const Attempt& attempt) { return tell(program, arguments, trace, attempt); });
   if (code) return *code;
-  std::fprintf(stderr, "%s: the run ended its own process, and so it did again\n", program.name.c_str());
+  std::fprintf(stderr, "%s: the run crashed, and could not be replayed up to the turn before the crash\n", program.name.c_str());
   return 1;
 }
 

@@ -69,18 +69,9 @@ int run_rounds(const BenchOptions& options, Targets& targets, Report Target::*it
   return error_count == 0 ? 0 : 1;
 }
 
-}  // namespace
-
-int run_bench(const std::vector<std::string>& arguments) {
-  const base::Result<BenchOptions> options = parse_bench_options(arguments);
-  if (!options) {
-    std::fprintf(stderr, "lockstep: %s (see `lockstep bench --help`)\n", options.error().detail.c_str());
-    return 2;
-  }
-  if (options->help) {
-    std::printf("%s", bench_usage().c_str());
-    return 0;
-  }
+base::Result<int> run_bench(const runs::Flags& flags) {
+  const base::Result<BenchOptions> options = parse_bench_options(flags);
+  if (!options) return base::fail(options.error());
   BenchWorld world;
   if (const base::Status secured = world.secure(options->tls); !secured) return refused(secured.error());
   world.login().use(options->user);
@@ -97,6 +88,26 @@ int run_bench(const std::vector<std::string>& arguments) {
   if (options->load.kind == LoadKind::watch) return run_rounds(*options, targets, &Target::watch_report);
   if (options->load.kind == LoadKind::lease) return run_rounds(*options, targets, &Target::lease_report);
   return run_rounds(*options, targets, &Target::report);
+}
+
+}  // namespace
+
+runs::Command bench_command() {
+  return {"bench", "LOAD", "measure throughput, latency, CPU and memory",
+          "Measures a lockstepd or etcd server, or compares two. Name each server with --endpoint, --spawn or --against. "
+          "docs/benchmarks.md explains the results.\n\n"
+          "Loads:\n"
+          "  put        writes of one key\n"
+          "  range      reads of one key\n"
+          "  txn        compare-and-swap updates, as Kubernetes sends them\n"
+          "  mixed      reads and writes\n"
+          "  watch      delivery of events to many watchers\n"
+          "  lease      grants, renewals and expiry of leases\n"
+          "  footprint  memory, disk space and restart time with --key-space keys",
+          bench_flags(),
+          "bench put --endpoint 127.0.0.1:2379 --clients 100 --value-bytes 4KiB",
+          "0 success; 1 an operation or a server failed; 2 invalid command line, or a file was not found.",
+          run_bench};
 }
 
 }  // namespace lockstep

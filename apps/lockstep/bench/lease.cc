@@ -81,14 +81,14 @@ class LeaseRun final : private SessionListener, private TimerHandler {
   void on_renewal_answer(RenewalStream& stream, std::string_view message) {
     if (session_.is_over()) return;
     session_.note_progress();
-    if (stream.under_way.empty()) return session_.fail(base::Code::invalid, "a renewal was answered that nobody had asked for");
+    if (stream.under_way.empty()) return session_.fail(base::Code::invalid, "the server sent a renewal response without a request");
     const RenewalStream::Renewal renewal = stream.under_way.front();
     stream.under_way.pop_front();
     if (!answer_.ParseFromArray(message.data(), static_cast<int>(message.size())) || answer_.id() != load_.lease(renewal.lease)) {
-      return session_.fail(base::Code::invalid, "the answer to a renewal is of another lease");
+      return session_.fail(base::Code::invalid, "a renewal response names the wrong lease");
     }
     if (plan_.run_out && answer_.ttl() <= 0) {
-      return session_.fail(base::Code::unavailable, "leases ran out before all had been renewed: this server needs a longer --ttl, or fewer --leases");
+      return session_.fail(base::Code::unavailable, "leases expired before all were renewed; use a longer --ttl or fewer --leases");
     }
     renewed_at_ = BenchClock::now();
     result_.taken.add(renewed_at_ - renewal.due);
@@ -110,7 +110,7 @@ class LeaseRun final : private SessionListener, private TimerHandler {
     if (stage_ == Stage::running_out && ledger_.are_all_gone()) finish();
   }
 
-  void on_stream_end(const rpc::Status& status) { session_.fail(base::Code::unavailable, "a stream of renewals or of events has ended: " + to_text(status)); }
+  void on_stream_end(const rpc::Status& status) { session_.fail(base::Code::unavailable, "a keep-alive or watch stream ended: " + to_text(status)); }
 
  private:
   enum class Stage : std::uint8_t { starting, renewing, running_out };
@@ -138,7 +138,7 @@ class LeaseRun final : private SessionListener, private TimerHandler {
     if (stage_ == Stage::running_out) {  // nothing happens while leases have time left
       if (BenchClock::now() > ledger_.last_stands_until() + plan_.stall_timeout) finish();
     } else if (stage_ == Stage::starting || answered_ != started_) {
-      session_.fail(base::Code::unavailable, to_text(plan_.address) + " has answered nothing for too long");
+      session_.fail(base::Code::unavailable, to_text(plan_.address) + " stopped responding");
     }
   }
 
@@ -217,7 +217,7 @@ base::Result<RunResult> grant_leases(BenchWorld& world, Load& load, const LeaseP
   if (!plan.with_keys) return granted;
   const base::Result<RunResult> written = do_for_each_lease(world, load, plan, OperationKind::put);
   if (!written) return base::fail(written.error());
-  if (written->error_count() > 0) return base::fail(base::Code::unavailable, "a lease cannot have a key: " + written->errors.begin()->first);
+  if (written->error_count() > 0) return base::fail(base::Code::unavailable, "a key cannot be attached to a lease: " + written->errors.begin()->first);
   return granted;
 }
 

@@ -30,7 +30,7 @@ TEST_CASE("what granting costs is not what renewing costs") {
   CHECK_EQ(figures.renewal_cpu, doctest::Approx(2));
   CHECK_EQ(figures.renewal_p50, doctest::Approx(500).epsilon(0.02));
   CHECK_EQ(figures.renewal_p99, doctest::Approx(990).epsilon(0.02));
-  CHECK(line_of("a", figures).find("gone") == std::string::npos);
+  CHECK(line_of("a", figures).find("expired") == std::string::npos);
 }
 
 TEST_CASE("leases that ran out are told in seconds, and their errors by name") {
@@ -39,13 +39,13 @@ TEST_CASE("leases that ran out are told in seconds, and their errors by name") {
   result.last_gone_seconds = 160;
   result.overdue.add(std::chrono::seconds(1));
   result.overdue.add(std::chrono::milliseconds(99500));
-  result.errors["a lease ran out before its TTL was over"] = 3;
+  result.errors["a lease expired before the end of its TTL"] = 3;
   LeaseReport report;
   report.name = "a";
   report.add(result);
   CHECK_EQ(report.error_count(), 3);
   CHECK(line_of(report.name, report.runs.front()).find("first after 58.5, last after 160.0 s; overdue p50 1.0  max 99.5 s") != std::string::npos);
-  CHECK(text_of(std::vector<LeaseReport>{report}).find("a: 3 errors: a lease ran out before") != std::string::npos);
+  CHECK(text_of(std::vector<LeaseReport>{report}).find("a: 3 errors: a lease expired before") != std::string::npos);
 }
 
 TEST_CASE("pairs of lease loads are compared pair by pair") {

@@ -161,7 +161,7 @@ TEST_CASE("a renewal that comes too late is an error of the run") {
   fixture.lost_at = 30;
   const base::Result<LeaseResult> result = fixture.run();
   REQUIRE(result.has_value());
-  CHECK_EQ(result->errors.at("a lease was gone before it was renewed"), 1);
+  CHECK_EQ(result->errors.at("a lease expired before it was renewed"), 1);
 }
 
 TEST_CASE("leases that run out before all have been renewed tell nothing about running out") {
@@ -190,13 +190,13 @@ TEST_CASE("leases that nobody renews are waited for, and are neither early nor t
     fixture.stands = std::chrono::milliseconds(10);
     const base::Result<LeaseResult> result = fixture.run();
     REQUIRE(result.has_value());
-    CHECK_EQ(result->errors.at("a lease ran out before its TTL was over"), 10);
+    CHECK_EQ(result->errors.at("a lease expired before the end of its TTL"), 10);
   }
   SUBCASE("never") {
     fixture.kept = 705;
     const base::Result<LeaseResult> result = fixture.run();
     REQUIRE(result.has_value());
     CHECK_EQ(result->errors.size(), 1);
-    CHECK_EQ(result->errors.at("a lease did not run out"), 1);
+    CHECK_EQ(result->errors.at("a lease did not expire"), 1);
   }
 }

@@ -9,7 +9,7 @@ namespace lockstep {
 void LeaseLedger::on_renewed(std::size_t lease, Clock::time_point sent, std::int64_t ttl_seconds) {
   ASSERT(lease < leases_.size());
   if (ttl_seconds <= 0) {
-    ++errors_["a lease was gone before it was renewed"];
+    ++errors_["a lease expired before it was renewed"];
     return;
   }
   const Clock::time_point until = sent + std::chrono::seconds(ttl_seconds);
@@ -19,7 +19,7 @@ void LeaseLedger::on_renewed(std::size_t lease, Clock::time_point sent, std::int
 
 void LeaseLedger::on_gone(std::size_t lease, Clock::time_point now) {
   if (lease >= leases_.size() || leases_[lease].is_gone) {
-    ++errors_["something is gone that was no lease, or twice"];
+    ++errors_["an unknown lease expired, or a lease expired twice"];
     return;
   }
   Lease& one = leases_[lease];
@@ -27,13 +27,13 @@ void LeaseLedger::on_gone(std::size_t lease, Clock::time_point now) {
   ++gone_count_;
   if (!first_gone_) first_gone_ = now;
   last_gone_ = now;
-  if (now < one.stands_until) ++errors_["a lease ran out before its TTL was over"];
+  if (now < one.stands_until) ++errors_["a lease expired before the end of its TTL"];
   overdue_.add(now - one.stands_until);
 }
 
 void LeaseLedger::check() {
   const std::size_t left = leases_.size() - gone_count_;
-  if (left > 0) errors_["a lease did not run out"] += left;
+  if (left > 0) errors_["a lease did not expire"] += left;
 }
 
 }  // namespace lockstep

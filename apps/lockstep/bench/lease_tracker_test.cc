@@ -45,29 +45,29 @@ TEST_CASE("the last renewal counts, in whichever order the answers came") {
   fixture.ledger.on_renewed(0, fixture.at(5000), 10);
   fixture.ledger.on_renewed(0, fixture.at(4000), 10);
   fixture.ledger.on_gone(0, fixture.at(14999));
-  CHECK_EQ(fixture.ledger.errors().count("a lease ran out before its TTL was over"), 1);
+  CHECK_EQ(fixture.ledger.errors().count("a lease expired before the end of its TTL"), 1);
 }
 
 TEST_CASE("a lease that goes early, never, twice or before it is renewed is an error") {
   LeaseLedgerFixture fixture;
   SUBCASE("early") {
     for (const std::size_t lease : {0U, 1U, 2U}) fixture.ledger.on_gone(lease, fixture.at(11999));
-    CHECK_EQ(fixture.error(), "a lease ran out before its TTL was over");
+    CHECK_EQ(fixture.error(), "a lease expired before the end of its TTL");
     CHECK_EQ(fixture.ledger.errors().begin()->second, 1);
   }
   SUBCASE("never") {
     fixture.ledger.on_gone(0, fixture.at(20000));
-    CHECK_EQ(fixture.error(), "a lease did not run out");
+    CHECK_EQ(fixture.error(), "a lease did not expire");
     CHECK_EQ(fixture.ledger.errors().begin()->second, 2);
   }
   SUBCASE("twice, or of nobody") {
     for (const std::size_t lease : {0U, 1U, 2U, 2U, 3U}) fixture.ledger.on_gone(lease, fixture.at(20000));
-    CHECK_EQ(fixture.error(), "something is gone that was no lease, or twice");
+    CHECK_EQ(fixture.error(), "an unknown lease expired, or a lease expired twice");
     CHECK_EQ(fixture.ledger.errors().begin()->second, 2);
   }
   SUBCASE("before it is renewed") {
     fixture.ledger.on_renewed(1, fixture.at(9000), 0);
     for (const std::size_t lease : {0U, 1U, 2U}) fixture.ledger.on_gone(lease, fixture.at(20000));
-    CHECK_EQ(fixture.error(), "a lease was gone before it was renewed");
+    CHECK_EQ(fixture.error(), "a lease expired before it was renewed");
   }
 }

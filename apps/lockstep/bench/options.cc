@@ -7,13 +7,15 @@
 #include <utility>
 
 #include "apps/lockstep/bench/watch_tracker.h"
+#include "apps/lockstep/client/client_flags.h"
+#include "core/base/byte_size.h"
 #include "io/address.h"
 
 namespace lockstep {
 
 namespace {
 
-tl::unexpected<base::Error> refuse_bench(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
+using runs::usage_error;
 
 // [least, most]
 std::optional<std::uint64_t> whole_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
@@ -44,116 +46,139 @@ struct OptionsReading {
   bool has(std::string_view name) const;
 };
 
-// False: the value is not what this option takes.
-using Take = bool (*)(OptionsReading& reading, std::string_view value);
+// Returns what the option expects if the value is invalid, or else an empty string.
+using Take = std::string (*)(OptionsReading& reading, std::string_view value);
+
+template <typename Field>
+std::string take_whole(Field& field, std::string_view value, std::uint64_t least, std::uint64_t most) {
+  const std::optional<std::uint64_t> number = whole_number(value, least, most);
+  if (!number) return "a number from " + std::to_string(least) + " to " + std::to_string(most);
+  field = static_cast<Field>(*number);
+  return {};
+}
+
+template <auto Member, std::uint64_t Least, std::uint64_t Most>
+std::string take_number(OptionsReading& reading, std::string_view value) {
+  return take_whole(reading.out.load.*Member, value, Least, Most);
+}
+
+template <auto Member, std::uint64_t Least>
+std::string take_size(OptionsReading& reading, std::string_view value) {
+  constexpr std::uint64_t kBytesMax = 1U << 20U;  // what a request may hold is a little more
+  const base::Result<std::uint64_t> bytes = base::parse_byte_size(value);
+  if (!bytes || std::cmp_less(*bytes, Least) || *bytes > kBytesMax)
+    return "a size from " + std::to_string(Least) + " to 1MiB, such as 256 or 4KiB";
+  reading.out.load.*Member = *bytes;
+  return {};
+}
+
+std::string take_positive(double& field, std::string_view value) {
+  field = positive_number(value).value_or(0);
+  return field > 0 ? "" : "a positive number";
+}
+
+template <typename Text>
+std::string take_text(Text& field, std::string_view value) {
+  field = value;
+  return value.empty() ? "a value" : "";
+}
+
+std::string take_on(bool& field) {
+  field = true;
+  return {};
+}
 
 template <auto Member>
-bool take_number(OptionsReading& reading, std::string_view value, std::uint64_t least, std::uint64_t most) {
-  const std::optional<std::uint64_t> number = whole_number(value, least, most);
-  if (!number) return false;
-  auto& field = reading.out.load.*Member;
-  field = static_cast<std::remove_reference_t<decltype(field)>>(*number);
-  return true;
+std::string take_switch(OptionsReading& reading, std::string_view) {
+  return take_on(reading.out.load.*Member);
 }
 
-bool take_pid(OptionsReading& reading, std::size_t which, std::string_view value) {
-  const std::optional<std::uint64_t> pid = whole_number(value, 1, INT32_MAX);
-  if (pid) reading.pids[which] = static_cast<int>(*pid);
-  return pid.has_value();
+std::string take_program(OptionsReading& reading, std::string_view value) {
+  return take_text(reading.out.targets.emplace_back().program, value);
 }
 
-bool take_program(OptionsReading& reading, std::string_view value) {
-  reading.out.targets.push_back({{}, std::string(value), 0});
-  return !value.empty();
+std::string take_endpoint(OptionsReading& reading, std::string_view value) {
+  const std::optional<io::Address> address = parse_address(value);
+  if (!address) return "HOST:PORT";
+  reading.endpoints.emplace_back(reading.out.targets.size(), value);
+  reading.out.targets.push_back({*address, {}, 0});
+  return {};
 }
-
-constexpr std::uint64_t kBytesMax = 1U << 20U;  // what a request may hold is a little more
 
 struct Option {
-  std::string_view name;
-  std::string_view value;  // what it takes, in words; empty for a switch
+  runs::Flag flag;
   Take take;
-  std::string_view help;
   std::string_view loads = {};  // that it belongs to; empty: to most
 };
 
 constexpr Option kOptions[] = {
-    {"endpoint", "HOST:PORT", [](OptionsReading& r, std::string_view v) {
-       const std::optional<io::Address> address = parse_address(v);
-       r.endpoints.emplace_back(r.out.targets.size(), v);
-       if (address) r.out.targets.push_back({*address, {}, 0});
-       return address.has_value();
-     }, "a server that runs; given twice, the second is the one to compare with"},
-    {"pid", "PID", [](OptionsReading& r, std::string_view v) { return take_pid(r, 0, v); },
-     "its process on this machine, for its CPU; --pid2 is the second server's"},
-    {"pid2", "PID", [](OptionsReading& r, std::string_view v) { return take_pid(r, 1, v); }, ""},
-    {"spawn", "PROGRAM", take_program, "start this server (lockstepd or etcd) with fresh data, and stop it afterwards"},
-    {"against", "PROGRAM", take_program, "and this one to compare with"},
-    {"cacert", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.trusted_ca_file = v).empty(); },
-     "CA bundle (PEM) for the servers' certificates; default: the system's. Turns TLS on, except for http://"},
-    {"cert", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.own.certificate_file = v).empty(); }, "certificate to show them"},
-    {"key", "FILE", [](OptionsReading& r, std::string_view v) { return !(r.out.tls.own.key_file = v).empty(); }, "its key"},
-    {"user", "NAME[:PASSWORD]", [](OptionsReading& r, std::string_view v) { return !(r.user = v).empty(); }, "as whom the clients log in"},
-    {"password", "PASSWORD", [](OptionsReading& r, std::string_view v) { return !(r.password = v).empty(); }, "if it does not stand there"},
-    {"tls", "", [](OptionsReading& r, std::string_view) { return r.out.is_secure = true; }, "servers that are started here speak TLS"},
-    {"pairs", "N", [](OptionsReading& r, std::string_view v) {
-       const auto number = whole_number(v, 1, 1000);
-       if (number) r.out.pairs = static_cast<unsigned>(*number);
-       return number.has_value();
-     }, "how often each server is measured, in turn; 5 when there are two, else 1"},
-    {"clients", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::clients>(r, v, 1, 100000); },
-     "operations in flight; 1, with leases 100"},
-    {"connections", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::connections>(r, v, 1, 10000); },
-     "that the clients share; one for every ten clients, or streams of watchers"},
-    {"operations", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::operations>(r, v, 1, 1000000000000); },
-     "of each run; 10000, or a renewal for every lease"},
-    {"seconds", "S", [](OptionsReading& r, std::string_view v) {
-       const auto number = positive_number(v);
-       r.out.load.seconds = number.value_or(0);
-       return number.has_value();
-     }, "the length of each run instead"},
-    {"rate", "N", [](OptionsReading& r, std::string_view v) {
-       const auto number = positive_number(v);
-       r.out.load.rate = number.value_or(0);
-       return number.has_value() && *number <= 1e7;
-     }, "operations per second by plan; latency counts from the planned start"},
-    {"key-bytes", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::key_bytes>(r, v, 1, kBytesMax); }, "8"},
-    {"value-bytes", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::value_bytes>(r, v, 0, kBytesMax); }, "256"},
-    {"key-space", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::key_space>(r, v, 1, 1000000000); },
-     "how many different keys; 10000"},
-    {"sequential", "", [](OptionsReading& r, std::string_view) { return r.out.load.sequential = true; },
-     "one key after the other instead of at random"},
-    {"serializable", "", [](OptionsReading& r, std::string_view) { return r.out.load.serializable = true; },
-     "ranges read the server as it is; otherwise they are linearizable"},
-    {"reads", "PERCENT", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::read_percent>(r, v, 0, 100); },
-     "of mixed: how many operations are ranges; 80"},
-    {"watchers", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::watchers>(r, v, 1, 10000000); },
-     "how many watch the prefix that is written; 100", "watch"},
-    {"streams", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::streams>(r, v, 1, 100000); },
-     "that the watchers, or the renewals, share; 10", "watch and lease"},
-    {"until-told", "", [](OptionsReading& r, std::string_view) { return r.out.load.until_told = true; },
-     "a client puts again when every watcher has been told", "watch"},
-    {"slow-streams", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::slow_streams>(r, v, 1, 100000); },
-     "and so many more streams that read nothing while puts go on", "watch"},
-    {"behind", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::behind>(r, v, 1, 100000000); },
-     "and one more watcher that begins N puts ago", "watch"},
-    {"idle", "", [](OptionsReading& r, std::string_view) { return r.out.load.idle = true; },
-     "memory of the watchers, or of the leases, while nothing happens", "watch and lease"},
-    {"leases", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::key_space>(r, v, 1, 100000000); },
-     "how many; 100000", "lease"},
-    {"keys", "", [](OptionsReading& r, std::string_view) { return r.out.load.with_keys = true; }, "each has a key", "lease"},
-    {"ttl", "S", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::ttl_seconds>(r, v, 1, 9000000000); },
-     "how long each stands without a renewal; 3600, with --run-out 60", "lease"},
-    {"run-out", "", [](OptionsReading& r, std::string_view) { return r.out.load.run_out = true; },
-     "nobody renews them any more: how long until all are gone?", "lease"},
-    {"seed", "N", [](OptionsReading& r, std::string_view v) { return take_number<&LoadOptions::seed>(r, v, 0, UINT64_MAX); },
-     "of keys and values; 1"},
-    {"fill", "", [](OptionsReading& r, std::string_view) { return r.out.fill = true; },
-     "write every key before the first run; always done for a started server that is read"},
-    {"json", "", [](OptionsReading& r, std::string_view) { return r.out.json = true; }, "for machines"},
+    {{"endpoint", "HOST:PORT", "running server to measure; give the flag twice to compare two servers"}, take_endpoint},
+    {{"pid", "PID", "local process ID of the first running server, to measure its CPU time"},
+     [](OptionsReading& r, std::string_view v) { return take_whole(r.pids[0], v, 1, INT32_MAX); }},
+    {{"pid2", "PID", "local process ID of the second running server, to measure its CPU time"},
+     [](OptionsReading& r, std::string_view v) { return take_whole(r.pids[1], v, 1, INT32_MAX); }},
+    {{"spawn", "PROGRAM", "start this lockstepd or etcd binary with an empty data directory, measure it, and stop it"}, take_program},
+    {{"against", "PROGRAM", "start this binary as a second server, and compare the two"}, take_program},
+    {kCaFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.out.tls.trusted_ca_file, v); }},
+    {kCertFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.out.tls.own.certificate_file, v); }},
+    {kKeyFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.out.tls.own.key_file, v); }},
+    {kUserFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.user, v); }},
+    {kPasswordFlag, [](OptionsReading& r, std::string_view v) { return take_text(r.password, v); }},
+    {{"tls", "", "enable TLS on the servers that --spawn and --against start"},
+     [](OptionsReading& r, std::string_view) { return take_on(r.out.is_secure); }},
+    {{"pairs", "N", "number of runs per server; two servers alternate (default: 5 for two servers, otherwise 1)"},
+     [](OptionsReading& r, std::string_view v) { return take_whole(r.out.pairs, v, 1, 1000); }},
+    {{"clients", "N", "number of operations in flight (default: 1; 100 for lease)"}, take_number<&LoadOptions::clients, 1, 100000>},
+    {{"connections", "N", "number of connections (default: one per ten clients, or per ten streams for watch)"},
+     take_number<&LoadOptions::connections, 1, 10000>},
+    {{"operations", "N", "number of operations per run (default: 10000; one renewal per lease for lease)"},
+     take_number<&LoadOptions::operations, 1, 1000000000000>},
+    {{"seconds", "SECONDS", "duration of each run, instead of --operations"},
+     [](OptionsReading& r, std::string_view v) { return take_positive(r.out.load.seconds, v); }},
+    {{"rate", "N", "start this many operations per second; latency counts from each scheduled start (default: no limit)"},
+     [](OptionsReading& r, std::string_view v) -> std::string {
+       return take_positive(r.out.load.rate, v).empty() && r.out.load.rate <= 1e7 ? "" : "a positive number up to 10000000";
+     }},
+    {{"key-bytes", "SIZE", "size of each key, such as 64 or 1KiB", "8"}, take_size<&LoadOptions::key_bytes, 1>},
+    {{"value-bytes", "SIZE", "size of each value, such as 100K or 512KiB; at most 1MiB", "256"}, take_size<&LoadOptions::value_bytes, 0>},
+    {{"key-space", "N", "number of distinct keys", "10000"}, take_number<&LoadOptions::key_space, 1, 1000000000>},
+    {{"sequential", "", "use the keys in order instead of at random"}, take_switch<&LoadOptions::sequential>},
+    {{"serializable", "", "send serializable reads instead of linearizable ones"}, take_switch<&LoadOptions::serializable>},
+    {{"reads", "PERCENT", "for mixed: percentage of operations that are reads", "80"}, take_number<&LoadOptions::read_percent, 0, 100>},
+    {{"watchers", "N", "for watch: number of watchers on the written prefix", "100"},
+     take_number<&LoadOptions::watchers, 1, 10000000>,
+     "watch"},
+    {{"streams", "N", "for watch and lease: number of gRPC streams that the watchers or the renewals share", "10"},
+     take_number<&LoadOptions::streams, 1, 100000>,
+     "watch and lease"},
+    {{"until-told", "", "for watch: a client sends its next put only after every watcher has received the previous one"},
+     take_switch<&LoadOptions::until_told>,
+     "watch"},
+    {{"slow-streams", "N", "for watch: add N streams that read no events while the puts run"},
+     take_number<&LoadOptions::slow_streams, 1, 100000>,
+     "watch"},
+    {{"behind", "N", "for watch: add one watcher that starts N puts in the past"},
+     take_number<&LoadOptions::behind, 1, 100000000>,
+     "watch"},
+    {{"idle", "", "for watch and lease: measure the server's memory per idle watcher or lease"},
+     take_switch<&LoadOptions::idle>,
+     "watch and lease"},
+    {{"leases", "N", "for lease: number of leases (default: 100000)"}, take_number<&LoadOptions::key_space, 1, 100000000>, "lease"},
+    {{"keys", "", "for lease: attach one key to each lease"}, take_switch<&LoadOptions::with_keys>, "lease"},
+    {{"ttl", "SECONDS", "for lease: TTL of each lease (default: 3600; 60 with --run-out)"},
+     take_number<&LoadOptions::ttl_seconds, 1, 9000000000>,
+     "lease"},
+    {{"run-out", "", "for lease: stop renewing, and measure how long all leases take to expire"},
+     take_switch<&LoadOptions::run_out>,
+     "lease"},
+    {{"seed", "N", "seed of the random keys and values", "1"}, take_number<&LoadOptions::seed, 0, UINT64_MAX>},
+    {{"fill", "", "write every key before the first run; automatic if the load reads from a server that --spawn starts"},
+     [](OptionsReading& r, std::string_view) { return take_on(r.out.fill); }},
+    {{"json", "", "print the result as JSON"}, [](OptionsReading& r, std::string_view) { return take_on(r.out.json); }},
 };
 
-constexpr LoadKind kKinds[] = {LoadKind::put, LoadKind::range, LoadKind::txn, LoadKind::mixed, LoadKind::watch, LoadKind::lease, LoadKind::footprint};
+constexpr LoadKind kKinds[] = {LoadKind::put,   LoadKind::range, LoadKind::txn,      LoadKind::mixed,
+                               LoadKind::watch, LoadKind::lease, LoadKind::footprint};
 
 std::optional<LoadKind> parse_kind(std::string_view text) {
   for (const LoadKind kind : kKinds) {
@@ -170,32 +195,35 @@ std::string kind_list() {
 }
 
 bool OptionsReading::has(std::string_view name) const {
-  return std::any_of(given.begin(), given.end(), [&](const Option* option) { return option->name == name; });
+  return std::any_of(given.begin(), given.end(), [&](const Option* option) { return option->flag.name == name; });
 }
 
 base::Status check_watch(const BenchOptions& options) {
   const LoadOptions& load = options.load;
-  if (load.seconds > 0) return refuse_bench("watch counts its puts: --operations, not --seconds");
-  if (load.streams > load.watchers) return refuse_bench("more streams than watchers would be empty");
-  if (load.connections > load.streams) return refuse_bench("more connections than streams would carry nothing");
-  if (load.value_bytes < kPutNumberBytes) return refuse_bench("values of watch begin with the number of their put, so --value-bytes is 16 at least");
-  if (load.idle && (load.slow_streams > 0 || load.behind > 0)) return refuse_bench("idle watchers are neither slow nor late");
+  if (load.seconds > 0) return usage_error("the watch load does not support --seconds; use --operations");
+  if (load.streams > load.watchers) return usage_error("--streams must not exceed --watchers");
+  if (load.connections > load.streams) return usage_error("--connections must not exceed --streams");
+  if (load.value_bytes < kPutNumberBytes)
+    return usage_error("--value-bytes must be at least 16 for watch, because each value starts with the number of its put");
+  if (load.idle && (load.slow_streams > 0 || load.behind > 0))
+    return usage_error("--idle cannot be combined with --slow-streams or --behind");
   return {};
 }
 
 // Everything that depends on the load being this one has its default here.
 base::Status finish_lease(OptionsReading& reading) {
   LoadOptions& load = reading.out.load;
-  if (load.seconds > 0) return refuse_bench("lease counts its renewals: --operations, not --seconds");
-  if (load.idle && load.run_out) return refuse_bench("idle leases do not run out");
-  if (reading.has("key-space")) return refuse_bench("there are as many keys as leases: --leases");
+  if (load.seconds > 0) return usage_error("the lease load does not support --seconds; use --operations");
+  if (load.idle && load.run_out) return usage_error("--idle cannot be combined with --run-out");
+  if (reading.has("key-space")) return usage_error("the lease load does not support --key-space; use --leases");
   if (!reading.has("leases")) load.key_space = 100000;
   if (!reading.has("clients")) load.clients = 100;
   if (!reading.has("operations")) load.operations = load.key_space;
   if (!reading.has("streams")) load.streams = std::min(load.streams, load.clients);
-  if (load.streams > load.clients) return refuse_bench("more streams than clients would carry nothing");
+  if (load.streams > load.clients) return usage_error("--streams must not exceed --clients");
   if (!load.run_out) return {};
-  if (load.operations < load.key_space) return refuse_bench("leases that run out are renewed first, each of them: --operations is --leases at least");
+  if (load.operations < load.key_space)
+    return usage_error("--operations must be at least --leases, because --run-out first renews every lease");
   if (!reading.has("ttl")) load.ttl_seconds = 60;
   load.with_keys = true;  // a watcher of the keys says when they go
   return {};
@@ -204,40 +232,44 @@ base::Status finish_lease(OptionsReading& reading) {
 // What no option can judge by itself.
 base::Result<BenchOptions> finish(OptionsReading reading) {
   BenchOptions& out = reading.out;
-  if (!reading.has_kind) return refuse_bench("what to send is missing: " + kind_list());
-  if (out.targets.empty()) return refuse_bench("a server is missing: --endpoint HOST:PORT, or --spawn PROGRAM");
-  if (out.tls.own.certificate_file.empty() != out.tls.own.key_file.empty()) return refuse_bench("--cert and --key go together");
+  if (!reading.has_kind) return usage_error("name a load: " + kind_list());
+  if (out.targets.empty()) return usage_error("name a server with --endpoint HOST:PORT or --spawn PROGRAM");
+  if (out.tls.own.certificate_file.empty() != out.tls.own.key_file.empty()) return usage_error("--cert and --key must be given together");
   for (const auto& [target, text] : reading.endpoints) out.targets[target].address = *parse_address(text, has_tls_files(out.tls));
   const std::optional<User> user = parse_user(reading.user, reading.password);
-  if (!user) return refuse_bench(std::string(kUserIsNotWhole));
+  if (!user) return usage_error(std::string(kIncompleteUser));
   out.user = *user;
-  const bool is_any_started = std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return !target.program.empty(); });
-  if (out.is_secure && !is_any_started) return refuse_bench("--tls is for servers that are started here; name one that runs as https://HOST:PORT");
+  const bool is_any_started =
+      std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return !target.program.empty(); });
+  if (out.is_secure && !is_any_started)
+    return usage_error("--tls requires --spawn; for a running server, use --endpoint https://HOST:PORT");
   if (out.is_secure) out.tls.verifies_dialled = false;  // their certificates are made for the occasion
-  if (out.targets.size() > 2) return refuse_bench("at most two servers can be compared");
+  if (out.targets.size() > 2) return usage_error("at most two servers can be compared");
   for (std::size_t i = 0; i < 2; ++i) {
     if (reading.pids[i] == 0) continue;
-    if (i >= out.targets.size()) return refuse_bench("--pid2 belongs to a second --endpoint");
-    if (!out.targets[i].program.empty()) return refuse_bench("the process of a server that is started here is known; leave out its pid");
+    if (i >= out.targets.size()) return usage_error("--pid2 requires a second --endpoint");
+    if (!out.targets[i].program.empty()) return usage_error("--pid and --pid2 apply only to --endpoint, not to --spawn or --against");
     out.targets[i].pid = reading.pids[i];
   }
   for (const Option* const option : reading.given) {
     if (option->loads.empty() || option->loads.find(to_text(out.load.kind)) != std::string_view::npos) continue;
-    return refuse_bench("--" + std::string(option->name) + " belongs to " + std::string(option->loads));
+    return usage_error("--" + std::string(option->flag.name) + " applies only to " + std::string(option->loads));
   }
-  if (out.load.seconds > 0 && reading.has("operations")) return refuse_bench("--operations and --seconds exclude each other");
+  if (out.load.seconds > 0 && reading.has("operations")) return usage_error("--operations cannot be combined with --seconds");
   if (out.load.kind == LoadKind::watch) {
     if (const base::Status fits = check_watch(out); !fits) return base::fail(fits.error());
   } else if (out.load.kind == LoadKind::lease) {
     if (const base::Status fits = finish_lease(reading); !fits) return base::fail(fits.error());
   }
-  if (out.load.kind != LoadKind::watch && out.load.connections > out.load.clients) return refuse_bench("more connections than clients would stand idle");
+  if (out.load.kind != LoadKind::watch && out.load.connections > out.load.clients)
+    return usage_error("--connections must not exceed --clients");
   if (std::to_string(out.load.key_space - 1).size() > out.load.key_bytes) {
-    return refuse_bench("so many different keys do not fit into --key-bytes; keys are decimal numbers");
+    return usage_error("--key-bytes is too small for this many keys, which are decimal numbers");
   }
   const bool is_of_memory = out.load.kind == LoadKind::footprint || out.load.idle;
-  const bool is_any_running = std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return target.program.empty(); });
-  if (is_of_memory && is_any_running) return refuse_bench("memory is looked at in servers that start for it: --spawn PROGRAM, not --endpoint");
+  const bool is_any_running =
+      std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return target.program.empty(); });
+  if (is_of_memory && is_any_running) return usage_error("measuring memory needs a fresh server; use --spawn PROGRAM, not --endpoint");
   const bool is_once = out.targets.size() == 1 || is_of_memory || out.load.run_out;
   if (!reading.has("pairs")) out.pairs = is_once ? 1 : 5;
   return std::move(out);
@@ -267,7 +299,8 @@ std::optional<io::Address> parse_address(std::string_view text, bool wants_tls) 
     const bool is_secure_socket = text.starts_with(kSecureSocket);
     const std::string path(text.substr(is_secure_socket ? kSecureSocket.size() : kSocket.size()));
     if (path.empty()) return std::nullopt;
-    return io::Address{path.find('/') == std::string::npos ? "./" + path : path, 0, is_secure_socket || wants_tls ? io::Security::clients : io::Security::none};
+    return io::Address{path.find('/') == std::string::npos ? "./" + path : path, 0,
+                       is_secure_socket || wants_tls ? io::Security::clients : io::Security::none};
   }
   const bool is_secure = text.starts_with(kSecure) || (wants_tls && !text.starts_with(kPlain));
   text.remove_prefix(text.starts_with(kSecure) ? kSecure.size() : text.starts_with(kPlain) ? kPlain.size() : 0);
@@ -282,61 +315,27 @@ unsigned connection_count(const LoadOptions& load) {
   return load.connections != 0 ? load.connections : ((load.kind == LoadKind::watch ? load.streams : load.clients) + 9) / 10;
 }
 
-std::string bench_usage() {
-  std::string text =
-      "lockstep bench put|range|txn|mixed OPTIONS   throughput, latency and server CPU of any etcd endpoint\n"
-      "lockstep bench watch OPTIONS                 watch fan-out: deliveries, what they cost, and how long they take\n"
-      "lockstep bench lease OPTIONS                 leases: granted, renewed, running out, and what one of them costs\n"
-      "lockstep bench footprint OPTIONS             memory, disk and restart time with --key-space keys\n"
-      "\n"
-      "  lockstep bench put --endpoint 127.0.0.1:2379 --clients 100\n"
-      "  lockstep bench range --spawn build/apps/lockstepd/lockstepd --against /usr/bin/etcd --clients 100\n"
-      "\n";
-  for (const Option& option : kOptions) {
-    if (option.help.empty()) continue;
-    std::string line = "  --" + std::string(option.name) + (option.value.empty() ? "" : " ") + std::string(option.value);
-    line.resize(std::max<std::size_t>(line.size() + 1, 24), ' ');
-    if (!option.loads.empty()) line.append("of ").append(option.loads).append(": ");
-    text += line + std::string(option.help) + "\n";
-  }
-  return text + "\ndocs/benchmarks.md says what the figures mean.\n";
+std::vector<runs::Flag> bench_flags() {
+  std::vector<runs::Flag> flags;
+  for (const Option& option : kOptions) flags.push_back(option.flag);
+  return flags;
 }
 
-base::Result<BenchOptions> parse_bench_options(const std::vector<std::string>& arguments) {
+base::Result<BenchOptions> parse_bench_options(const runs::Flags& flags) {
   OptionsReading reading;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string_view argument = arguments[i];
-    if (argument == "--help" || argument == "-h") {
-      BenchOptions help;
-      help.help = true;
-      return help;
-    }
-    if (!argument.starts_with("--")) {
-      const std::optional<LoadKind> kind = parse_kind(argument);
-      if (!kind) return refuse_bench("`" + arguments[i] + "` is not a load: " + kind_list());
-      if (reading.has_kind) return refuse_bench("one load at a time: `" + arguments[i] + "` is one too many");
-      reading.out.load.kind = *kind;
-      reading.has_kind = true;
-      continue;
-    }
-    const std::size_t equals = argument.find('=');
-    const std::string_view name = argument.substr(2, equals == std::string_view::npos ? equals : equals - 2);
-    const Option* const option = std::find_if(std::begin(kOptions), std::end(kOptions), [&](const Option& o) { return o.name == name; });
-    if (option == std::end(kOptions)) return refuse_bench("`lockstep bench` takes no --" + std::string(name));
-    std::string_view value;
-    if (option->value.empty()) {
-      if (equals != std::string_view::npos) return refuse_bench("--" + std::string(name) + " takes no value");
-    } else if (equals != std::string_view::npos) {
-      value = argument.substr(equals + 1);
-    } else if (++i < arguments.size()) {
-      value = arguments[i];
-    } else {
-      return refuse_bench("--" + std::string(name) + " takes a value: " + std::string(option->value));
-    }
-    reading.given.push_back(option);
-    if (!option->take(reading, value)) {
-      return refuse_bench("`" + std::string(value) + "` cannot be the " + std::string(option->value) + " of --" + std::string(name));
-    }
+  for (const std::string& word : flags.words()) {
+    const std::optional<LoadKind> kind = parse_kind(word);
+    if (!kind) return usage_error("`" + word + "` is not a load; use " + kind_list());
+    if (reading.has_kind) return usage_error("unexpected second load `" + word + "`");
+    reading.out.load.kind = *kind;
+    reading.has_kind = true;
+  }
+  for (const runs::Flags::Value& value : flags.values()) {
+    const Option* const option =
+        std::find_if(std::begin(kOptions), std::end(kOptions), [&](const Option& o) { return o.flag.name == value.name; });
+    if (option == std::end(kOptions) || (value.is_given && !flags.has(value.name))) continue;  // --help, or a switch that is off
+    if (value.is_given) reading.given.push_back(option);
+    if (const std::string expected = option->take(reading, value.text); !expected.empty()) return runs::bad_value(value, expected);
   }
   return finish(std::move(reading));
 }

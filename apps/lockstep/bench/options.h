@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/lockstep/client/login.h"
+#include "apps/runs/flags.h"
 #include "core/base/result.h"
 #include "io/network.h"
 #include "io/real/tls/settings.h"
@@ -69,7 +70,6 @@ struct BenchOptions {
   unsigned pairs = 1;                  // how often each is measured
   bool fill = false;                   // write every key first, also to a server that runs already
   bool json = false;
-  bool help = false;                   // nothing else is set
 };
 
 // An endpoint: HOST:PORT, with an IPv6 literal in brackets. The prefix `https://` selects TLS. With `wants_tls` every endpoint uses
@@ -77,9 +77,9 @@ struct BenchOptions {
 std::optional<io::Address> parse_address(std::string_view text, bool wants_tls = false);
 inline bool has_tls_files(const io::real::tls::Settings& tls) { return !tls.trusted_ca_file.empty() || tls.own.is_given(); }
 
-std::string bench_usage();
-// `arguments` follow the word `bench`. invalid: with one line that says what is wrong.
-base::Result<BenchOptions> parse_bench_options(const std::vector<std::string>& arguments);
+std::vector<runs::Flag> bench_flags();
+// invalid: with one line that says what is wrong.
+base::Result<BenchOptions> parse_bench_options(const runs::Flags& flags);
 
 // Of watch: of the streams; the puts have one of their own.
 unsigned connection_count(const LoadOptions& load);

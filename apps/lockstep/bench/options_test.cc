@@ -19,10 +19,14 @@ std::vector<std::string> words(const std::string& line) {
   return out;
 }
 
+base::Result<BenchOptions> bench_options_of(const std::string& line) {
+  return runs::Flags::parse(words(line), bench_flags()).and_then(parse_bench_options);
+}
+
 }  // namespace
 
 TEST_CASE("the shortest command line has sensible defaults") {
-  const auto options = parse_bench_options(words("put --endpoint 127.0.0.1:2379"));
+  const auto options = bench_options_of("put --endpoint 127.0.0.1:2379");
   REQUIRE(options.has_value());
   CHECK(options->load.kind == LoadKind::put);
   CHECK_EQ(options->load.clients, 1);
@@ -34,7 +38,7 @@ TEST_CASE("the shortest command line has sensible defaults") {
 }
 
 TEST_CASE("two servers are compared in the order in which they were named") {
-  const auto options = parse_bench_options(words("range --endpoint [::1]:1 --pid 7 --against=/usr/bin/etcd --clients 101 --serializable"));
+  const auto options = bench_options_of("range --endpoint [::1]:1 --pid 7 --against=/usr/bin/etcd --clients 101 --serializable");
   REQUIRE(options.has_value());
   REQUIRE_EQ(options->targets.size(), 2);
   CHECK(options->targets[0].address == io::Address{"::1", 1});
@@ -45,12 +49,10 @@ TEST_CASE("two servers are compared in the order in which they were named") {
   CHECK_EQ(connection_count(options->load), 11);
 }
 
-TEST_CASE("every option of the usage text is understood, and --help asks for nothing else") {
-  const auto help = parse_bench_options(words("--help"));
-  CHECK((help.has_value() && help->help));
-  const auto options = parse_bench_options(
-      words("mixed --endpoint a:1 --endpoint b:2 --pid 3 --pid2 4 --pairs 6 --clients 20 --connections 2 --seconds 1.5 --rate 2000 "
-            "--key-bytes 30 --value-bytes 0 --key-space 1000000 --sequential --serializable --reads 5 --seed 9 --fill --json"));
+TEST_CASE("every option of the usage text is understood") {
+  const auto options = bench_options_of(
+      "mixed --endpoint a:1 --endpoint b:2 --pid 3 --pid2 4 --pairs 6 --clients 20 --connections 2 --seconds 1.5 --rate 2000 "
+      "--key-bytes 30 --value-bytes 0 --key-space 1000000 --sequential --serializable --reads 5 --seed 9 --fill --json");
   REQUIRE(options.has_value());
   CHECK_EQ(options->targets[1].pid, 4);
   CHECK_EQ(options->pairs, 6);
@@ -67,9 +69,16 @@ TEST_CASE("every option of the usage text is understood, and --help asks for not
   CHECK(options->json);
 }
 
+TEST_CASE("sizes accept units") {
+  const auto options = bench_options_of("put --endpoint a:1 --key-bytes 1K --value-bytes 512KiB");
+  REQUIRE(options.has_value());
+  CHECK_EQ(options->load.key_bytes, 1000);
+  CHECK_EQ(options->load.value_bytes, 512 * 1024);
+}
+
 TEST_CASE("watchers have options of their own") {
-  const auto options = parse_bench_options(
-      words("watch --endpoint a:1 --against b --watchers 1000 --streams 50 --slow-streams 3 --behind 5000 --until-told --clients 4"));
+  const auto options = bench_options_of(
+      "watch --endpoint a:1 --against b --watchers 1000 --streams 50 --slow-streams 3 --behind 5000 --until-told --clients 4");
   REQUIRE(options.has_value());
   CHECK(options->load.kind == LoadKind::watch);
   CHECK_EQ(options->load.watchers, 1000);
@@ -79,31 +88,31 @@ TEST_CASE("watchers have options of their own") {
   CHECK_EQ(options->load.behind, 5000);
   CHECK(options->load.until_told);
   CHECK_EQ(options->pairs, 5);
-  const auto idle = parse_bench_options(words("watch --spawn a --against b --idle"));
+  const auto idle = bench_options_of("watch --spawn a --against b --idle");
   REQUIRE(idle.has_value());
   CHECK(idle->load.idle);
   CHECK_EQ(idle->pairs, 1);
 }
 
-TEST_CASE("clients ask as the user that they are told") {
-  CHECK_EQ(parse_bench_options(words("put --endpoint a:1"))->user.name, "");
-  const auto together = parse_bench_options(words("put --endpoint a:1 --user root:a:b"));
+TEST_CASE("clients log in as the given user") {
+  CHECK_EQ(bench_options_of("put --endpoint a:1")->user.name, "");
+  const auto together = bench_options_of("put --endpoint a:1 --user root:a:b");
   REQUIRE(together.has_value());
   CHECK_EQ(together->user.name, "root");
   CHECK_EQ(together->user.password, "a:b");
-  const auto apart = parse_bench_options(words("put --endpoint a:1 --password=b --user=root"));
+  const auto apart = bench_options_of("put --endpoint a:1 --password=b --user=root");
   REQUIRE(apart.has_value());
   CHECK_EQ(apart->user.name, "root");
   CHECK_EQ(apart->user.password, "b");
   for (const char* const half : {"put --endpoint a:1 --user root", "put --endpoint a:1 --password b"}) {
-    const auto options = parse_bench_options(words(half));
+    const auto options = bench_options_of(half);
     REQUIRE_FALSE(options.has_value());
-    CHECK_EQ(options.error().detail, kUserIsNotWhole);
+    CHECK_EQ(options.error().detail, kIncompleteUser);
   }
 }
 
 TEST_CASE("leases have options of their own, and defaults") {
-  const auto options = parse_bench_options(words("lease --endpoint a:1"));
+  const auto options = bench_options_of("lease --endpoint a:1");
   REQUIRE(options.has_value());
   CHECK_EQ(options->load.key_space, 100000);
   CHECK_EQ(options->load.operations, 100000);  // a renewal each
@@ -112,7 +121,7 @@ TEST_CASE("leases have options of their own, and defaults") {
   CHECK_EQ(connection_count(options->load), 10);
   CHECK_EQ(options->load.ttl_seconds, 3600);
   CHECK_FALSE(options->load.with_keys);
-  const auto given = parse_bench_options(words("lease --spawn a --against b --leases 500 --keys --ttl 30 --clients 3 --operations 7 --rate 5"));
+  const auto given = bench_options_of("lease --spawn a --against b --leases 500 --keys --ttl 30 --clients 3 --operations 7 --rate 5");
   REQUIRE(given.has_value());
   CHECK_EQ(given->load.key_space, 500);
   CHECK_EQ(given->load.operations, 7);
@@ -120,7 +129,7 @@ TEST_CASE("leases have options of their own, and defaults") {
   CHECK_EQ(given->load.ttl_seconds, 30);
   CHECK(given->load.with_keys);
   CHECK_EQ(given->pairs, 5);
-  const auto run_out = parse_bench_options(words("lease --spawn a --against b --run-out"));
+  const auto run_out = bench_options_of("lease --spawn a --against b --run-out");
   REQUIRE(run_out.has_value());
   CHECK(run_out->load.with_keys);  // their deletion tells when
   CHECK_EQ(run_out->load.ttl_seconds, 60);
@@ -128,50 +137,54 @@ TEST_CASE("leases have options of their own, and defaults") {
 }
 
 TEST_CASE("what makes no sense is refused in one line that names it") {
-  struct Case { const char* line; const char* says; };
+  struct Case {
+    const char* line;
+    const char* says;
+  };
   constexpr Case cases[] = {
-      {"", "what to send is missing"},
-      {"put", "a server is missing"},
+      {"", "name a load"},
+      {"put", "name a server"},
       {"delete --endpoint a:1", "`delete` is not a load"},
-      {"put range --endpoint a:1", "one load at a time"},
-      {"put --endpoint a", "`a` cannot be the HOST:PORT of --endpoint"},
-      {"put --endpoint a:0", "cannot be the HOST:PORT"},
-      {"put --endpoint a:65536", "cannot be the HOST:PORT"},
-      {"put --endpoint ::1:5", "cannot be the HOST:PORT"},
-      {"put --endpoint a:1 --clients 0", "cannot be the N of --clients"},
-      {"put --endpoint a:1 --clients many", "cannot be the N of --clients"},
-      {"put --endpoint a:1 --clients", "takes a value"},
-      {"put --endpoint a:1 --rate 0", "cannot be the N of --rate"},
-      {"put --endpoint a:1 --seconds nan", "cannot be the S of --seconds"},
-      {"put --endpoint a:1 --seconds 1 --operations 1", "exclude each other"},
-      {"put --endpoint a:1 --connections 2", "would stand idle"},
-      {"put --endpoint a:1 --key-bytes 3", "do not fit into --key-bytes"},
-      {"put --endpoint a:1 --speed 3", "takes no --speed"},
-      {"put --endpoint a:1 --json=yes", "takes no value"},
+      {"put range --endpoint a:1", "unexpected second load `range`"},
+      {"put --endpoint a", "--endpoint takes HOST:PORT, not `a`"},
+      {"put --endpoint a:0", "--endpoint takes HOST:PORT"},
+      {"put --endpoint a:65536", "--endpoint takes HOST:PORT"},
+      {"put --endpoint ::1:5", "--endpoint takes HOST:PORT"},
+      {"put --endpoint a:1 --clients 0", "--clients takes a number from 1 to 100000"},
+      {"put --endpoint a:1 --clients many", "--clients takes a number from 1 to 100000"},
+      {"put --endpoint a:1 --clients", "flag needs an argument: --clients"},
+      {"put --endpoint a:1 --rate 0", "--rate takes a positive number"},
+      {"put --endpoint a:1 --value-bytes 1G", "--value-bytes takes a size from 0 to 1MiB"},
+      {"put --endpoint a:1 --seconds nan", "--seconds takes a positive number"},
+      {"put --endpoint a:1 --seconds 1 --operations 1", "--operations cannot be combined with --seconds"},
+      {"put --endpoint a:1 --connections 2", "--connections must not exceed --clients"},
+      {"put --endpoint a:1 --key-bytes 3", "--key-bytes is too small"},
+      {"put --endpoint a:1 --speed 3", "unknown flag: --speed"},
+      {"put --endpoint a:1 --json=yes", "--json takes true or false"},
       {"put --endpoint a:1 --pid2 3", "second --endpoint"},
-      {"put --spawn x --pid 3", "leave out its pid"},
+      {"put --spawn x --pid 3", "apply only to --endpoint"},
       {"put --spawn x --against y --endpoint a:1", "at most two"},
       {"footprint --endpoint a:1", "--spawn PROGRAM, not --endpoint"},
-      {"put --endpoint a:1 --watchers 5", "--watchers belongs to watch"},
-      {"lease --endpoint a:1 --until-told", "--until-told belongs to watch"},
-      {"put --endpoint a:1 --streams 5", "--streams belongs to watch and lease"},
-      {"watch --endpoint a:1 --ttl 5", "--ttl belongs to lease"},
+      {"put --endpoint a:1 --watchers 5", "--watchers applies only to watch"},
+      {"lease --endpoint a:1 --until-told", "--until-told applies only to watch"},
+      {"put --endpoint a:1 --streams 5", "--streams applies only to watch and lease"},
+      {"watch --endpoint a:1 --ttl 5", "--ttl applies only to lease"},
       {"watch --endpoint a:1 --idle", "--spawn PROGRAM, not --endpoint"},
-      {"watch --spawn a --idle --behind 1", "neither slow nor late"},
-      {"watch --endpoint a:1 --streams 101", "more streams than watchers"},
-      {"watch --endpoint a:1 --connections 11", "more connections than streams"},
-      {"watch --endpoint a:1 --value-bytes 15", "--value-bytes is 16 at least"},
-      {"watch --endpoint a:1 --seconds 1", "--operations, not --seconds"},
-      {"lease --endpoint a:1 --seconds 1", "--operations, not --seconds"},
+      {"watch --spawn a --idle --behind 1", "--idle cannot be combined with --slow-streams or --behind"},
+      {"watch --endpoint a:1 --streams 101", "--streams must not exceed --watchers"},
+      {"watch --endpoint a:1 --connections 11", "--connections must not exceed --streams"},
+      {"watch --endpoint a:1 --value-bytes 15", "--value-bytes must be at least 16"},
+      {"watch --endpoint a:1 --seconds 1", "does not support --seconds"},
+      {"lease --endpoint a:1 --seconds 1", "does not support --seconds"},
       {"lease --endpoint a:1 --idle", "--spawn PROGRAM, not --endpoint"},
-      {"lease --spawn a --idle --run-out", "idle leases do not run out"},
-      {"lease --endpoint a:1 --key-space 5", "as many keys as leases"},
-      {"lease --endpoint a:1 --clients 5 --streams 6", "more streams than clients"},
-      {"lease --endpoint a:1 --run-out --leases 10 --operations 9", "--operations is --leases at least"},
+      {"lease --spawn a --idle --run-out", "--idle cannot be combined with --run-out"},
+      {"lease --endpoint a:1 --key-space 5", "does not support --key-space"},
+      {"lease --endpoint a:1 --clients 5 --streams 6", "--streams must not exceed --clients"},
+      {"lease --endpoint a:1 --run-out --leases 10 --operations 9", "--operations must be at least --leases"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.line);
-    const auto options = parse_bench_options(words(c.line));
+    const auto options = bench_options_of(c.line);
     REQUIRE_FALSE(options.has_value());
     CHECK_MESSAGE(options.error().detail.find(c.says) != std::string::npos, options.error().detail);
     CHECK(options.error().detail.find('\n') == std::string::npos);

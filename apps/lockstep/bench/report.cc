@@ -36,7 +36,7 @@ std::string complaints(const TargetReport& target) {
   struct Count { std::uint64_t count; const char* what; };
   for (const Count& c : {Count{target.answers.found_nothing, "ranges found nothing; write the keys first with --fill"},
                          Count{target.answers.other_branch, "transactions found their key changed"},
-                         Count{target.answers.malformed, "answers could not be read"}}) {
+                         Count{target.answers.malformed, "responses could not be parsed"}}) {
     if (c.count > 0) out += format("%s: %llu of %llu %s\n", target.name.c_str(), wide(c.count), wide(target.operation_count), c.what);
   }
   return out;
@@ -152,7 +152,7 @@ std::string json_of(const BenchOptions& options, const std::vector<Footprint>& f
 std::string text_of(const std::vector<IdleMemory>& targets) {
   std::string out;
   for (const IdleMemory& target : targets) {
-    out += format("%-24s anonymous memory %.1f MB without, %.1f MB with: %.0f bytes per %s\n", target.name.c_str(), target.before_mb,
+    out += format("%-24s anonymous memory %.1f MB before, %.1f MB after: %.0f bytes per %s\n", target.name.c_str(), target.before_mb,
                   target.after_mb, target.bytes_each, target.what.c_str());
   }
   if (targets.size() == 2 && targets[1].bytes_each > 0) out += format("first / second: %.2f\n", targets[0].bytes_each / targets[1].bytes_each);

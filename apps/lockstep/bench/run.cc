@@ -93,7 +93,7 @@ class Run final : private SessionListener, private TimerHandler {
   }
   void on_due() override { start_due(BenchClock::now()); }
   void on_stall() override {
-    if (ended_ != started_) session_.fail(base::Code::unavailable, to_text(plan_.address) + " has answered nothing for 30 seconds");
+    if (ended_ != started_) session_.fail(base::Code::unavailable, to_text(plan_.address) + " has not responded for 30 seconds");
   }
 
   // Whether operation number started_ is never to start.

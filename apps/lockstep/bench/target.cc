@@ -67,9 +67,9 @@ base::Status Target::start() {
     if (answer && answer->error_count() == 0) return {};
     if (world_.is_interrupted()) return base::fail(base::Code::unavailable, "interrupted");
     const std::string why = answer ? answer->errors.begin()->first : answer.error().detail;
-    if (process_ == nullptr) return base::fail(base::Code::unavailable, to_text(address_) + " does not serve: " + why);
-    if (!process_->is_running()) return base::fail(base::Code::unavailable, name + " has ended; its last words:\n" + process_->last_words());
-    if (std::chrono::steady_clock::now() - begin > kStartTimeout) return base::fail(base::Code::unavailable, name + " does not serve: " + why);
+    if (process_ == nullptr) return base::fail(base::Code::unavailable, to_text(address_) + " is not serving requests: " + why);
+    if (!process_->is_running()) return base::fail(base::Code::unavailable, name + " has exited; its last output was:\n" + process_->last_words());
+    if (std::chrono::steady_clock::now() - begin > kStartTimeout) return base::fail(base::Code::unavailable, name + " is not serving requests: " + why);
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
 }

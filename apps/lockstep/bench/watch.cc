@@ -96,7 +96,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
   }
 
   void on_put_answer(PutPlace& place, std::string_view message) {
-    if (!answer_.ParseFromArray(message.data(), static_cast<int>(message.size()))) ++result_.errors["an answer of a put could not be read"];
+    if (!answer_.ParseFromArray(message.data(), static_cast<int>(message.size()))) ++result_.errors["a put response could not be parsed"];
     place.revision = answer_.header().revision();
   }
 
@@ -111,7 +111,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
     place.is_answered = true;
     ++answered_;
     if (status.code != rpc::StatusCode::ok) {
-      if (is_past) return session_.fail(base::Code::unavailable, "the past cannot be written: " + to_text(status));
+      if (is_past) return session_.fail(base::Code::unavailable, "the initial puts for --behind failed: " + to_text(status));
       ++result_.errors[to_text(status)];
     } else {
       ledger_.on_answered(place.number, place.revision);
@@ -129,12 +129,12 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
   void on_watch_message(WatchersStream& stream, std::string_view message) {
     if (session_.is_over()) return;
     session_.note_progress();
-    if (!told_.ParseFromArray(message.data(), static_cast<int>(message.size()))) return session_.fail(base::Code::invalid, "a response of a watch could not be read");
+    if (!told_.ParseFromArray(message.data(), static_cast<int>(message.size()))) return session_.fail(base::Code::invalid, "a watch response could not be parsed");
     if (told_.canceled()) return session_.fail(base::Code::unavailable, "a watcher was cancelled: " + told_.cancel_reason());
     if (told_.created()) ++created_;
     if (told_.events_size() > 0) {
       const auto id = static_cast<std::uint64_t>(told_.watch_id());
-      if (id == 0 || id > stream.watcher_count) return session_.fail(base::Code::invalid, "an event came for a watcher that is not there");
+      if (id == 0 || id > stream.watcher_count) return session_.fail(base::Code::invalid, "the server sent an event for an unknown watcher");
       const std::size_t watcher = stream.first_watcher + id - 1;
       const BenchClock::time_point now = BenchClock::now();
       if (ledger_.kind_of(watcher) == WatcherKind::live) ++result_.messages;
@@ -177,7 +177,7 @@ class WatchRun final : private SessionListener, private io::Timer, private Timer
   void on_stall() override {
     // Events that never come are what the check is for: it says so at the end.
     if (stage_ >= Stage::slowing && started_ == answered_) return finish();
-    session_.fail(base::Code::unavailable, to_text(plan_.address) + " has answered nothing for too long");
+    session_.fail(base::Code::unavailable, to_text(plan_.address) + " stopped responding");
   }
   void on_timer() override {
     if (stage_ == Stage::quiet_before) {

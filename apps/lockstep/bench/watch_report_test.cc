@@ -49,13 +49,13 @@ TEST_CASE("a run with slow or late watchers is shown beside the one without") {
   WatchReport report;
   report.name = "a";
   WatchResult usual = watch_result(0.01);
-  usual.errors["a watcher was not told of every put exactly once"] = 2;
+  usual.errors["a watcher did not receive every put exactly once"] = 2;
   report.add(with, usual);
   const std::string line = line_of(report.name, report.runs.front());
-  CHECK(line.find("without: told p99 ") != std::string::npos);
+  CHECK(line.find("baseline: delivery p99 ") != std::string::npos);
   CHECK(line.find("caught up in 1.500 s") != std::string::npos);
   CHECK_EQ(report.error_count(), 2);  // those of either run
-  CHECK(text_of(std::vector<WatchReport>{report}).find("a: 2 errors: a watcher was not told") != std::string::npos);
+  CHECK(text_of(std::vector<WatchReport>{report}).find("a: 2 errors: a watcher did not receive") != std::string::npos);
 }
 
 TEST_CASE("pairs of watch loads are compared pair by pair") {

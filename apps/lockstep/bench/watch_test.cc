@@ -123,7 +123,7 @@ TEST_CASE("an event that comes twice is an error of the run") {
   const base::Result<WatchResult> result = run_watch(fixture.world, fixture.plan);
   REQUIRE(result.has_value());
   CHECK_EQ(result->errors.size(), 1);
-  CHECK_EQ(result->errors.count("an event came twice or out of order"), 1);
+  CHECK_EQ(result->errors.count("an event arrived twice or out of order"), 1);
 }
 
 TEST_CASE("an event that never comes ends the run, and is an error of it") {
@@ -137,7 +137,7 @@ TEST_CASE("an event that never comes ends the run, and is an error of it") {
     const base::Result<WatchResult> result = run_watch(fixture.world, fixture.plan);
     REQUIRE(result.has_value());
     CHECK_EQ(result->errors.size(), 1);
-    CHECK_EQ(result->errors.at("a watcher was not told of every put exactly once"), 1);
+    CHECK_EQ(result->errors.at("a watcher did not receive every put exactly once"), 1);
     CHECK_EQ(result->puts, until_told ? 20 : 50);  // the twentieth is never told to all
   }
 }

@@ -56,11 +56,11 @@ bool WatchLedger::on_event(std::size_t watcher, std::int64_t revision, std::stri
   WatcherState& state = watchers_[watcher];
   const std::optional<std::uint64_t> number = number_of_put(value);
   if (!number || *number < plan_.first_number || *number - plan_.first_number >= puts_.size() || (is_past(*number) && kind != WatcherKind::late)) {
-    ++errors_["an event is of no put that this watcher should see"];
+    ++errors_["a watcher received an event that matches none of its puts"];
     return false;
   }
   if (revision <= state.revision) {
-    ++errors_["an event came twice or out of order"];
+    ++errors_["an event arrived twice or out of order"];
     return false;
   }
   state.revision = revision;
@@ -88,7 +88,7 @@ bool WatchLedger::is_complete(WatcherKind kind) const {
 
 void WatchLedger::check() {
   for (std::size_t i = 0; i < watchers_.size(); ++i) {
-    if (watchers_[i].told != expected(kind_of(i))) ++errors_["a watcher was not told of every put exactly once"];
+    if (watchers_[i].told != expected(kind_of(i))) ++errors_["a watcher did not receive every put exactly once"];
   }
 }
 

@@ -37,9 +37,9 @@ struct LedgerFixture {
   WatchLedger ledger;
 };
 
-constexpr const char* kMissing = "a watcher was not told of every put exactly once";
-constexpr const char* kTwice = "an event came twice or out of order";
-constexpr const char* kForeign = "an event is of no put that this watcher should see";
+constexpr const char* kMissing = "a watcher did not receive every put exactly once";
+constexpr const char* kTwice = "an event arrived twice or out of order";
+constexpr const char* kForeign = "a watcher received an event that matches none of its puts";
 
 }  // namespace
 

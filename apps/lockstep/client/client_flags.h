@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/lockstep/client/flags.h"
 #include "apps/lockstep/client/login.h"
+#include "apps/runs/flags.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/network.h"
@@ -16,17 +16,22 @@
 
 namespace lockstep {
 
-// Moves the first word in front of the flags before it: `-w json snapshot status` becomes `snapshot -w json status`.
-std::vector<std::string> command_first(std::vector<std::string> arguments);
+inline constexpr runs::Flag kCaFlag{"cacert", "FILE", "CA bundle (PEM) for server certificates; enables TLS (default: the system's CAs)"};
+inline constexpr runs::Flag kCertFlag{"cert", "FILE", "client certificate (PEM); enables TLS and requires --key"};
+inline constexpr runs::Flag kKeyFlag{"key", "FILE", "private key (PEM) of the client certificate"};
+inline constexpr runs::Flag kUserFlag{"user", "NAME[:PASSWORD]", "user to log in as, if authentication is enabled"};
+inline constexpr runs::Flag kPasswordFlag{"password", "PASSWORD", "password of the user, if --user does not include it"};
 
-// A command's `own` flags, and all global flags of etcdctl and etcdutl.
-base::Result<Flags> parse_with_global_flags(const std::vector<std::string>& arguments, std::span<const Flag> own);
+inline constexpr std::string_view kVariablesHelp =
+    "\n\nEnvironment variables such as ETCDCTL_ENDPOINTS and ETCDCTL_CACERT supply etcdctl's flags that are not given.";
 
-// The help for the flags that client_options() reads, except those that each command describes itself.
-std::string client_flags_help();
+// A command's `own` flags, followed by the other global flags of etcdctl and etcdutl, which the command accepts and ignores.
+std::vector<runs::Flag> with_global_flags(std::vector<runs::Flag> own);
+// As with_global_flags(), for a command that calls client_options(): the help also describes the TLS and login flags.
+std::vector<runs::Flag> with_client_flags(std::vector<runs::Flag> own);
 
-// The flag's value; without the flag, that of its variable; without both, `otherwise`.
-std::string flag_or_variable(const Flags& flags, std::string_view name, std::string_view otherwise = {});
+// The value of the flag if it is given, or else of its ETCDCTL_* variable, or else the flag's default.
+std::string flag_or_variable(const runs::Flags& flags, std::string_view name);
 
 struct ClientOptions {
   std::vector<io::Address> endpoints;
@@ -38,8 +43,8 @@ struct ClientOptions {
   std::vector<std::string> warnings;  // for stderr
 };
 
-// `endpoints` is a list with commas. As in etcdctl, any TLS setting turns TLS on for each endpoint that does not begin with http://.
-// `invalid`, in one line.
-base::Result<ClientOptions> client_options(const Flags& flags, std::string_view endpoints);
+// `endpoints` is a comma-separated list. As in etcdctl, any TLS setting turns TLS on for each endpoint that does not begin with http://.
+// Fails with `invalid` and a one-line message.
+base::Result<ClientOptions> client_options(const runs::Flags& flags, std::string_view endpoints);
 
 }  // namespace lockstep

@@ -26,28 +26,15 @@ base::Result<ClientOptions> options_of(const std::string& line, const std::strin
   std::vector<std::string> words = split_line(variables);
   std::vector<char*> pointers(words.size() + 1);
   for (std::size_t i = 0; i < words.size(); ++i) pointers[i] = words[i].data();
-  const base::Result<Flags> flags = parse_with_global_flags(split_line(line), {});
+  const base::Result<runs::Flags> flags = runs::Flags::parse(split_line(line), with_client_flags({{"endpoints", "LIST", "", "default:1"}}));
   if (!flags) return base::fail(flags.error());
   char** const before = std::exchange(environ, pointers.data());
-  base::Result<ClientOptions> options = client_options(*flags, flag_or_variable(*flags, "endpoints", "default:1"));
+  base::Result<ClientOptions> options = client_options(*flags, flag_or_variable(*flags, "endpoints"));
   environ = before;
   return options;
 }
 
 }  // namespace
-
-TEST_CASE("the command word is found behind flags and their values") {
-  const std::pair<std::string, std::string> cases[] = {
-      {"snapshot status f", "snapshot status f"},
-      {"--write-out=table snapshot status", "snapshot --write-out=table status"},
-      {"-w table --debug -wjson snapshot", "snapshot -w table --debug -wjson"},
-      {"--user snapshot doctor", "doctor --user snapshot"},
-      {"--data-dir save --skip-hash-check restore f", "restore --data-dir save --skip-hash-check f"},
-      {"--endpoints", "--endpoints"},
-      {"", ""},
-  };
-  for (const auto& [given, expected] : cases) CHECK(command_first(split_line(given)) == split_line(expected));
-}
 
 TEST_CASE("flags and variables choose the endpoint and whether it has TLS") {
   struct Case {
@@ -84,14 +71,16 @@ TEST_CASE("user and password may each come from a flag or a variable") {
   CHECK(options_of("", "ETCDCTL_PASSWORD=p")->user.name.empty());
 }
 
-TEST_CASE("a bad client setting is named by its source") {
+TEST_CASE("an error names the flag or the variable that has the invalid value") {
   CHECK(options_of("--cacert=").error().detail == "--cacert takes a file, not ``");
   CHECK(options_of("", "ETCDCTL_DIAL_TIMEOUT=3").error().detail == "ETCDCTL_DIAL_TIMEOUT takes a time such as 2s, not `3`");
   CHECK(options_of("", "ETCDCTL_INSECURE_TRANSPORT=no").error().detail == "ETCDCTL_INSECURE_TRANSPORT takes true or false, not `no`");
 }
 
 TEST_CASE("TLS files turn TLS on for the endpoints of a benchmark") {
-  const auto options = parse_bench_options(split_line("put --endpoint a:1 --endpoint http://b:1 --cacert ca"));
+  const auto flags = runs::Flags::parse(split_line("put --endpoint a:1 --endpoint http://b:1 --cacert ca"), bench_flags());
+  REQUIRE(flags.has_value());
+  const auto options = parse_bench_options(*flags);
   REQUIRE(options.has_value());
   CHECK(io::to_url(options->targets.at(0).address) == "https://a:1");
   CHECK(io::to_url(options->targets.at(1).address) == "http://b:1");

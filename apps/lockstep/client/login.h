@@ -1,4 +1,4 @@
-// apps/lockstep/client/login.h: the user as whom the clients of a benchmark or a drive ask, and the token that proves it (behaviour reference §6.4).
+// apps/lockstep/client/login.h: logs the tool's clients in, and holds their auth token (behaviour reference §6.4).
 #pragma once
 
 #include <optional>
@@ -11,32 +11,33 @@
 namespace lockstep {
 
 struct User {
-  std::string name;  // empty: nobody
+  std::string name;  // empty: do not log in
   std::string password;
 };
 
-// `--user NAME:PASSWORD`, or `--user NAME --password PASSWORD`, where a name may have colons. Empty: not given. Nothing: a part is missing.
-inline constexpr std::string_view kUserIsNotWhole =
-    "a user and a password go together: --user NAME:PASSWORD, or --user NAME --password PASSWORD";
+// `--user NAME:PASSWORD`, or `--user NAME --password PASSWORD`, where the name may contain colons. parse_user() returns an empty
+// user if neither is given, and nullopt if only one is.
+inline constexpr std::string_view kIncompleteUser =
+    "a user and a password are both required: use --user NAME:PASSWORD, or --user NAME --password PASSWORD";
 std::optional<User> parse_user(std::string_view user, std::string_view password);
 
-// What all clients of one cluster have in common.
+// The user and the token that all clients of one cluster share.
 class Login {
  public:
   void use(User user) { user_ = std::move(user); }
   const User& user() const { return user_; }
 
   bool has_user() const { return !user_.name.empty(); }
-  // Nobody has asked for a token yet, or the one that there was is good no more.
+  // True before the first login, and after the server has rejected the token.
   bool needs_token() const { return has_user() && !is_known_; }
   void forget_token() { is_known_ = false; }
-  // Empty: authentication is off.
+  // The token is empty if authentication is disabled.
   void take_token(std::string token);
 
-  // How to make a call.
+  // The options for a call, with the token.
   const rpc::CallOptions& options() const { return options_; }
 
-  // Whether a call ended so because its token was too old, and may go well with another one.
+  // Whether a call failed because its token is outdated, so that a retry with a new token may succeed.
   bool is_stale(const rpc::Status& status) const;
 
  private:
@@ -45,14 +46,14 @@ class Login {
   bool is_known_ = false;
 };
 
-// Asks for a token, over whatever channel there is.
+// Requests a token over an existing channel.
 class LoginCall final : private rpc::ClientCall {
  public:
-  // It outlives this.
+  // The login must outlive this object.
   explicit LoginCall(Login& login) : login_(login) {}
   bool is_open() const { return handle.is_open(); }
-  // Completes when the login has its token, or nobody needs one. invalid: the server knows no such user, or another password. Requires: it is
-  // not open. With the channel it ends without a word.
+  // Completes when the login has a token or needs none. Fails with `invalid` for an unknown user or a wrong password. Requires: no request
+  // is in progress. If the channel closes, the request ends without completing.
   void start(rpc::Channel& channel, base::Instant deadline, io::Completion& done);
 
  private:

@@ -12,7 +12,7 @@ using namespace lockstep;
 
 namespace {
 
-// A server in the same loop that wants a token, and takes each for so many calls.
+// A server in the same loop that requires a token, and accepts each token for a limited number of calls.
 struct GuardedServer final {
   struct Authenticate final : rpc::UnaryHandler {
     explicit Authenticate(GuardedServer& its_server) : server(its_server) {}
@@ -87,7 +87,7 @@ TEST_CASE("a user and a password are given together, or one by one") {
   CHECK_FALSE(parse_user(":b", "").has_value());
 }
 
-TEST_CASE("clients log in before they begin, and again when their token is good no more") {
+TEST_CASE("clients log in before they begin, and again when their token has expired") {
   GuardedServer server;
   server.world.login().use({"root", "a:b"});
   const base::Result<RunResult> first = server.run();
@@ -104,7 +104,7 @@ TEST_CASE("clients log in before they begin, and again when their token is good 
   CHECK_GE(server.logins, 5);
 }
 
-TEST_CASE("a token that is never taken is an error in the end") {
+TEST_CASE("a token that is always rejected ends in an error") {
   GuardedServer server;
   server.world.login().use({"root", "a:b"});
   server.calls_for_each_token = 0;
@@ -114,7 +114,7 @@ TEST_CASE("a token that is never taken is an error in the end") {
   CHECK_EQ(run->errors.begin()->first, "UNAUTHENTICATED: etcdserver: invalid auth token");
 }
 
-TEST_CASE("where authentication is off clients go on without a token") {
+TEST_CASE("clients continue without a token if authentication is disabled") {
   GuardedServer server;
   server.is_off = true;
   server.world.login().use({"root", "whatever"});
@@ -123,7 +123,7 @@ TEST_CASE("where authentication is off clients go on without a token") {
   CHECK_EQ(run->error_count(), 0);
 }
 
-TEST_CASE("who is not known begins nothing") {
+TEST_CASE("an unknown user sends no operations") {
   GuardedServer server;
   server.world.login().use({"root", "wrong"});
   const base::Result<RunResult> run = server.run();

@@ -54,7 +54,7 @@ base::Result<std::uint16_t> free_port() {
     if (probe.is_open() && ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return port;
     error = errno;
   }
-  return failed("no free port on the loopback", error);
+  return failed("no free port on the loopback interface", error);
 }
 
 // In the child, between fork and exec: nothing here allocates.
@@ -94,7 +94,7 @@ ServerProcess::~ServerProcess() {
 
 base::Status ServerProcess::start() {
   if (::access(program_.c_str(), X_OK) != 0) {
-    return base::fail(base::Code::not_found, program_ + ": " + std::strerror(errno) + "; name the server's program with its path");
+    return base::fail(base::Code::not_found, program_ + ": " + std::strerror(errno) + "; give the path of the server's binary");
   }
   if (directory_.empty()) {
     std::string pattern = (fs::temp_directory_path() / "lockstep-bench-XXXXXX").string();

@@ -1,4 +1,4 @@
-// apps/lockstep/client/shell_word.h: a text as one word for a shell, whatever is in it.
+// apps/lockstep/client/shell_word.h: quotes any text as one shell word.
 #pragma once
 
 #include <string>

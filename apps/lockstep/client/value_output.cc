@@ -75,7 +75,7 @@ std::string as_size(std::uint64_t bytes) {
     ++unit;
   }
   if (unit == 0) return std::to_string(bytes) + std::string(kUnits[0]);
-  // Rounded to tenths, and then, from ten on, a half to the even side: so Go prints it.
+  // As in Go: round to tenths first, and from 10 upwards round again, half to even.
   const std::uint64_t tenths = bytes / (one / 10) + (bytes % (one / 10) >= one / 20 ? 1 : 0);
   const std::uint64_t whole = tenths / 10;
   const std::uint64_t rest = tenths % 10;

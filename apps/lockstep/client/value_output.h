@@ -1,4 +1,4 @@
-// apps/lockstep/client/value_output.h: a few values in the forms of etcd's `-w` (backup reference §6.1).
+// apps/lockstep/client/value_output.h: prints values in the formats of etcdctl's `--write-out` (backup reference §6.1).
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 namespace lockstep {
 
 struct NamedValue {
-  std::string_view json;  // its names
+  std::string_view json;  // the name in each format
   std::string_view field;
   std::string_view column;
   std::string exact;     // for programs: json and fields
@@ -17,12 +17,12 @@ struct NamedValue {
   bool is_text = false;  // between quotes in json
 };
 
-// With the end of the last line. nullopt: there is no such form. Known are simple, json, fields and table.
+// The text ends with a newline. Returns nullopt unless `form` is simple, json, fields or table.
 std::optional<std::string> write_values(std::string_view form, const std::vector<NamedValue>& values);
-// Why not, in etcd's words.
+// etcd's error message for an unknown format.
 std::string unknown_form(std::string_view form);
 
-// `25 kB`: thousands, and one digit behind the point below ten of them.
+// `25 kB`, `2.5 kB`: powers of 1000, with one decimal below 10.
 std::string as_size(std::uint64_t bytes);
 
 }  // namespace lockstep

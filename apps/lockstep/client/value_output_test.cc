@@ -6,7 +6,7 @@
 #include <string_view>
 
 TEST_SUITE("value output") {
-  // Which is how Go's library go-humanize does it: tenths first.
+  // They use go-humanize, which rounds to tenths first.
   TEST_CASE("sizes are rounded as etcd's tools round them") {
     struct Case {
       std::uint64_t bytes;
@@ -21,7 +21,7 @@ TEST_SUITE("value output") {
     }
   }
 
-  TEST_CASE("a table has room for the longer of title and value") {
+  TEST_CASE("a column is as wide as the longer of its title and its value") {
     const std::string table = *lockstep::write_values("table", {{"", "", "HASH", "", "3842061107"}, {"", "", "REVISION", "", "5"}});
     CHECK(table ==
           "┌────────────┬──────────┐\n"

@@ -1,4 +1,4 @@
-// lockstep doctor: what is wrong with a cluster, and what to do about it.
+// lockstep doctor: diagnoses a cluster and suggests fixes.
 #include <unistd.h>
 
 #include <cstdio>
@@ -22,53 +22,35 @@ constexpr int kHealthy = 0;
 constexpr int kWrong = 1;
 constexpr int kBadUsage = 2;
 
-constexpr Flag kDoctorFlags[] = {
-    {"endpoints", "HOST:PORT,...", "any of the members; the others are found. https:// before it for TLS, unix:///PATH for a socket"},
-    {"dial-timeout", "TIME", "for the first word of a member; 2s"},
-    {"command-timeout", "TIME", "for its answers; 5s"},
-    {"json", "", "for programs"},
-    {"bundle", "FILE.tar.gz", "also save what a second person needs: no keys, values or passwords are in it"},
-};
-
-std::string doctor_usage() {
-  return "lockstep doctor ENDPOINTS [FLAGS]   what is wrong with a cluster, the worst first, and what to do about it\n\n"
-         "  lockstep doctor 127.0.0.1:2379\n\n"
-         "Asks any etcd v3 servers, and changes nothing.\n\n" +
-         help_of(kDoctorFlags) + client_flags_help() +
-         "\nExit codes: 0 nothing is wrong, or there is only advice; 1 something is wrong, or could not be found out; 2 a wrong command line.\n";
-}
-
 struct DoctorOptions {
-  GatherOptions question;
+  GatherOptions gather;
   std::string tool = "etcdctl";
   std::string bundle;
   bool is_json = false;
 };
 
-tl::unexpected<base::Error> bad_doctor(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
-
-base::Result<DoctorOptions> doctor_options(const Flags& flags) {
+base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
   std::string endpoints;
   for (const std::string& list : flags.words()) endpoints += list + ",";
   endpoints += endpoints.empty() ? flag_or_variable(flags, "endpoints") : flags.text("endpoints");
   const base::Result<ClientOptions> client = client_options(flags, endpoints);
   if (!client) return base::fail(client.error());
-  if (client->endpoints.empty()) return bad_doctor("name a member: lockstep doctor HOST:PORT");
-  if (flags.has("auth-jwt-token")) return bad_doctor("doctor does not take --auth-jwt-token; log in with --user");
+  if (client->endpoints.empty()) return runs::usage_error("name a member: lockstep doctor HOST:PORT");
+  if (flags.has("auth-jwt-token")) return runs::usage_error("doctor does not take --auth-jwt-token; log in with --user");
   for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
   const Timeouts usual;
   DoctorOptions out;
-  out.question = {client->endpoints,
-                  client->tls,
-                  client->user,
-                  {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)}};
-  // Flags only: etcdctl reads the variables itself, and refuses a flag beside its variable.
+  out.gather = {client->endpoints,
+                client->tls,
+                client->user,
+                {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)}};
+  // The suggested etcdctl commands repeat only flags: etcdctl reads the variables itself, and rejects a flag whose variable is set.
   for (const std::string_view name : {"cacert", "cert", "key"}) {
     if (flags.has(name)) out.tool.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
   }
   if (flags.has("user") && !client->user.name.empty()) out.tool += " --user=" + shell_word(client->user.name);
   out.bundle = flags.text("bundle");
-  if (flags.has("bundle") && !out.bundle.ends_with(".tar.gz")) return bad_doctor("--bundle takes a name that ends with .tar.gz");
+  if (flags.has("bundle") && !out.bundle.ends_with(".tar.gz")) return runs::usage_error("--bundle takes a name that ends with .tar.gz");
   out.is_json = flags.has("json") || flags.text("write-out") == "json";
   return out;
 }
@@ -85,7 +67,7 @@ int examine(const DoctorOptions& options) {
     if (!created) return refuse_doctor(created.error().code == base::Code::invalid ? kBadUsage : kWrong, created.error().detail);
     bundle.emplace(std::move(*created));
   }
-  base::Result<ClusterFacts> facts = gather(options.question);
+  base::Result<ClusterFacts> facts = gather(options.gather);
   if (!facts) {
     const bool is_bad_file = facts.error().code == base::Code::invalid || facts.error().code == base::Code::not_found;
     return refuse_doctor(is_bad_file ? kBadUsage : kWrong, facts.error().detail);
@@ -105,16 +87,27 @@ int examine(const DoctorOptions& options) {
 
 }  // namespace
 
-int run_doctor(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = parse_with_global_flags(arguments, kDoctorFlags);
-  if (!flags) return refuse_doctor(kBadUsage, flags.error().detail);
-  if (flags->has("help")) {
-    std::printf("%s", doctor_usage().c_str());
-    return kHealthy;
-  }
-  const base::Result<DoctorOptions> options = doctor_options(*flags);
-  if (!options) return refuse_doctor(kBadUsage, options.error().detail);
-  return examine(*options);
+runs::Command doctor_command() {
+  return {.name = "doctor",
+          .arguments = "ENDPOINT...",
+          .summary = "diagnose a cluster and suggest fixes",
+          .description =
+              "Examines a lockstepd or etcd cluster without changing it, and lists its problems, the most severe first, each with a "
+              "suggested fix. Name any member as HOST:PORT, https://HOST:PORT or unix:///PATH; the command finds the other members." +
+              std::string(kVariablesHelp),
+          .flags = with_client_flags({
+              {"endpoints", "HOST:PORT,...", "members to contact, in addition to the ENDPOINT arguments"},
+              {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
+              {"command-timeout", "TIME", "timeout for a member's responses", "5s"},
+              {"bundle", "FILE.tar.gz", "also save a support bundle, which contains no keys, values or passwords"},
+              runs::kJsonFlag,
+              {"write-out", "FORMAT", "`-w json` is the same as --json; other formats are ignored", "", 'w'},
+              {"auth-jwt-token", "TOKEN", "not supported; log in with --user"},
+          }),
+          .example = "doctor 127.0.0.1:2379",
+          .exit_codes =
+              "0 no problem was found, or only advice; 1 a problem was found, or the diagnosis is incomplete; 2 invalid command line.",
+          .run = [](const runs::Flags& flags) { return doctor_options(flags).map(examine); }};
 }
 
 }  // namespace lockstep

@@ -63,7 +63,7 @@ double run_clients(BenchWorld& world, const DriveOptions& options, DriveRecorder
 }
 
 tl::unexpected<base::Error> not_whole(const DriveOptions& options, const base::Error& why) {
-  return base::fail(why.code, "the log cannot be read, so " + options.output + " is not whole: " + why.detail);
+  return base::fail(why.code, "the store's revision history cannot be read, so " + options.output + " is incomplete: " + why.detail);
 }
 
 base::Result<DriveResult> drive(const DriveOptions& options) {
@@ -82,7 +82,7 @@ base::Result<DriveResult> drive(const DriveOptions& options) {
   world.forget_interrupt();
   const base::Result<std::vector<std::string>> silent = read_everywhere(world, options, recorder);
   if (!silent) return not_whole(options, silent.error());
-  for (const std::string& endpoint : *silent) result.notes.push_back(endpoint + " did not answer any more when the clients were done");
+  for (const std::string& endpoint : *silent) result.notes.push_back(endpoint + " did not respond after the clients had finished");
   const Clock::time_point begin = Clock::now();
   if (base::Status read = read_log(world, options.endpoints, options.settle_timeout, history); !read) {
     return not_whole(options, read.error());

@@ -27,10 +27,10 @@ class ReadBase final : public RangeReads {
     range.set_limit(kBaseKeysMax);
   }
   base::Status take(std::size_t, const etcdserverpb::RangeResponse& range) override {
-    if (range.more()) return base::fail(base::Code::invalid, "the store holds more than " + std::to_string(kBaseKeysMax) + " keys; a drive needs one that is its own");
+    if (range.more()) return base::fail(base::Code::invalid, "the store holds more than " + std::to_string(kBaseKeysMax) + " keys; run `lockstep drive` against a cluster that serves nothing else");
     history_.first_revision = range.header().revision();
     for (const mvccpb::KeyValue& kv : range.kvs()) {
-      if (kv.lease() != 0) return base::fail(base::Code::invalid, "the store holds keys with leases; a drive needs one that is its own");
+      if (kv.lease() != 0) return base::fail(base::Code::invalid, "the store holds keys with leases; run `lockstep drive` against a cluster that serves nothing else");
       history_.base.push_back(history_.arena.add(kv.SerializeAsString()));
     }
     return {};

@@ -72,7 +72,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
       bench_.real().run_turn(base::Duration(-1));
       if (bench_.is_interrupted()) failure_ = base::Error{base::Code::unavailable, "interrupted"};
       if (!failure_ && world_.clock.now() - last_answer_ > patience_) {
-        failure_ = base::Error{base::Code::unavailable, "nobody answers: " + (last_error_.empty() ? "no connection" : last_error_)};
+        failure_ = base::Error{base::Code::unavailable, "no endpoint responds: " + (last_error_.empty() ? "no connection" : last_error_)};
       }
     }
     if (failure_) return base::fail(*failure_);
@@ -82,7 +82,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
   void on_message(const Call& call, std::string_view message) {
     if (failure_) return;
     if (!answer_.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-      failure_ = base::Error{base::Code::invalid, "an answer that cannot be read"};
+      failure_ = base::Error{base::Code::invalid, "a response cannot be parsed"};
     } else if (const base::Status taken = reads_.take(call.place, answer_); !taken) {
       failure_ = taken.error();
     }

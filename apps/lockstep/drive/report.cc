@@ -27,21 +27,21 @@ std::string terms_text(const DriveRecorder& recorder) {
 }  // namespace
 
 std::string text_of(const DriveOptions& options, const DriveRecorder& recorder, const DriveResult& result) {
-  std::string out = format("%u clients asked for %.1f s: %llu operations acknowledged, %.0f per second\n", options.clients, result.seconds,
+  std::string out = format("%u clients ran for %.1f s: %llu operations acknowledged, %.0f per second\n", options.clients, result.seconds,
                            wide(acknowledged(recorder)), static_cast<double>(acknowledged(recorder)) / result.seconds);
   for (const auto& kind : recorder.kinds()) {
-    out += format("  %-20s %9llu acknowledged %9llu refused %9llu with an open outcome\n", kind.first.c_str(), wide(kind.second.acknowledged),
+    out += format("  %-20s %9llu acknowledged %9llu refused %9llu with an unknown outcome\n", kind.first.c_str(), wide(kind.second.acknowledged),
                   wide(kind.second.refused), wide(kind.second.unknown));
   }
   for (const auto& error : recorder.errors()) out += format("  %9llu times %s\n", wide(error.second), error.first.c_str());
   const std::vector<AvailabilityGap> gaps = recorder.availability().longest(kGapsShown);
-  out += format("%llu gaps of more than %.1f s in which nobody was acknowledged", wide(recorder.availability().gap_count()),
+  out += format("%llu gaps of more than %.1f s without an acknowledged operation", wide(recorder.availability().gap_count()),
                 static_cast<double>(Availability::kGapNs) / 1e9);
   if (!gaps.empty()) out += format(", the longest %.3f s:", gaps[0].seconds);
   for (const AvailabilityGap& gap : gaps) out += format(" %.3f s at %.3f s%s", gap.seconds, gap.start_seconds, &gap == &gaps.back() ? "" : ",");
-  out += "\nterms of raft seen: " + terms_text(recorder) + "\n";
+  out += "\nRaft terms seen: " + terms_text(recorder) + "\n";
   for (const std::string& note : result.notes) out += note + "\n";
-  out += format("log read in %.3f s\n", result.log_seconds);
+  out += format("the store's revision history was read in %.3f s\n", result.log_seconds);
   return out + text_of(result.check);
 }
 

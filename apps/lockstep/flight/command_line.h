@@ -1,33 +1,31 @@
-// apps/lockstep/flight/command_line.h: what the commands on recordings share.
+// apps/lockstep/flight/command_line.h: argument handling that the commands for flight recordings share.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "apps/flight/recording.h"
-#include "apps/lockstep/client/flags.h"
 #include "apps/lockstep/flight/incident_log.h"
+#include "apps/runs/arguments.h"
 
 namespace lockstep {
 
-// Reads the flags and answers --help. An error of `perform` is printed, and the exit code is 2 then.
-int run_with_flags(std::span<const std::string> arguments, std::span<const Flag> known, std::string_view usage,
-                   const std::function<base::Result<int>(const Flags&)>& perform);
+// Whether the arguments of `replay` or `report` name a recording, rather than a trace or a data directory.
+bool is_about_recording(std::span<const std::string> arguments);
 
-// Those that the words name, at least one. A data directory stands for its current recording.
-base::Result<std::vector<flight::Recording>> recordings_named(const Flags& flags);
-base::Result<flight::Recording> recording_named(const Flags& flags);
-// Replayed, up to --until, and with their clocks aligned.
-base::Result<std::vector<IncidentLog>> incident_named(const Flags& flags);
-// Where the recordings of this data directory are, or else the path itself.
-std::string shelf_at(const std::string& path);
+// Opens the recordings that the positional arguments name; fails if there is none. A data directory means its current recording.
+base::Result<std::vector<flight::Recording>> recordings_named(const runs::Flags& flags);
+base::Result<flight::Recording> recording_named(const runs::Flags& flags);
+// Replays the named recordings up to --until, and aligns their clocks.
+base::Result<std::vector<IncidentLog>> incident_named(const runs::Flags& flags);
+// The directory that holds the recordings if `path` is a data directory, or else `path` itself.
+std::string recording_directory_at(const std::string& path);
 
-// From 1 on; 0 if the flag is not given.
-base::Result<std::uint64_t> positive_flag(const Flags& flags, std::string_view name);
-base::Result<std::string> output_flag(const Flags& flags);
+// The flag's value, which must be at least 1. Returns 0 if the flag is not given and has no default.
+base::Result<std::uint64_t> positive_flag(const runs::Flags& flags, std::string_view name);
+base::Result<std::string> output_flag(const runs::Flags& flags);
 
 }  // namespace lockstep

@@ -1,19 +1,16 @@
-// apps/lockstep/flight/commands.h: the commands on flight recordings. Each gets what stands behind its name, and returns the exit code.
+// apps/lockstep/flight/commands.h: the table entries of the commands that read flight recordings.
 #pragma once
 
-#include <span>
-#include <string>
-
+#include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
 
 namespace lockstep {
 
-// Of `replay` and `report`, which also take traces and data directories.
-bool is_about_recording(std::span<const std::string> arguments);
-
-int replay_recording(std::span<const std::string> arguments);
-int report_recordings(std::span<const std::string> arguments);
-int run_flight(std::span<const std::string> arguments);
-int run_stage(const runs::Program& program, std::span<const std::string> arguments);
+runs::Command flight_list_command();
+runs::Command flight_save_command();
+runs::Command flight_export_command();
+runs::Command replay_recording_command();
+runs::Command report_recording_command();
+runs::Command stage_command(const runs::Program& program);  // `program` must outlive the entry
 
 }  // namespace lockstep

@@ -13,30 +13,17 @@
 namespace lockstep {
 namespace {
 
-constexpr std::string_view kFlightUsage =
-    "lockstep flight list DATA-DIR [--json]                    the recordings of a member, and how each ended\n"
-    "lockstep flight save RECORDING -o DIR                     a copy that outlives the next start; the member may be running\n"
-    "lockstep flight export RECORDING -o DIR [--keep-values]   a copy to pass on: fillers stand for values, tokens and password hashes\n"
-    "lockstep replay RECORDING [--until TURN] [--log] [--find TEXT] [--gdb TURN] [--trap TURN] [--json]\n"
-    "lockstep report RECORDING... -o PAGE.html [--until TURN]\n"
-    "lockstep stage RECORDING... -o TRACE [--until TURN] [--seeds N]\n\n"
-    "lockstepd records with --flight-recorder-bytes. For save and export a data directory stands for its current recording.\n"
-    "Exit codes: 0 done; 1 the export replays otherwise than the recording, and is not kept; 2 anything else is wrong.\n";
-constexpr Flag kListFlags[] = {{"json", "", "for programs"}};
-constexpr Flag kExportFlags[] = {
-    {"output", "DIR", "where the copy goes; a new directory", 'o'},
-    {"keep-values", "", "blank only tokens and password hashes"},
-};
+constexpr runs::Flag kCopyFlag{"output", "DIR", "directory to create for the copy", "", 'o'};
 
-base::Result<int> list_with(const Flags& flags) {
+base::Result<int> list_with(const runs::Flags& flags) {
   if (flags.words().size() != 1) return base::fail(base::Code::invalid, "name one data directory, or one --flight-recorder-dir");
-  const std::string shelf = shelf_at(flags.words()[0]);
-  if (::access(shelf.c_str(), R_OK) != 0) return flight::system_failure(shelf);
+  const std::string directory = recording_directory_at(flags.words()[0]);
+  if (::access(directory.c_str(), R_OK) != 0) return flight::system_failure(directory);
   const base::Result<std::vector<flight::Recording>> all =
-      flight::is_recording(shelf) ? recordings_named(flags) : flight::recordings_on(shelf);
+      flight::is_recording(directory) ? recordings_named(flags) : flight::recordings_on(directory);
   if (!all) return base::fail(all.error());
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
-  std::string text = all->empty() ? shelf + " has no recording; a member records with --flight-recorder-bytes\n" : "";
+  std::string text = all->empty() ? directory + " has no recording; start the member with --flight-recorder-bytes to record\n" : "";
   for (const flight::Recording& one : *all) {
     const std::string began = io::real::timestamp_text(one.head.began);
     rows.push_back({{"recording", one.path},
@@ -47,25 +34,25 @@ base::Result<int> list_with(const Flags& flags) {
                     {"has_fillers", one.head.has_placeholders},
                     {"end", to_text(one.end.kind)},
                     {"message", to_words(one.end)}});
-    text += one.path + "\n  member " + one.head.member + " from " + began + " on: " + as_size(one.tape_bytes) + " of tape, " +
-            as_size(one.files_bytes()) + " of files" + (one.head.has_placeholders ? ", fillers for values" : "") + "\n  " +
-            to_words(one.end) + "\n";
+    text += one.path + "\n  member " + one.head.member + ", started " + began + ": " + as_size(one.tape_bytes) + " of recorded input, " +
+            as_size(one.files_bytes()) + " of files" + (one.head.has_placeholders ? ", values redacted" : "") + "\n  " + to_words(one.end) +
+            "\n";
   }
   if (flags.has("json")) text = rows.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   std::fputs(text.c_str(), stdout);
   return 0;
 }
 
-base::Result<int> save_with(const Flags& flags) {
+base::Result<int> save_with(const runs::Flags& flags) {
   const base::Result<flight::Recording> recording = recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (const base::Status saved = save_recording(*recording, *to); !saved) return base::fail(saved.error());
-  std::printf("%s: saved. It holds all that the data directory does; `lockstep flight export` makes a copy to pass on\n", to->c_str());
+  std::printf("%s: saved. The copy is as sensitive as the data directory; use `lockstep flight export` to share it\n", to->c_str());
   return 0;
 }
 
-base::Result<int> export_with(const Flags& flags) {
+base::Result<int> export_with(const runs::Flags& flags) {
   using etcd::redaction::Scope;
   const base::Result<flight::Recording> recording = recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
@@ -73,26 +60,55 @@ base::Result<int> export_with(const Flags& flags) {
   const bool keeps_values = flags.has("keep-values");
   const base::Result<Exported> exported = export_recording(*recording, *to, keeps_values ? Scope::secrets : Scope::secrets_and_values);
   if (!exported) return base::fail(exported.error());
-  std::printf("with fillers: %s\n", exported->replay.c_str());
+  std::printf("replay of the redacted copy: %s\n", exported->replay.c_str());
   if (!exported->is_kept) {
-    std::printf("nothing was exported%s\n", keeps_values ? "" : ": the recorded way depends on a value; try --keep-values");
+    std::printf("nothing was exported%s\n", keeps_values ? "" : ": the recorded execution depends on a value; try --keep-values");
     return 1;
   }
-  std::printf("%s: exported. It still holds keys, %s, names of users, addresses and flags\n", to->c_str(),
+  std::printf("%s: exported. It still contains keys, %s, user names, addresses and flags\n", to->c_str(),
               keeps_values ? "values" : "lengths of values");
   return 0;
 }
 
 }  // namespace
 
-int run_flight(std::span<const std::string> arguments) {
-  const std::string what = arguments.empty() ? "" : arguments.front();
-  if (what == "list") return run_with_flags(arguments.subspan(1), kListFlags, kFlightUsage, list_with);
-  if (what == "save") return run_with_flags(arguments.subspan(1), std::span(kExportFlags).first(1), kFlightUsage, save_with);
-  if (what == "export") return run_with_flags(arguments.subspan(1), kExportFlags, kFlightUsage, export_with);
-  return run_with_flags(arguments, {}, kFlightUsage, [](const Flags& /*flags*/) -> base::Result<int> {
-    return base::fail(base::Code::invalid, "`lockstep flight` takes list, save or export (see --help)");
-  });
+runs::Command flight_list_command() {
+  return {.name = "flight list",
+          .arguments = "DATA-DIR",
+          .summary = "list a member's flight recordings",
+          .description =
+              "Lists the recordings in a data directory or in a --flight-recorder-dir, and shows how each one ended. lockstepd "
+              "records if it is started with --flight-recorder-bytes.",
+          .flags = {runs::kJsonFlag},
+          .example = "flight list /var/lib/lockstep",
+          .exit_codes = "0 success; 2 invalid command line or directory.",
+          .run = list_with};
+}
+
+runs::Command flight_save_command() {
+  return {.name = "flight save",
+          .arguments = "RECORDING -o DIR",
+          .summary = "copy a recording before the member replaces it",
+          .description =
+              "Copies a recording, so that it survives the member's next start. The member may be running. Name a data directory "
+              "to copy its current recording. The copy is as sensitive as the data directory.",
+          .flags = {kCopyFlag},
+          .example = "flight save /var/lib/lockstep -o incident",
+          .exit_codes = "0 success; 2 invalid command line, or the copy failed.",
+          .run = save_with};
+}
+
+runs::Command flight_export_command() {
+  return {.name = "flight export",
+          .arguments = "RECORDING -o DIR",
+          .summary = "copy a recording with values and secrets redacted",
+          .description =
+              "Copies a recording for sharing, with placeholders instead of values, tokens and password hashes. Keys, user names, "
+              "addresses and flags remain. Name a data directory to export its current recording.",
+          .flags = {kCopyFlag, {"keep-values", "", "keep the values, and redact only tokens and password hashes"}},
+          .example = "flight export incident -o incident-redacted",
+          .exit_codes = "0 success; 1 the redacted copy replays differently from the recording, and was deleted; 2 any other error.",
+          .run = export_with};
 }
 
 }  // namespace lockstep

@@ -1,7 +1,6 @@
 // lockstep replay RECORDING
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -16,24 +15,11 @@
 namespace lockstep {
 namespace {
 
-constexpr std::string_view kReplayUsage =
-    "lockstep replay RECORDING [FLAGS]   runs the server's code over a flight recording, turn by turn\n\n"
-    "It needs the build that recorded, and room in TMPDIR for the member's files. The recording is only read.\n"
-    "Exit codes: 0 it came to the recorded end, be that a crash; 1 it did not; 2 a wrong command line, or no recording.\n";
-constexpr Flag kRecordingFlags[] = {
-    {"until", "TURN", "stop behind this turn"},
-    {"log", "", "print what the member logs, each line with its turn"},
-    {"find", "TEXT", "print the turns of requests, answers, entries and log lines that hold this text, such as 'put /a'"},
-    {"gdb", "TURN", "run in gdb, and stop where this turn begins; `end`: stop only at the crash"},
-    {"trap", "TURN", "the same for a debugger that you start yourself: one process, which raises SIGTRAP there"},
-    {"json", "", "for programs"},
-};
-
-base::Result<int> debug(const Flags& flags, const flight::Recording& recording, const PlayOptions& options) {
+base::Result<int> debug(const runs::Flags& flags, const flight::Recording& recording, const PlayOptions& options) {
   const std::string_view flag = flags.has("gdb") ? "gdb" : "trap";
   const std::string where = flags.text(flag);
   const base::Result<std::uint64_t> turn = where == "end" ? base::Result<std::uint64_t>(0U) : positive_flag(flags, flag);
-  if (!turn) return base::fail(base::Code::invalid, turn.error().detail + ", or `end`");
+  if (!turn) return base::fail(base::Code::invalid, "--" + std::string(flag) + " takes a turn number or `end`, not `" + where + "`");
   if (flag == "trap") return base::fail(play_here(recording, options, *turn));
   std::error_code error;
   const std::string self = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -42,13 +28,13 @@ base::Result<int> debug(const Flags& flags, const flight::Recording& recording, 
   return flight::system_failure("install gdb, or use --trap in another debugger: gdb");
 }
 
-// A second replay tells the two causes of a difference apart.
+// A second replay distinguishes nondeterministic code from a recording that does not fit the code.
 std::string cause_of_difference(const flight::Recording& recording, const Played& first) {
   if (recording.head.build != LOCKSTEP_BUILD) return "It was recorded by " + recording.head.build + ", and this is " LOCKSTEP_BUILD ".";
   const base::Result<Played> second = play(recording, {});
   if (!second || second->words != first.words)
-    return "A second replay ends otherwise: the server's code has an input that is not on the tape.";
-  return "A second replay ends alike: this is another build than the one that recorded, the files have changed, or the recorder missed an input.";
+    return "A second replay ends differently, so the server's code reads an input that was not recorded.";
+  return "A second replay ends the same way, so a different build made the recording, its files have changed, or the recorder missed an input.";
 }
 
 void print_json(const flight::Recording& recording, const Played& played) {
@@ -74,13 +60,13 @@ void print_played(const flight::Recording& recording, const PlayOptions& options
   if (played.end == Played::End::differs) std::puts(cause_of_difference(recording, played).c_str());
 }
 
-base::Result<int> replay_with(const Flags& flags) {
+base::Result<int> replay_with(const runs::Flags& flags) {
   const base::Result<flight::Recording> recording = recording_named(flags);
   if (!recording) return base::fail(recording.error());
   const base::Result<std::uint64_t> until = positive_flag(flags, "until");
   if (!until) return base::fail(until.error());
   if (flags.has("json") && (flags.has("log") || flags.has("find")))
-    return base::fail(base::Code::invalid, "--log and --find print words: they take no --json");
+    return base::fail(base::Code::invalid, "--log and --find cannot be combined with --json");
   Finder finder(flags.text("find"));
   const PlayOptions options{*until, flags.has("log"), flags.has("find") ? &finder : nullptr};
   if (flags.has("gdb") || flags.has("trap")) return debug(flags, *recording, options);
@@ -93,14 +79,24 @@ base::Result<int> replay_with(const Flags& flags) {
 
 }  // namespace
 
-bool is_about_recording(std::span<const std::string> arguments) {
-  return std::ranges::any_of(arguments, [](const std::string& word) {
-    return flight::is_recording(word) || word.starts_with("--find") || word.starts_with("--gdb") || word.starts_with("--trap");
-  });
-}
-
-int replay_recording(std::span<const std::string> arguments) {
-  return run_with_flags(arguments, kRecordingFlags, kReplayUsage, replay_with);
+runs::Command replay_recording_command() {
+  return {
+      .name = "replay",
+      .arguments = "RECORDING",
+      .summary = "run the server's code again on a flight recording",
+      .description =
+          "Feeds the recorded input to the server's code, one turn (one step of the event loop) at a time. It needs the build "
+          "that made the recording, and disk space in TMPDIR for the member's files. The recording is only read.",
+      .flags = {{"until", "TURN", "stop after this turn, and print the member's state"},
+                {"log", "", "print the member's log lines, each with its turn"},
+                {"find", "TEXT", "print the turns whose requests, responses, entries or log lines contain this text, such as 'put /a'"},
+                {"gdb", "TURN", "run in gdb, and stop at the start of this turn; with `end`, stop only at the crash"},
+                {"trap", "TURN", "run in one process and raise SIGTRAP at the start of this turn, for a debugger that you start yourself"},
+                runs::kJsonFlag},
+      .example = "replay incident --find 'put /a'",
+      .exit_codes = "0 the replay matches the recording, even if that ends in a crash; 1 it does not; 2 invalid command line or recording.",
+      .run = replay_with,
+      .accepts = is_about_recording};
 }
 
 }  // namespace lockstep

@@ -11,16 +11,7 @@
 namespace lockstep {
 namespace {
 
-constexpr std::string_view kReportUsage =
-    "lockstep report RECORDING... -o PAGE.html   the recordings of one cluster's members as one page to look at\n\n"
-    "The page ends where the first recording does.\n"
-    "Exit codes: 0 all were replayed as recorded; 1 one was not, and the page shows it as far as it came; 2 anything else is wrong.\n";
-constexpr Flag kReportFlags[] = {
-    {"output", "PAGE.html", "where the page goes", 'o'},
-    {"until", "TURN", "end behind this turn of the first recording"},
-};
-
-base::Result<int> report_with(const Flags& flags) {
+base::Result<int> report_with(const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   if (!to) return base::fail(to.error());
   const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
@@ -52,6 +43,18 @@ base::Result<int> report_with(const Flags& flags) {
 
 }  // namespace
 
-int report_recordings(std::span<const std::string> arguments) { return run_with_flags(arguments, kReportFlags, kReportUsage, report_with); }
+runs::Command report_recording_command() {
+  return {.name = "report",
+          .arguments = "RECORDING... -o FILE",
+          .summary = "draw flight recordings as an HTML page",
+          .description =
+              "Replays the recordings of members of one cluster, and writes their common timeline as one HTML page. The timeline "
+              "ends where the first recording ends.",
+          .flags = {{"output", "FILE", "file for the HTML page", "", 'o'}, {"until", "TURN", "end after this turn of the first recording"}},
+          .example = "report incident-m1 incident-m2 -o incident.html",
+          .exit_codes = "0 every replay matches its recording; 1 one does not, and the page shows it up to that point; 2 any other error.",
+          .run = report_with,
+          .accepts = is_about_recording};
+}
 
 }  // namespace lockstep

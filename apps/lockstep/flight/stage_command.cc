@@ -12,25 +12,14 @@
 namespace lockstep {
 namespace {
 
-constexpr std::string_view kStageUsage =
-    "lockstep stage RECORDING... -o TRACE   re-enacts the end of the first recording in the simulator\n\n"
-    "The last requests and faults become a plan, which runs on empty disks under one seed after the other. The search ends at the recorded\n"
-    "crash. Where there was none, it ends at any promise that a run breaks.\n"
-    "Exit codes: 0 a run failed so, and is the trace; 1 none did, and the trace is the first run; 2 anything else is wrong.\n";
-constexpr Flag kStageFlags[] = {
-    {"output", "TRACE", "where the trace goes", 'o'},
-    {"until", "TURN", "the incident is this turn of the first recording"},
-    {"seeds", "N", "how many runs to try; 1000 if not given"},
-};
-
-// Progress is not judged: the load of a daemon may be more than a simulated member has to bear.
+// Liveness failures do not count, because the recorded load may exceed what a simulated member is required to handle.
 bool fails_like(const IncidentLog& incident, const sim::Verdict& verdict) {
   const flight::End& end = incident.recording.end;
   const bool is_crash = verdict.kind == sim::VerdictKind::crash;
   if (end.kind != flight::EndKind::crashed || incident.played.end == Played::End::early)
     return is_crash || verdict.kind == sim::VerdictKind::safety;
-  const auto says = [&](std::string_view text) { return verdict.message.find(text) != std::string::npos; };
-  return is_crash && (end.text.starts_with("SIG") ? !says("ASSERT(") : says(end.text));
+  const auto mentions = [&](std::string_view text) { return verdict.message.find(text) != std::string::npos; };
+  return is_crash && (end.text.starts_with("SIG") ? !mentions("ASSERT(") : mentions(end.text));
 }
 
 void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& staged) {
@@ -44,9 +33,9 @@ void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& s
   std::fflush(stdout);
 }
 
-base::Result<int> stage_with(const runs::Program& program, const Flags& flags) {
+base::Result<int> stage_with(const runs::Program& program, const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
-  const base::Result<std::uint64_t> seeds = flags.has("seeds") ? positive_flag(flags, "seeds") : base::Result<std::uint64_t>(1000U);
+  const base::Result<std::uint64_t> seeds = positive_flag(flags, "seeds");
   if (!to || !seeds) return base::fail(to ? seeds.error() : to.error());
   const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
   if (!incident_logs) return base::fail(incident_logs.error());
@@ -56,7 +45,7 @@ base::Result<int> stage_with(const runs::Program& program, const Flags& flags) {
   print_staged(*incident_logs, staged);
   const sim::Scenario& scenario = runs::scenario_named(program, staged.plan.scenario);
   sim::Findings unused;
-  if (const auto tenant = scenario.make_tenant(staged.plan, unused); !tenant) return base::fail(tenant.error());
+  if (const auto service = scenario.make_tenant(staged.plan, unused); !service) return base::fail(service.error());
 
   for (std::uint64_t seed = 1; seed <= *seeds; ++seed) {
     const sim::Plan plan = varied(staged.plan, seed);
@@ -66,18 +55,31 @@ base::Result<int> stage_with(const runs::Program& program, const Flags& flags) {
     const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, program.build}));
     if (!written) return base::fail(written.error());
     if (!is_found) continue;
-    std::printf("seed %s fails: %s\nmake it smaller: lockstep shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),
+    std::printf("seed %s fails: %s\nshrink it with: lockstep shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),
                 outcome.verdict.message.c_str(), shell_word(*to).c_str());
     return 0;
   }
-  std::printf("none of %s runs fails so; %s is the first\n", std::to_string(*seeds).c_str(), to->c_str());
+  std::printf("none of %s runs reproduces the failure; %s is the trace of the first run\n", std::to_string(*seeds).c_str(), to->c_str());
   return 1;
 }
 
 }  // namespace
 
-int run_stage(const runs::Program& program, std::span<const std::string> arguments) {
-  return run_with_flags(arguments, kStageFlags, kStageUsage, [&](const Flags& flags) { return stage_with(program, flags); });
+runs::Command stage_command(const runs::Program& program) {
+  return {.name = "stage",
+          .arguments = "RECORDING... -o FILE",
+          .summary = "reproduce a recorded incident in the simulator",
+          .description =
+              "Turns the last requests and faults before the end of the first recording into a simulation, and runs it on empty "
+              "disks with one seed after another. The search stops at a run that reproduces the recorded crash. If the recording "
+              "has no crash, it stops at any crash or safety violation.",
+          .flags = {{"output", "FILE", "file for the trace", "", 'o'},
+                    {"until", "TURN", "treat this turn of the first recording as the incident"},
+                    {"seeds", "N", "maximum number of runs to try", "1000"}},
+          .example = "stage incident -o incident.trace.json",
+          .exit_codes =
+              "0 a run reproduced the failure, and its trace was written; 1 none did, and the trace is the first run's; 2 any other error.",
+          .run = [&program](const runs::Flags& flags) { return stage_with(program, flags); }};
 }
 
 }  // namespace lockstep

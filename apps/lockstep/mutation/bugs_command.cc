@@ -64,7 +64,7 @@ class Workshop {
                                    shell_word(out.string()) + " 2>>" + shell_word(copy_.log().string())).c_str()));
     const Json summary = Json::parse(read_file(out), nullptr, false);
     if (summary.is_discarded()) {
-      search.trouble = "the simulator did not answer";
+      search.trouble = "the simulator printed no summary";
       return;
     }
     search.runs = summary["runs"];
@@ -177,12 +177,12 @@ int run_bugs(const Arguments& given) {
     bugs.erase(std::remove_if(bugs.begin(), bugs.end(), [](const Bug& bug) { return bug.fault.empty(); }), bugs.end());
   }
   if (bugs.empty() || (!arguments.files.empty() && bugs.size() != arguments.files.size())) {
-    std::fprintf(stderr, "lockstep: %s/sim/bugs has no such patch%s\n", arguments.source.c_str(), arguments.without_fault ? ", or it needs no fault" : "");
+    std::fprintf(stderr, "lockstep: %s/sim/bugs has no such patch%s\n", arguments.source.c_str(), arguments.without_fault ? ", or the patch names no fault kind" : "");
     return 2;
   }
   Workshop workshop(arguments, fs::absolute(arguments.source), fs::absolute(arguments.work));
   if (!workshop.set_up(bugs.size())) {
-    std::fprintf(stderr, "lockstep: the tree cannot be copied or configured; %s/log says why\n", arguments.work.c_str());
+    std::fprintf(stderr, "lockstep: the tree cannot be copied or configured; see %s/log\n", arguments.work.c_str());
     return 2;
   }
   const char* const kept_in = arguments.guided ? "guided-searches.jsonl" : "searches.jsonl";
@@ -191,7 +191,7 @@ int run_bugs(const Arguments& given) {
   for (const Bug& bug : bugs) {
     const std::vector<Search> searches = searches_for(bug, arguments.bases);
     if (!try_bug(workshop, bug, arguments, searches, results)) {
-      std::fprintf(stderr, "lockstep: the patch %s cannot be taken back\n", bug.name.c_str());
+      std::fprintf(stderr, "lockstep: the patch %s cannot be reverted\n", bug.name.c_str());
       return 2;
     }
     wanted.insert(wanted.end(), searches.begin(), searches.end());
@@ -203,7 +203,7 @@ int run_bugs(const Arguments& given) {
     for (const Search& search : done) rows.push_back(Json::parse(to_line(search)));
     std::printf("%s\n", rows.dump(1).c_str());
   } else {
-    std::printf("%s%lld of %zu searches found what they were for\n", table(done).c_str(), static_cast<long long>(found), wanted.size());
+    std::printf("%s%lld of %zu searches found their bug\n", table(done).c_str(), static_cast<long long>(found), wanted.size());
   }
   return static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : wanted.size()) ? 0 : 1;
 }

@@ -55,7 +55,7 @@ struct Counts {
 }  // namespace
 
 std::vector<Mutant> choose_mutants(const fs::path& tree, const std::vector<std::string>& paths, std::size_t count, std::uint64_t seed) {
-  std::map<std::string, std::vector<std::pair<std::uint64_t, Mutant>>> folders;  // each with its chance
+  std::map<std::string, std::vector<std::pair<std::uint64_t, Mutant>>> folders;  // each with a random sort key
   for (const std::string& path : paths) {
     for (const std::string& source : sources_at(tree, path)) {
       for (Mutation& mutation : find_mutations(read_file(tree / source))) {
@@ -77,7 +77,7 @@ std::vector<Mutant> choose_mutants(const fs::path& tree, const std::vector<std::
       while (!folder.second.empty() && out.size() < count) {
         Mutant mutant = std::move(folder.second.back().second);
         folder.second.pop_back();
-        // Two of one name would have one result.
+        // Two mutants with the same name would share one result.
         if (!names.insert(mutant.name()).second || !places.insert(mutant.place()).second) continue;
         out.push_back(std::move(mutant));
         break;
@@ -129,7 +129,7 @@ std::string survey(std::vector<Examined> all) {
     folders[one.folder].add(one);
     total.add(one);
   }
-  std::string out = "| folder | mistakes | found by the simulator | by unit tests | by neither |\n| --- | --- | --- | --- | --- |\n";
+  std::string out = "| folder | mutants | found by the simulator | by unit tests | by neither |\n| --- | --- | --- | --- | --- |\n";
   for (const auto& folder : folders) out += folder.second.row("`" + folder.first + "`");
   out += total.row("all");
   for (const bool by_neither : {true, false}) {

@@ -1,4 +1,4 @@
-// apps/lockstep/mutation/mutants.h: which mistakes `lockstep mutate` plants, and what came of each.
+// apps/lockstep/mutation/mutants.h: selects the mutants of `lockstep mutate`, and stores and summarizes their results.
 #pragma once
 
 #include <cstddef>
@@ -19,33 +19,33 @@ struct Mutant {
 
   std::string folder() const { return std::filesystem::path(path).parent_path().string(); }
   std::string place() const { return path + ":" + std::to_string(mutation.line); }
-  // The same mistake in the same code has the same name, wherever the line has moved to.
+  // The name has no line number, so it stays the same when the line moves.
   std::string name() const { return path + ": " + mutation.code + ": " + mutation.what; }
 };
 
-// Of the sources at these paths of the tree, tests left out. From each folder in turn, at most one from a line; `seed` says which.
+// Chooses mutants from the non-test sources under `paths`: from each folder in turn, and at most one per line. `seed` selects them.
 std::vector<Mutant> choose_mutants(const std::filesystem::path& tree, const std::vector<std::string>& paths, std::size_t count,
                                    std::uint64_t seed);
 
-// What was said against one. Empty: it was not found.
+// The result for one mutant. An empty `simulator` or `unit_tests` means that they did not detect it.
 struct Examined {
   std::string place;
   std::string folder;
   std::string what;
   std::string code;
-  std::string simulator;   // the oracle, and where
+  std::string simulator;   // the oracle and the scenario
   double cpu_seconds = 0;  // of the simulator
   std::string unit_tests;  // the first that failed
 };
 
-// The first test that failed, by what its program printed; empty: none did. Tests that did not fail may have said something, too.
+// The name of the first failed test in doctest's output, or an empty string. Passing tests may appear in the output too.
 std::string failed_test(std::string_view output);
 
 std::string to_line(const std::string& name, const Examined& examined);
-// The name, and what came of it. Nothing: it is no such line.
+// Returns the mutant's name and its result, or nullopt for a malformed line.
 std::optional<std::pair<std::string, Examined>> examined_from_line(std::string_view line);
 
-// By folder how many were found by what, and then those that the simulator has not found. Markdown.
+// A Markdown table of detections per folder, followed by the mutants that the simulator missed.
 std::string survey(std::vector<Examined> all);
 
 }  // namespace lockstep

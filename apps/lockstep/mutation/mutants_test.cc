@@ -9,7 +9,7 @@
 
 namespace lockstep {
 
-TEST_CASE("mistakes come from every folder in turn, and none from tests") {
+TEST_CASE("mutants come from every folder in turn, and none from tests") {
   std::string directory = (std::filesystem::temp_directory_path() / "lockstep-test-XXXXXX").string();
   REQUIRE(::mkdtemp(directory.data()) != nullptr);
   const std::filesystem::path tree = directory;
@@ -37,7 +37,7 @@ TEST_CASE("mistakes come from every folder in turn, and none from tests") {
   std::filesystem::remove_all(tree);
 }
 
-TEST_CASE("the test that failed is named, not one that only said something") {
+TEST_CASE("the test that failed is named, not one that only printed a message") {
   constexpr std::string_view kSaid = "a.cc:1:\nTEST CASE:  it counts\n\na.cc:3: MESSAGE: 7 of 7\n\n";
   CHECK_EQ(failed_test(std::string(kSaid) + "a.cc:9:\nTEST CASE:  it adds\n\na.cc:11: ERROR: CHECK_EQ( 3, 4 ) is NOT correct!\n"),
            "it adds");
@@ -53,7 +53,7 @@ TEST_CASE("the survey counts by folder, and names what the simulator has missed"
       {"core/a/y.cc:9", "core/a", "`+ 1` is missing", "a + 1", "", 60, "it adds"},
   };
   CHECK_EQ(survey(all),
-           "| folder | mistakes | found by the simulator | by unit tests | by neither |\n"
+           "| folder | mutants | found by the simulator | by unit tests | by neither |\n"
            "| --- | --- | --- | --- | --- |\n"
            "| `core/a` | 2 | 1 | 1 | 0 |\n"
            "| `core/b` | 1 | 0 | 0 | 1 |\n"

@@ -1,7 +1,7 @@
-// lockstep mutate: tests the tests. It plants small mistakes that nobody has thought of, and counts who finds them.
+// lockstep mutate: mutation testing. It generates small random changes (mutants), and counts which tests detect them.
 //
-// All are built at once, in a copy of the tree, each behind a switch (mutations.h). Each then meets the simulator, until the CPU time is over,
-// and the unit tests of its folder. What was done is kept in the working directory: an evening's work can be broken off.
+// One build of a copy of the tree contains all mutants, each behind a switch (mutations.h). Each mutant is tested by the simulator, up to
+// the CPU limit, and by the unit tests of its folder. Results are saved in the work directory, so an interrupted run can resume.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,18 +33,18 @@ using Json = nlohmann::ordered_json;
 constexpr const char* kSimulator = "apps/lockstep/lockstep";
 // Each gets the same share of the CPU time.
 constexpr const char* kScenarios[] = {"cluster", "single", "membership", "checks", "discovery"};
-// Of those chosen some do not compile.
+// Choose half as many mutants again, because some do not compile.
 constexpr std::size_t kSpareShare = 2;
 constexpr int kUnitTestSeconds = 300;
 
-// The test programs of the folder, or of the nearest one above it that has some; within the build.
+// The test programs of the folder, or of its nearest parent that has any. The paths are relative to the build directory.
 std::vector<std::string> unit_tests_of(const fs::path& build, const std::string& folder) {
   const Json tests = Json::parse(read_file(build / "meson-info/intro-tests.json"), nullptr, false);
   for (fs::path at = folder; !at.empty(); at = at.parent_path()) {
     std::set<std::string> out;
     for (const Json& test : tests) {
       const Json& command = test["cmd"];
-      if (command.size() != 1 || test["suite"].size() != 1 || test["suite"][0] != "lockstep") continue;  // others take long
+      if (command.size() != 1 || test["suite"].size() != 1 || test["suite"][0] != "lockstep") continue;  // other suites are slow
       const std::string program = fs::relative(command[0].get<std::string>(), build).string();
       if (fs::path(program).parent_path() == at) out.insert(program);
     }
@@ -59,9 +59,9 @@ struct Numbered {
   std::vector<std::string> unit_tests;
 };
 
-class Laboratory {
+class MutationRun {
  public:
-  Laboratory(const Arguments& arguments)
+  MutationRun(const Arguments& arguments)
       : arguments_(arguments), copy_(arguments.source, arguments.work), work_(fs::absolute(arguments.work)) {
     std::ifstream lines(work_ / "mutants.jsonl");
     for (std::string line; std::getline(lines, line);) {
@@ -69,7 +69,7 @@ class Laboratory {
     }
   }
 
-  // False: somebody has been told why.
+  // Returns false after printing an error.
   bool run() {
     if (!copy_.refresh()) return refuse("the tree cannot be copied or configured");
     const std::vector<std::string> paths = arguments_.files.empty() ? std::vector<std::string>{"core", "storage"} : arguments_.files;
@@ -78,7 +78,7 @@ class Laboratory {
       std::vector<std::string> tests = unit_tests_of(copy_.build(), mutant.folder());
       mutants_.push_back({static_cast<unsigned>(mutants_.size() + 1), std::move(mutant), std::move(tests)});
     }
-    if (mutants_.empty()) return refuse("there is nothing to change at these paths");
+    if (mutants_.empty()) return refuse("no mutant can be generated from these paths");
     if (!build()) return false;
     if (mutants_.size() > arguments_.count) mutants_.resize(arguments_.count);
     examine_all();
@@ -95,11 +95,11 @@ class Laboratory {
 
  private:
   bool refuse(const std::string& why) const {
-    std::fprintf(stderr, "lockstep: %s; %s says more\n", why.c_str(), copy_.log().c_str());
+    std::fprintf(stderr, "lockstep: %s; see %s\n", why.c_str(), copy_.log().c_str());
     return false;
   }
 
-  // Without those that do not compile.
+  // Drops the mutants that do not compile.
   bool build() {
     for (;;) {
       write_sources();
@@ -114,10 +114,10 @@ class Laboratory {
       const auto is_blamed = [&blamed](const Numbered& one) { return blamed.count(one.mutant.place()) > 0; };
       const auto kept = std::remove_if(mutants_.begin(), mutants_.end(), is_blamed);
       if (kept == mutants_.end()) {
-        std::fprintf(stderr, "lockstep: the copy does not build; %s says why\n", log.c_str());
+        std::fprintf(stderr, "lockstep: the copy does not build; see %s\n", log.c_str());
         return false;
       }
-      std::fprintf(stderr, "%td of %zu mistakes do not compile\n", mutants_.end() - kept, mutants_.size());
+      std::fprintf(stderr, "%td of %zu mutants do not compile\n", mutants_.end() - kept, mutants_.size());
       mutants_.erase(kept, mutants_.end());
     }
   }
@@ -129,7 +129,7 @@ class Laboratory {
     return out;
   }
 
-  // Files that are right already keep their time, so nobody compiles them anew.
+  // Unchanged files keep their modification time, so they are not recompiled.
   void write_sources() {
     std::map<std::string, std::vector<Planted>> files;
     for (const std::string& path : written_) files[path];
@@ -145,7 +145,7 @@ class Laboratory {
     if (read_file(path) != text) std::ofstream(path, std::ios::binary | std::ios::trunc) << text;
   }
 
-  // Each in a process of its own, as many at a time as were asked for.
+  // Tests each mutant in its own process, --jobs at a time.
   void examine_all() {
     std::map<pid_t, const Numbered*> running;
     const auto await_one = [&] {
@@ -179,8 +179,8 @@ class Laboratory {
     const Examined& found = done->second;
     if (!arguments_.json) {
       std::printf("%s: %s: simulator: %s; unit tests: %s\n", found.place.c_str(), found.what.c_str(),
-                  found.simulator.empty() ? "nothing" : found.simulator.c_str(),
-                  found.unit_tests.empty() ? "nothing" : found.unit_tests.c_str());
+                  found.simulator.empty() ? "not detected" : found.simulator.c_str(),
+                  found.unit_tests.empty() ? "not detected" : found.unit_tests.c_str());
       std::fflush(stdout);
     }
     done_.insert_or_assign(one.mutant.name(), found);
@@ -207,7 +207,7 @@ class Laboratory {
     const std::uint64_t first = arguments_.seeds.first * 100'000 + 1;
     const fs::path summary = directory / "summary.json";
     const fs::path errors = directory / "errors";
-    // By CPU time: whoever waits for ever in a simulation does so at once.
+    // A CPU limit also catches hangs, because a simulation never sleeps.
     const std::string command = "ulimit -t " + std::to_string(4 * seconds + 60) + "; " + shell_word((copy_.build() / kSimulator).string()) +
                                 " sim --scenario " + scenario + " --seeds " + std::to_string(first) + ".." +
                                 std::to_string(first + 99'999) + " --jobs 1 --stop-at-failure --cpu-limit " + std::to_string(seconds) +
@@ -215,7 +215,7 @@ class Laboratory {
                                 shell_word(errors.string());
     static_cast<void>(std::system(command.c_str()));
     const Json json = Json::parse(read_file(summary), nullptr, false);
-    if (json.is_discarded()) {  // it did not come to its end
+    if (json.is_discarded()) {  // the simulator did not finish
       out.simulator = "no answer (" + scenario + ")";
       return;
     }
@@ -245,9 +245,9 @@ class Laboratory {
 }  // namespace
 
 int run_mutate(const Arguments& arguments) {
-  Laboratory laboratory(arguments);
-  if (!laboratory.run()) return 2;
-  const std::vector<Examined> results = laboratory.results();
+  MutationRun mutation_run(arguments);
+  if (!mutation_run.run()) return 2;
+  const std::vector<Examined> results = mutation_run.results();
   if (arguments.json) {
     Json rows = Json::array();
     for (const Examined& one : results) rows.push_back(Json::parse(to_line(one.place, one)));

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kOn = "mutant::is_on<{N}>()";
 
-// The same with blanks in place of comments, of what stands in quotes, and of directives.
+// The source with spaces in place of comments, quoted text and preprocessor directives.
 std::string without_texts(std::string_view source) {
   std::string out(source);
   const auto blank = [&out](std::size_t first, std::size_t last) {
@@ -40,7 +40,7 @@ std::string without_texts(std::string_view source) {
     } else if (rest[0] == '"' || (rest[0] == '\'' && (at == 0 || std::isalnum(static_cast<unsigned char>(source[at - 1])) == 0))) {
       std::size_t end = at + 1;
       while (end < source.size() && source[end] != rest[0] && source[end] != '\n') end += source[end] == '\\' ? 2 : 1;
-      at = blank(at + 1, end) + 1;  // the quotes stay: there is something
+      at = blank(at + 1, end) + 1;  // the quotes stay, to mark an operand
     } else if (rest[0] == '#' && (at == 0 || source[at - 1] == '\n')) {
       at = blank(at, end_of("\n", at));
     } else {
@@ -50,7 +50,7 @@ std::string without_texts(std::string_view source) {
   return out;
 }
 
-// Where what begins at `first` ends: before one of `stops`, or a closing bracket, that does not stand in brackets. Nothing: not in this line.
+// The end of the expression at `first`: the first of `stops` or closing bracket outside brackets. nullopt if it is not in this line.
 std::optional<std::size_t> end_of_operand(std::string_view line, std::size_t first, std::initializer_list<std::string_view> stops) {
   int depth = 0;
   for (std::size_t at = first; at < line.size(); ++at) {
@@ -78,7 +78,7 @@ bool is_balanced(std::string_view line) {
   return depth == 0;
 }
 
-// One line, and what could be wrong in it.
+// Finds the mutations of one line.
 class Line {
  public:
   // `source` and `code` begin at `offset` of the file. `is_statement`: a statement begins with it.
@@ -86,7 +86,7 @@ class Line {
       : source_(source), code_(code), offset_(offset), number_(number), is_statement_(is_statement) {}
 
   std::vector<Mutation> find() {
-    // Declarations, and what is not behaviour: assertions, lines of the log, marks.
+    // Skip declarations, assertions, logging and coverage probes.
     static const std::regex kNoBehaviour(R"(\b(template|static_assert|constexpr|operator|using|ASSERT|DASSERT|reached|case)\b|\.log\()");
     if (has(kNoBehaviour)) return {};
     compare();
@@ -115,7 +115,7 @@ class Line {
     found_.push_back({number_, std::move(what), std::string(source_.substr(source_.find_first_not_of(' '))), std::move(edits)});
   }
 
-  // An operator between two operands whose ends nobody has to know: `a < Compare() > b` is `(a < Compare()) > b`.
+  // Replaces an operator without having to find the ends of its operands: `a < Compare() > b` is `(a < Compare()) > b`.
   void compare() {
     struct Exchange {
       std::string_view written;
@@ -249,7 +249,7 @@ std::string plant(std::string_view source, std::vector<Planted> mutations) {
 }
 
 std::string_view mutant_header() {
-  return R"(// Which of the planted mistakes this process makes: the number in LOCKSTEP_MUTANT, or none.
+  return R"(// The mutant that this process enables: the number in LOCKSTEP_MUTANT, or none.
 #pragma once
 #pragma GCC system_header
 #include <cstdlib>

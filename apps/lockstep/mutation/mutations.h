@@ -1,7 +1,7 @@
-// apps/lockstep/mutation/mutations.h: small mistakes that the author of a file could have made, found in its text.
+// apps/lockstep/mutation/mutations.h: finds small changes to C++ source text that imitate typical bugs.
 //
-// A planted mistake asks a switch, `mutant::is_on<N>()`, whether it is to show. So one build has many of them, and each process one. Nothing
-// here knows C++ well: what does not compile is taken out again.
+// Each mutant is guarded by a run-time switch, `mutant::is_on<N>()`, so one build contains many mutants and each process enables one.
+// The code matches text and does not parse C++. The caller drops the mutants that do not compile.
 #pragma once
 
 #include <cstddef>
@@ -19,24 +19,24 @@ struct Mutation {
     std::string text;
   };
 
-  std::size_t line = 0;     // from 1 on
+  std::size_t line = 0;     // starts at 1
   std::string what;         // "`<` is `<=`"
   std::string code;         // the line, as it is
-  std::vector<Edit> edits;  // in order, within one line, apart from each other
+  std::vector<Edit> edits;  // in order, within one line, not overlapping
 
   std::size_t begin() const { return edits.front().at; }
   std::size_t end() const { return edits.back().at + edits.back().length; }
 };
 
-// All of a source file, by place. Several may begin at the same one.
+// All mutations of a source file, ordered by position. Several may start at the same position.
 std::vector<Mutation> find_mutations(std::string_view source);
 
 struct Planted {
-  unsigned number = 0;  // from 1 on
+  unsigned number = 0;  // starts at 1
   Mutation mutation;
 };
 
-// The source with these, each of whose lines keeps its number. Requires: no two overlap.
+// The source with these mutations applied; line numbers are preserved. Requires: no two overlap.
 std::string plant(std::string_view source, std::vector<Planted> mutations);
 
 // The file `mutant.h`, which planted files include.

@@ -13,7 +13,7 @@ namespace lockstep {
 
 namespace {
 
-std::vector<std::string> mistakes_in(std::string_view source) {
+std::vector<std::string> mutations_in(std::string_view source) {
   std::vector<std::string> out;
   for (const Mutation& one : find_mutations(source)) out.push_back(std::to_string(one.line) + ": " + one.what);
   std::sort(out.begin(), out.end());
@@ -29,30 +29,30 @@ std::string planted_in(std::string_view source, std::string_view what) {
 
 }  // namespace
 
-TEST_CASE("each line has the mistakes that its author could have made") {
-  CHECK(mistakes_in("void f() {\n  if (a < b && is_on(c)) {\n    g(a, b);\n  }\n}\n") ==
+TEST_CASE("each line yields the mutations that fit its operators") {
+  CHECK(mutations_in("void f() {\n  if (a < b && is_on(c)) {\n    g(a, b);\n  }\n}\n") ==
         std::vector<std::string>{"2: `&& is_on(c)` is missing", "2: `<` is `<=`", "2: the condition never holds",
                                  "3: `a` and `b` are exchanged", "3: the statement is missing"});
-  CHECK(mistakes_in("int f() {\n  return std::min(a, b);\n}\n").empty());  // it does not matter which comes first
-  CHECK(mistakes_in("bool f() {\n  last = first + 1;\n  return true;\n}\n") ==
+  CHECK(mutations_in("int f() {\n  return std::min(a, b);\n}\n").empty());  // it does not matter which comes first
+  CHECK(mutations_in("bool f() {\n  last = first + 1;\n  return true;\n}\n") ==
         std::vector<std::string>{"2: `+ 1` is missing", "2: the statement is missing", "3: `true` is `false`"});
 }
 
-TEST_CASE("what is no behaviour has none") {
-  CHECK(mistakes_in("// if (a < b) f();\n#if A == B\n/* a == b */\nconst char* text = \"a == b\";\n").empty());
-  CHECK(mistakes_in("void f() {\n  ASSERT(a < b);\n  world.observer.log(level, a, b);\n}\n").empty());
-  CHECK(mistakes_in("void f() {\n  if (const auto found = find(); found) {\n    int left;\n").empty());
-  CHECK(mistakes_in("std::vector<int> f(const A& a, const B& b);\n").empty());
+TEST_CASE("comments, assertions, logging and declarations are not mutated") {
+  CHECK(mutations_in("// if (a < b) f();\n#if A == B\n/* a == b */\nconst char* text = \"a == b\";\n").empty());
+  CHECK(mutations_in("void f() {\n  ASSERT(a < b);\n  world.observer.log(level, a, b);\n}\n").empty());
+  CHECK(mutations_in("void f() {\n  if (const auto found = find(); found) {\n    int left;\n").empty());
+  CHECK(mutations_in("std::vector<int> f(const A& a, const B& b);\n").empty());
 }
 
-TEST_CASE("a planted mistake stands behind its switch") {
+TEST_CASE("a mutation is guarded by its switch") {
   CHECK(planted_in("  if (a < b) {\n", "the condition never holds") == "  if (!mutant::is_on<7>() && (a < b)) {\n");
   CHECK(planted_in("  return a && (b || c);\n", "`&& (b || c)` is missing") == "  return a && (mutant::is_on<7>() || ((b || c)));\n");
   CHECK(planted_in("  return a || b;\n", "`|| b` is missing") == "  return a || (!mutant::is_on<7>() && (b));\n");
   CHECK(planted_in(";\n  total += 1;\n", "the statement is missing") == ";\n  if (!mutant::is_on<7>()) total += 1;\n");
 }
 
-TEST_CASE("a program makes the mistake that it is told to make, and no other") {
+TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
   constexpr std::string_view kSource =
       "#include <string>\n"
       "static int less(int a, int b) {\n"

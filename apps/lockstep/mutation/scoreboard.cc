@@ -102,7 +102,7 @@ const Search* find(const std::vector<Search>& searches, std::string_view bug, st
 std::string table(const std::vector<Search>& searches) {
   std::map<std::string, std::vector<const Search*>> by_bug;
   for (const Search& search : searches) by_bug[search.bug].push_back(&search);
-  std::string out = "| planted mistake | from | scenario | oracle | found | median CPU-s | most | simulated h | seeds | first seen by another |\n"
+  std::string out = "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | simulated h | seeds | other oracle first |\n"
                     "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n";
   for (const auto& one : by_bug) out += row_of(one.second);
   return out;

@@ -55,7 +55,7 @@ TEST_CASE("a row has the median and the most, and a search in vain is worse than
   std::vector<Search> searches = {found("a", 1, 4), found("a", 2, 0.01), search("a", 3, 300), found("b", 1, 2), found("c", 1, 0.01)};
   searches[0].first = Sighting{"raft", 1, 1, 100, 1};
   CHECK_EQ(table(searches),
-           "| planted mistake | from | scenario | oracle | found | median CPU-s | most | simulated h | seeds | first seen by another |\n"
+           "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | simulated h | seeds | other oracle first |\n"
            "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n"
            "| a | an issue | cluster | votes | 2 of 3 | 4.0 | - | 0.80 | 12 | raft 1 |\n"
            "| b | an issue | cluster | votes | 1 of 1 | 2.0 | 2.0 | 0.40 | 12 |  |\n"

@@ -18,8 +18,8 @@ SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesyste
   std::filesystem::create_directories(tree_);
 }
 
-// Only what differs, and with the time of now. With its own time a file that an earlier call had changed, built and put back would look older
-// than the object that was built of it, and the change would stay in.
+// Copies only the files that differ, and gives them the current time. With its original time, a file that an earlier run had patched
+// would look older than its object file, and the patch would stay in the build.
 bool SourceCopy::refresh(const std::string& options) const {
   const std::string copy = "for f; do cmp -s \"$f\" \"$0/$f\" || cp --parents \"$f\" \"$0\" || exit 1; done";
   if (!shell("cd " + shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + shell_word(copy) + " " +

@@ -1,4 +1,4 @@
-// apps/lockstep/mutation/source_copy.h: a copy of the source tree that is changed and built out of place.
+// apps/lockstep/mutation/source_copy.h: a scratch copy of the source tree, for patching and building.
 #pragma once
 
 #include <filesystem>
@@ -6,15 +6,15 @@
 
 namespace lockstep {
 
-// What it prints goes behind what `log` has.
+// Runs a shell command, and appends its output to `log`.
 bool shell(const std::string& command, const std::filesystem::path& log);
 
 class SourceCopy {
  public:
   SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work);
 
-  // Every file that git knows is as it is in the source tree, and the build is configured. False: the log says why not.
-  // `options` are for `meson setup`, and count only when the build is new.
+  // Updates the copy of every file that git tracks, and configures the build. On failure it returns false, and the log has the reason.
+  // `options` are for `meson setup`, and apply only when the build is new.
   bool refresh(const std::string& options = {}) const;
 
   const std::filesystem::path& tree() const { return tree_; }

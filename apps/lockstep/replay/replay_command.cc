@@ -1,4 +1,4 @@
-// lockstep replay DATA-DIR, and lockstep report DATA-DIR: a copy of a member's files starts alone in the simulated world.
+// lockstep replay DATA-DIR, and lockstep report DATA-DIR: start a single simulated member on a copy of a data directory.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -9,7 +9,6 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lockstep/client/flags.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"
@@ -25,29 +24,20 @@ constexpr int kStarts = 0;
 constexpr int kDoesNotStart = 1;
 constexpr int kBadReplay = 2;
 
-constexpr Flag kReplayFlags[] = {
-    {"as-committed", "", "apply the whole log, as if its end had been committed: one member alone cannot know"},
-    {"log", "", "also what the member logs, by nanoseconds since its start"},
-    {"until", "TURN", "stop behind this turn, and say how the member, its disk and its messages stand"},
-    {"json", "", "for programs"},
+constexpr runs::Flag kAsCommittedFlag{"as-committed", "",
+                                      "apply the whole WAL, including entries that the member does not know to be committed"};
+constexpr runs::Flag kReplayFlags[] = {
+    kAsCommittedFlag,
+    {"log", "", "print the member's log lines, each with the nanoseconds since its start"},
+    {"until", "TURN", "stop after this turn (one step of the event loop), and print the state of the member, its disk and its messages"},
+    runs::kJsonFlag,
 };
-constexpr Flag kPageFlags[] = {
-    {"as-committed", "", "apply the whole log, as if its end had been committed: one member alone cannot know"},
-    {"output", "PAGE.html", "where the page goes", 'o'},
-};
-
-std::string replay_usage(bool is_page) {
-  const std::string flags = is_page ? help_of(kPageFlags) : help_of(kReplayFlags);
-  const std::string use = is_page ? "lockstep report DATA-DIR -o PAGE.html   a member's start as one page to look at\n"
-                                  : "lockstep replay DATA-DIR [FLAGS]   does this member start, what has it promised, and what is in it?\n";
-  return use +
-         "\nA copy of the files starts in memory, in a simulated world in which the member is alone, with the code of lockstepd. The directory is only\n"
-         "read. It may be that of a member which refuses to start, a copy, or that of one which runs and is not busy.\n\n" +
-         flags +
-         "\nExit codes: 0 the member starts; 1 it refuses, was removed from its cluster, or crashes; 2 a wrong command line, or no data directory.\n" +
-         "Given the trace of a simulated run, " + (is_page ? "`lockstep report`" : "`lockstep replay`") +
-         " is about that: see `lockstep --help`.\nGiven a flight recording, it is about that: see `lockstep flight --help`.\n";
-}
+constexpr runs::Flag kPageFlags[] = {kAsCommittedFlag, {"output", "FILE", "file for the HTML page", "", 'o'}};
+constexpr std::string_view kDirectoryHelp =
+    "\n\nThe command copies the files into memory and runs lockstepd's code on them, as a single member in the simulator. The directory is "
+    "only read. Its member may be stopped, or running but not busy.";
+constexpr std::string_view kDirectoryExitCodes =
+    "0 the member starts; 1 it refuses to start, was removed from its cluster, or crashes; 2 invalid command line or data directory.";
 
 struct ReplayOptions {
   std::string directory;
@@ -58,54 +48,52 @@ struct ReplayOptions {
   std::string page;              // of `report`
 };
 
-enum class Hint : bool { none, help };
-int refuse_replay(const std::string& text, Hint hint = Hint::none) {
-  std::fprintf(stderr, "lockstep: %s%s\n", text.c_str(), hint == Hint::help ? " (see `lockstep replay --help`)" : "");
+int refuse_replay(const std::string& text) {
+  std::fprintf(stderr, "lockstep: %s\n", text.c_str());
   return kBadReplay;
 }
 
-base::Result<ReplayOptions> replay_options(const Flags& flags, bool is_page) {
-  const auto bad = [](std::string text) { return base::fail(base::Code::invalid, std::move(text)); };
-  if (flags.words().empty()) return bad("name a member's data directory, or the trace of a simulated run");
-  if (flags.words().size() > 1) return bad("one data directory at a time");
+base::Result<ReplayOptions> replay_options(const runs::Flags& flags, bool is_page) {
+  if (flags.words().empty()) return runs::usage_error("name a member's data directory, a flight recording or a trace");
+  if (flags.words().size() > 1) return runs::usage_error("name only one data directory");
   ReplayOptions out;
   out.directory = flags.words()[0];
   if (flags.has("as-committed")) out.end = LogEnd::as_committed;
   out.has_log = flags.has("log");
   out.is_json = flags.has("json");
   out.page = flags.text("output");
-  if (is_page && out.page.empty()) return bad("`lockstep report` needs -o FILE for the page");
+  if (is_page && out.page.empty()) return runs::usage_error("name the output file with -o");
   if (!flags.has("until")) return out;
   if (!runs::parse_number(flags.text("until"), out.until_turn) || out.until_turn == 0)
-    return bad("--until takes the number of a turn, from 1 on");
-  if (out.is_json) return bad("--until tells how things stand in words: it takes no --json");
+    return runs::usage_error("--until takes a turn number of 1 or more, not `" + flags.text("until") + "`");
+  if (out.is_json) return runs::usage_error("--until cannot be combined with --json");
   return out;
 }
 
-// In a child. What it prints is all that there is.
-int tell(const ReplayOptions& options, const DirectoryCopy& copy, const ReplayFacts& facts, const runs::Attempt& attempt) {
+// Runs in a child process, prints the result and returns the exit code.
+int start_and_print(const ReplayOptions& options, const DirectoryCopy& copy, const ReplayFacts& facts, const runs::Attempt& attempt) {
   const Start start = start_alone(copy.files, facts, options.end, attempt);
   const Replay replay{options.directory, copy, facts, options.end, start};
-  const bool is_well = start.end == StartEnd::serves || start.end == StartEnd::waits || start.end == StartEnd::unfinished;
+  const bool has_started = start.end == StartEnd::serves || start.end == StartEnd::waits || start.end == StartEnd::unfinished;
   if (!options.page.empty()) {
     const base::Result<std::size_t> bytes = write_replay_page(replay, options.page);
     if (!bytes) return refuse_replay(bytes.error().detail);
     std::printf("%s\n%s: %zu bytes\n", answer_of(replay).c_str(), options.page.c_str(), *bytes);
-    return is_well ? kStarts : kDoesNotStart;
+    return has_started ? kStarts : kDoesNotStart;
   }
   if (options.has_log && !options.is_json) {
     for (const std::string& line : start.log) std::printf("%s\n", line.c_str());
   }
   if (options.until_turn == 0) {
     std::fputs((options.is_json ? json_text(replay, options.has_log ? WithLog::yes : WithLog::no) : text_of(replay)).c_str(), stdout);
-    return is_well ? kStarts : kDoesNotStart;
+    return has_started ? kStarts : kDoesNotStart;
   }
   if (start.turns < options.until_turn) {
-    std::printf("there is no turn %llu: the replay ends behind turn %llu\n", static_cast<unsigned long long>(options.until_turn),
+    std::printf("there is no turn %llu: the replay ends after turn %llu\n", static_cast<unsigned long long>(options.until_turn),
                 static_cast<unsigned long long>(start.turns));
   }
   std::printf("%s\n%s", answer_of(replay).c_str(), sim::standing_text(start.story, {start.machine}).c_str());
-  return is_well ? kStarts : kDoesNotStart;
+  return has_started ? kStarts : kDoesNotStart;
 }
 
 int replay_directory(const ReplayOptions& options) {
@@ -113,47 +101,56 @@ int replay_directory(const ReplayOptions& options) {
   const base::Result<DirectoryCopy> copy = copy_directory(options.directory, memory == 0 ? UINT64_MAX : memory / 2);
   if (!copy) return refuse_replay(copy.error().detail);
   const ReplayFacts facts = examine(copy->files, options.end);
-  const std::optional<int> code =
-      runs::run_up_to_crash(options.until_turn, [&](const runs::Attempt& attempt) { return tell(options, *copy, facts, attempt); });
+  const std::optional<int> code = runs::run_up_to_crash(
+      options.until_turn, [&](const runs::Attempt& attempt) { return start_and_print(options, *copy, facts, attempt); });
   if (code) return *code;
-  std::fprintf(stderr, "lockstep: the member ended its own process, and so it did again\n");
+  std::fprintf(stderr, "lockstep: the member crashed, and could not be replayed up to the turn before the crash\n");
   return kDoesNotStart;
 }
 
-// A trace is an object of JSON.
+// A trace is a JSON object.
 bool is_trace(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   char first = 0;
   return file >> first && first == '{';
 }
 
-}  // namespace
-
-bool is_about_member(const std::vector<std::string>& arguments) {
-  const bool is_page = !arguments.empty() && arguments[0] == "report";
-  if (!is_page && (arguments.empty() || arguments[0] != "replay")) return false;
-  const std::span<const Flag> known = is_page ? std::span<const Flag>(kPageFlags) : std::span<const Flag>(kReplayFlags);
-  const base::Result<Flags> flags = Flags::parse({arguments.begin() + 1, arguments.end()}, known);
+// Whether the arguments name a data directory rather than a trace. Another kind of file gets its error message here too.
+bool is_about_member(std::span<const std::string> arguments, std::span<const runs::Flag> known) {
+  const base::Result<runs::Flags> flags = runs::Flags::parse(arguments, known);
   if (!flags) return false;
-  if (flags->has("help") || flags->has("as-committed") || flags->words().empty()) return true;
+  if (flags->has("as-committed") || flags->words().empty()) return true;
   std::error_code error;
   return std::any_of(flags->words().begin(), flags->words().end(), [&](const std::string& word) {
     return std::filesystem::is_directory(word, error) || (std::filesystem::is_regular_file(word, error) && !is_trace(word));
   });
 }
 
-int run_replay(const std::vector<std::string>& arguments) {
-  const bool is_page = arguments[0] == "report";
-  const std::span<const Flag> known = is_page ? std::span<const Flag>(kPageFlags) : std::span<const Flag>(kReplayFlags);
-  const base::Result<Flags> flags = Flags::parse({arguments.begin() + 1, arguments.end()}, known);
-  if (!flags) return refuse_replay(flags.error().detail, Hint::help);
-  if (flags->has("help")) {
-    std::fputs(replay_usage(is_page).c_str(), stdout);
-    return kStarts;
-  }
-  const base::Result<ReplayOptions> options = replay_options(*flags, is_page);
-  if (!options) return refuse_replay(options.error().detail, Hint::help);
-  return replay_directory(*options);
+}  // namespace
+
+runs::Command replay_directory_command() {
+  return {.name = "replay",
+          .arguments = "DATA-DIR",
+          .summary = "check whether a member can start from its files",
+          .description = "Reports whether a member can start from a data directory, and describes its Raft state and its store." +
+                         std::string(kDirectoryHelp),
+          .flags = {std::begin(kReplayFlags), std::end(kReplayFlags)},
+          .example = "replay /var/lib/lockstep",
+          .exit_codes = kDirectoryExitCodes,
+          .run = [](const runs::Flags& flags) { return replay_options(flags, false).map(replay_directory); },
+          .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kReplayFlags); }};
+}
+
+runs::Command report_directory_command() {
+  return {.name = "report",
+          .arguments = "DATA-DIR -o FILE",
+          .summary = "draw a member's startup as an HTML page",
+          .description = "Writes the timeline of a member's startup as one HTML page." + std::string(kDirectoryHelp),
+          .flags = {std::begin(kPageFlags), std::end(kPageFlags)},
+          .example = "report /var/lib/lockstep -o startup.html",
+          .exit_codes = kDirectoryExitCodes,
+          .run = [](const runs::Flags& flags) { return replay_options(flags, true).map(replay_directory); },
+          .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kPageFlags); }};
 }
 
 }  // namespace lockstep

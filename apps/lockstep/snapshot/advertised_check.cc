@@ -52,7 +52,7 @@ base::Status check_advertised_urls(const etcd::ServerConfig& config) {
   NameSearch search(config);
   if (!search.are_same() && etcd::own_peer_urls(config).size() == config.initial_advertise_peer_urls.size()) search.run();
   if (search.are_same()) return {};
-  return base::fail(base::Code::invalid, "--initial-cluster has other URLs for \"" + config.name + "\" (" +
+  return base::fail(base::Code::invalid, "--initial-cluster has different URLs for \"" + config.name + "\" (" +
                                              listed(etcd::own_peer_urls(config)) + ") than --initial-advertise-peer-urls (" +
                                              listed(config.initial_advertise_peer_urls) + ")");
 }

@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/advertised_check.h: whether the initial cluster has the URLs for a member that it advertises, as a server checks it at its start.
+// apps/lockstep/snapshot/advertised_check.h: checks a member's advertised peer URLs against --initial-cluster, as a starting server does.
 #pragma once
 
 #include "core/base/result.h"
@@ -6,7 +6,7 @@
 
 namespace lockstep {
 
-// Where the texts differ, host names are looked up, for half a minute at most. Requires: etcd::validate_bootstrap(config) succeeded.
+// If the URLs differ as text, resolves their host names, for at most 30 s. Requires: etcd::validate_bootstrap(config) succeeded.
 base::Status check_advertised_urls(const etcd::ServerConfig& config);
 
 }  // namespace lockstep

@@ -22,9 +22,10 @@ base::Result<BackupSource> BackupSource::open(const std::string& path) {
   struct stat status {};
   if (::fstat(file.get(), &status) != 0) return base::fail(unreadable(path));
   if (S_ISDIR(status.st_mode)) {
-    return base::fail(base::Code::invalid, path + " is a directory: name a file, in a data directory of etcd's that is member/snap/db");
+    return base::fail(base::Code::invalid, path + " is a directory: name a file; in an etcd data directory, use member/snap/db");
   }
-  if (!S_ISREG(status.st_mode)) return base::fail(base::Code::invalid, path + " is no regular file: it is read more than once");
+  if (!S_ISREG(status.st_mode))
+    return base::fail(base::Code::invalid, path + " is not a regular file; a backup is read more than once, so a pipe does not work");
   return BackupSource(path, std::move(file));
 }
 

@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/backup_source.h: a backup on this machine, opened for reading alone.
+// apps/lockstep/snapshot/backup_source.h: a local backup file, opened read-only.
 #pragma once
 
 #include <cstdint>

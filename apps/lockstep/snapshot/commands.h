@@ -1,11 +1,12 @@
-// apps/lockstep/snapshot/commands.h: the commands of `lockstep snapshot`. Each takes what follows its word, and returns the exit code.
+// apps/lockstep/snapshot/commands.h: the table entries of the `lockstep snapshot` subcommands.
 //
-// They write and exit as etcd's tools do (backup reference §6): an error is one line, `Error: TEXT`, on stderr.
+// Their output and exit codes are those of etcdctl and etcdutl (backup reference §6). An error is printed to stderr as `Error: TEXT`.
 #pragma once
 
-#include <string>
+#include <cstdio>
 #include <string_view>
-#include <vector>
+
+#include "apps/runs/command_table.h"
 
 namespace lockstep {
 
@@ -13,15 +14,21 @@ using SnapshotExit = int;
 inline constexpr SnapshotExit kSnapshotGood = 0;
 inline constexpr SnapshotExit kSnapshotFailed = 1;
 inline constexpr SnapshotExit kSnapshotNotSupported = 4;
-inline constexpr SnapshotExit kSnapshotInterrupted = 5;  // or a save was refused
+inline constexpr SnapshotExit kSnapshotInterrupted = 5;  // also for any failed save
 inline constexpr SnapshotExit kSnapshotBadArguments = 128;
 
-// Prints the line.
-int snapshot_error(SnapshotExit code, std::string_view text);
+inline constexpr runs::Flag kWriteOutFlag{"write-out", "FORMAT", "output format: simple, json, fields or table", "simple", 'w'};
 
-int run_snapshot_save(const std::vector<std::string>& arguments);
-int run_snapshot_status(const std::vector<std::string>& arguments);
-int run_snapshot_restore(const std::vector<std::string>& arguments);
-int run_snapshot_hashkv(const std::vector<std::string>& arguments);
+// Prints the error, and returns `code`.
+inline int snapshot_error(SnapshotExit code, std::string_view text) {
+  std::fprintf(stderr, "Error: %.*s\n", static_cast<int>(text.size()), text.data());
+  return code;
+}
+inline int snapshot_usage_error(std::string_view text) { return snapshot_error(kSnapshotBadArguments, text); }
+
+runs::Command snapshot_save_command();
+runs::Command snapshot_restore_command();
+runs::Command snapshot_status_command();
+runs::Command snapshot_hashkv_command();
 
 }  // namespace lockstep

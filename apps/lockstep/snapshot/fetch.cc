@@ -9,9 +9,9 @@ namespace lockstep {
 
 namespace {
 
-// Before the first byte a server may read all that it has, to know how much it is.
+// A server may read its whole store to compute the size before it sends the first byte.
 constexpr std::chrono::minutes kSnapshotSilence(10);
-constexpr unsigned kSnapshotTriesMax = 4;  // with a token that is refused
+constexpr unsigned kSnapshotTriesMax = 4;  // while the server rejects the token
 
 // As Go prints bytes: [1 2 3].
 std::string as_numbers(std::string_view bytes) {
@@ -85,7 +85,7 @@ void SnapshotFetch::on_message(std::string_view message) {
   has_received_ = true;
   etcdserverpb::SnapshotResponse response;
   if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return session_.fail(base::Code::damaged, to_text(address_) + " has sent something that is no part of a snapshot");
+    return session_.fail(base::Code::damaged, to_text(address_) + " sent a message that is not a snapshot response");
   }
   version_ = response.version();
   received_bytes_ += response.blob().size();

@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/fetch.h: a snapshot on its way from a member into a file.
+// apps/lockstep/snapshot/fetch.h: downloads a snapshot from a member into a file.
 //
 //   connecting -> receiving -> over
 #pragma once
@@ -15,11 +15,11 @@
 
 namespace lockstep {
 
-// What was received, judged as it comes: the last 32 bytes are to be the checksum of all others.
+// Verifies a snapshot as it arrives: its last 32 bytes must be the SHA-256 of the bytes before them.
 class SnapshotChecksum {
  public:
   void add(std::string_view bytes);
-  // `damaged`: there is none, or another one.
+  // Fails with `damaged` if the checksum is missing or wrong.
   base::Status check() const;
 
  private:
@@ -30,12 +30,12 @@ class SnapshotChecksum {
 
 class SnapshotFetch final : private SessionListener, private rpc::ClientCall, private io::Timer {
  public:
-  // All references outlive it. Requires: `client` has one endpoint.
+  // All arguments must outlive this object. Requires: `client` has one endpoint.
   SnapshotFetch(BenchWorld& world, const ClientOptions& client, PartFile& file);
 
-  // Until everything is in the file, and checked.
+  // Blocks until the whole snapshot is written and verified.
   base::Status perform();
-  // Of the server's storage format; empty: it has said none.
+  // The version of the server's storage format, or an empty string if the server reported none.
   const std::string& version() const { return version_; }
 
  private:
@@ -58,7 +58,7 @@ class SnapshotFetch final : private SessionListener, private rpc::ClientCall, pr
   runs::ProgressLine progress_{"saving", "MB", true};
   bool has_received_ = false;
   unsigned tries_ = 0;
-  BenchSession session_;  // goes first: it has the call
+  BenchSession session_;  // destroyed first, because it owns the call
   rpc::Channel& channel_;
 };
 

@@ -14,7 +14,7 @@ std::string with_checksum(const std::string& data) {
   return data + sum.value();
 }
 
-// In pieces of so many bytes.
+// Feeds the bytes in pieces of the given size.
 base::Status check_in_pieces(std::string_view bytes, std::size_t piece) {
   SnapshotChecksum checksum;
   for (; !bytes.empty(); bytes.remove_prefix(std::min(piece, bytes.size()))) checksum.add(bytes.substr(0, piece));
@@ -23,7 +23,7 @@ base::Status check_in_pieces(std::string_view bytes, std::size_t piece) {
 
 }  // namespace
 
-TEST_CASE("a snapshot's checksum is found whatever pieces it comes in") {
+TEST_CASE("a snapshot's checksum is verified for any piece size") {
   const std::string snapshot = with_checksum(std::string(4096, 'a') + std::string(4096, 'b'));
   for (const std::size_t piece : {1U, 7U, 31U, 32U, 33U, 4096U, 100'000U}) {
     CAPTURE(piece);

@@ -1,4 +1,4 @@
-// lockstep snapshot hashkv: the number by which members and backups are compared.
+// lockstep snapshot hashkv: prints the hash that compares a backup with a member.
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -14,17 +14,6 @@
 namespace lockstep {
 
 namespace {
-
-constexpr Flag kHashFlags[] = {
-    {"rev", "N", "up to this revision; 0, the newest, unless given"},
-    {"write-out", "FORM", "simple, json, fields or table", 'w'},
-    {"timeout", "TIME", "no effect here: a file in use can be read"},
-};
-
-std::string hash_usage() {
-  return "lockstep snapshot hashkv FILE [FLAGS]\n\nPrints what `etcdctl endpoint hashkv` says of a member that has the keys of this backup. The file stays as it is.\n\n" +
-         help_of(kHashFlags);
-}
 
 base::Result<etcd::FileHash> read_hash(const std::string& path, std::int64_t revision) {
   base::Result<BackupSource> source = BackupSource::open(path);
@@ -43,24 +32,30 @@ std::vector<NamedValue> hash_values(const etcd::FileHash& hash) {
           {"compactRevision", "Compact revision", "COMPACT REVISION", compacted, compacted}};
 }
 
-}  // namespace
-
-int run_snapshot_hashkv(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = parse_with_global_flags(arguments, kHashFlags);
-  if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
-  if (flags->has("help")) {
-    std::printf("%s", hash_usage().c_str());
-    return kSnapshotGood;
-  }
-  if (flags->words().size() != 1) return snapshot_error(kSnapshotBadArguments, "hashkv requires exactly one argument");
-  const std::string form = flag_or_variable(*flags, "write-out", "simple");
+int print_snapshot_hash(const runs::Flags& flags) {
+  if (flags.words().size() != 1) return snapshot_error(kSnapshotBadArguments, "hashkv requires exactly one argument");
+  const std::string form = flag_or_variable(flags, "write-out");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
-  const std::optional<std::int64_t> revision = lockstepd::parse_number(flags->text("rev", "0"));
-  if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags->text("rev") + "`");
-  const base::Result<etcd::FileHash> hash = read_hash(flags->words()[0], *revision);
+  const std::optional<std::int64_t> revision = lockstepd::parse_number(flags.text("rev"));
+  if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags.text("rev") + "`");
+  const base::Result<etcd::FileHash> hash = read_hash(flags.words()[0], *revision);
   if (!hash) return snapshot_error(kSnapshotFailed, hash.error().detail);
   std::printf("%s", write_values(form, hash_values(*hash))->c_str());
   return kSnapshotGood;
+}
+
+}  // namespace
+
+runs::Command snapshot_hashkv_command() {
+  return {.name = "snapshot hashkv",
+          .arguments = "FILE",
+          .summary = "print the key-value hash of a backup",
+          .description = "Prints the hash that `etcdctl endpoint hashkv` reports for a member with the same data. The file is only read.",
+          .flags = with_global_flags({{"rev", "N", "hash the history up to this revision; 0 means the latest", "0"}, kWriteOutFlag}),
+          .example = "snapshot hashkv backup.db --rev 1000",
+          .exit_codes = "0 success; 1 the file or the revision cannot be read; 4 unsupported output format; 128 invalid command line.",
+          .run = print_snapshot_hash,
+          .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep

@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 tl::unexpected<base::Error> not_possible(std::string text) { return base::fail(base::Code::io, std::move(text)); }
 
-// Storage and killed attempts may have left names that are nobody's data.
+// The file system and killed restores may leave entries that hold no data.
 bool is_empty(const std::string& path) {
   std::error_code error;
   fs::directory_iterator at(path, error);
@@ -30,11 +30,12 @@ bool is_empty(const std::string& path) {
   return !error && std::none_of(fs::begin(at), fs::end(at), counts);
 }
 
-// Who has it is worth knowing; the lock of a member that is gone is free.
+// Explains why the directory is not empty, if the reason is known. Only a running member holds the lock.
 std::string why_not_empty(const std::string& path) {
   std::error_code error;
   const std::string lock = path + "/" + std::string(io::real::kLockFileName);
-  if (fs::exists(path + "/" + std::string(etcd::kUnfinishedRestore), error)) return ": an earlier restore was cut short there, delete it";
+  if (fs::exists(path + "/" + std::string(etcd::kUnfinishedRestore), error))
+    return ": an earlier restore into it was interrupted; delete the directory";
   if (!fs::exists(lock, error)) return "";
   const base::Result<io::real::DataDirectory> held = io::real::DataDirectory::open(path);
   return !held && held.error().code == base::Code::unavailable ? ": a running member uses it" : "";
@@ -61,7 +62,7 @@ base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path,
   return made;
 }
 
-// From here on neither lockstepd nor etcd starts on what a killed restore leaves.
+// After this step, neither lockstepd nor etcd can start from the remains of a killed restore.
 base::Status NewDataDirectory::prepare(const std::string& log_path) {
   const fs::path path = directory_.path();
   std::error_code error;
@@ -71,12 +72,12 @@ base::Status NewDataDirectory::prepare(const std::string& log_path) {
     log_path_ = log_path;
     if (base::Status made = lockstepd::make_log_directory(log_path); !made) return made;
     fs::create_directory_symlink(log_path, path / etcd::kUnfinishedLog, error);
-    if (error) return not_possible("data-dir \"" + path.string() + "\" cannot have a link to the log: " + error.message());
+    if (error) return not_possible("data-dir \"" + path.string() + "\" cannot hold a link to the WAL directory: " + error.message());
   }
   return lockstepd::write_marker(directory_);
 }
 
-// restore_member() has cleared away what it made.
+// restore_member() has already removed its own files.
 NewDataDirectory::~NewDataDirectory() {
   if (is_kept_) return;
   const std::string& path = directory_.path();
@@ -84,7 +85,7 @@ NewDataDirectory::~NewDataDirectory() {
   fs::remove(path + "/" + std::string(etcd::kUnfinishedLog), ignored);
   fs::remove(path + "/" + std::string(etcd::kUnfinishedRestore), ignored);
   if (!log_path_.empty()) {
-    // In the data directory its parents are new, too.
+    // If the WAL directory is inside the data directory, its parents are new too.
     const fs::path data = lockstepd::resolved_path(path);
     fs::path log = lockstepd::resolved_path(log_path_);
     while (fs::remove(log, ignored) && log.parent_path() != data && lockstepd::is_within(log, data)) log = log.parent_path();

@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/new_data_directory.h: where a restored member is to stand. Nothing that is there may be touched, and a failure leaves nothing.
+// apps/lockstep/snapshot/new_data_directory.h: creates the data directory for a restore. It never changes existing data, and cleans up after a failure.
 #pragma once
 
 #include <string>
@@ -11,18 +11,18 @@ namespace lockstep {
 
 class NewDataDirectory {
  public:
-  // Refuses, in etcd's words, a directory that is not empty, and one for the log that is there. `log_path` empty: it stands in `path`.
+  // Fails with etcd's messages if `path` is not empty or `log_path` exists. With an empty `log_path`, the WAL is stored in `path`.
   static base::Result<NewDataDirectory> create(const std::string& path, const std::string& log_path);
   NewDataDirectory(NewDataDirectory&& other) noexcept
       : directory_(std::move(other.directory_)),
         log_path_(std::exchange(other.log_path_, "")),
         is_made_here_(other.is_made_here_),
         is_kept_(std::exchange(other.is_kept_, true)) {}
-  // Unless it is kept, takes away what create() made.
+  // Removes what create() made, unless keep() was called.
   ~NewDataDirectory();
 
   const io::real::DataDirectory& directory() const { return directory_; }
-  // The member stands in it.
+  // Call when the restore has succeeded.
   void keep() { is_kept_ = true; }
 
  private:
@@ -30,7 +30,7 @@ class NewDataDirectory {
   base::Status prepare(const std::string& log_path);
 
   io::real::DataDirectory directory_;
-  std::string log_path_;  // elsewhere, and made here
+  std::string log_path_;  // a separate WAL directory that create() made
   bool is_made_here_;
   bool is_kept_ = false;
 };

@@ -21,7 +21,7 @@ tl::unexpected<base::Error> system_error(std::string_view what, const std::strin
   return base::fail(base::Code::io, "could not " + std::string(what) + " " + path + " (" + std::strerror(errno) + ")");
 }
 
-// Whoever was faster may have given the file that we opened its own name meanwhile.
+// Another process may have finished and renamed the file since we opened it.
 bool is_still_at(const Descriptor& file, const std::string& path) {
   struct stat opened {};
   struct stat found {};
@@ -29,7 +29,7 @@ bool is_still_at(const Descriptor& file, const std::string& path) {
          opened.st_ino == found.st_ino;
 }
 
-// The entry of a directory is durable when that is synced. Some file systems cannot, and have nothing to sync.
+// A rename is durable once the directory is synced. Some file systems neither support nor need that.
 base::Status sync_directory_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   const std::string directory = slash == std::string::npos ? "." : path.substr(0, slash + 1);
@@ -43,7 +43,7 @@ base::Status sync_directory_of(const std::string& path) {
 
 base::Result<PartFile> PartFile::create(const std::string& path) {
   struct stat found {};
-  if (::stat(path.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) return base::fail(base::Code::invalid, path + " is no regular file");
+  if (::stat(path.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) return base::fail(base::Code::invalid, path + " is not a regular file");
   const std::string part = path + ".part";
   for (;;) {
     Descriptor file(::open(part.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, kOwnerOnly));
@@ -53,7 +53,7 @@ base::Result<PartFile> PartFile::create(const std::string& path) {
       return system_error("lock", part);
     }
     if (!is_still_at(file, part)) continue;
-    // One that a killed process has left.
+    // A killed process may have left data in the file.
     if (::fchmod(file.get(), kOwnerOnly) != 0 || ::ftruncate(file.get(), 0) != 0) return system_error("empty", part);
     return PartFile(path, std::move(file));
   }

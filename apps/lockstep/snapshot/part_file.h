@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/part_file.h: a file that takes its name once it is whole. Until then it is `NAME.part`, and what has the name stays.
+// apps/lockstep/snapshot/part_file.h: replaces a file atomically, by writing `NAME.part` and renaming it when it is complete.
 #pragma once
 
 #include <string>
@@ -11,15 +11,15 @@ namespace lockstep {
 
 class PartFile {
  public:
-  // Only its owner may read it. unavailable: somebody else is writing it at the moment.
+  // Only its owner may read it. Fails with `unavailable` if another process is writing it.
   static base::Result<PartFile> create(const std::string& path);
   PartFile(PartFile&&) = default;
   PartFile& operator=(PartFile&&) = delete;
-  // Removes what did not become whole.
+  // Removes an unfinished file.
   ~PartFile();
 
   base::Status write(std::string_view bytes);
-  // Durable, under its name. Requires: nothing has failed.
+  // Syncs and renames the file. Requires: no earlier call has failed.
   base::Status finish();
 
  private:
@@ -27,7 +27,7 @@ class PartFile {
   std::string part_path() const { return path_ + ".part"; }
 
   std::string path_;
-  io::real::Descriptor file_;  // and the lock on it; closed: it is whole, or was moved from
+  io::real::Descriptor file_;  // holds the lock; closed after finish() or a move
 };
 
 }  // namespace lockstep

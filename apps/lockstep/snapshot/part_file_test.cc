@@ -22,7 +22,7 @@ void write_file(const std::string& path, const std::string& text) { std::ofstrea
 
 }  // namespace
 
-TEST_CASE("a file has its name when it is whole, and belongs to its owner alone") {
+TEST_CASE("a file gets its name when it is complete, and only its owner can read it") {
   const io::real::TestDirectory directory;
   const std::string path = directory.path("backup.db");
   write_file(path, "before");
@@ -42,7 +42,7 @@ TEST_CASE("a file has its name when it is whole, and belongs to its owner alone"
   CHECK((found.st_mode & 0777U) == 0600U);
 }
 
-TEST_CASE("what was there stays when the new file does not become whole") {
+TEST_CASE("the old file remains if the new one is not finished") {
   const io::real::TestDirectory directory;
   const std::string path = directory.path("backup.db");
   write_file(path, "before");
@@ -55,7 +55,7 @@ TEST_CASE("what was there stays when the new file does not become whole") {
   CHECK_FALSE(std::filesystem::exists(path + ".part"));
 }
 
-TEST_CASE("two do not write one file") {
+TEST_CASE("a second writer of the same file is refused") {
   const io::real::TestDirectory directory;
   const std::string path = directory.path("backup.db");
   const base::Result<PartFile> first = PartFile::create(path);
@@ -66,7 +66,7 @@ TEST_CASE("two do not write one file") {
   CHECK(std::filesystem::exists(path + ".part"));
 }
 
-TEST_CASE("a directory is no place for a file's bytes, and one that is missing is named") {
+TEST_CASE("a directory as the target is an error, and so is a missing parent directory") {
   const io::real::TestDirectory directory;
   CHECK_FALSE(PartFile::create(directory.path()).has_value());
   const base::Result<PartFile> missing = PartFile::create(directory.path("nowhere/backup.db"));

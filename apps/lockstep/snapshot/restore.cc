@@ -1,4 +1,4 @@
-// lockstep snapshot restore: the data directory of a new member, from a backup.
+// lockstep snapshot restore: creates the data directory of a new member from a backup.
 #include <csignal>
 #include <cstdio>
 #include <ctime>
@@ -25,7 +25,7 @@ using Fields = nlohmann::ordered_json;
 
 volatile std::sig_atomic_t is_interrupted = 0;
 
-// The second signal ends the process at once.
+// A second signal ends the process immediately.
 void interrupt(int signal) {
   is_interrupted = 1;
   std::signal(signal, SIG_DFL);
@@ -44,14 +44,7 @@ class UntilInterrupted final : public etcd::RestoreTimeouts {
   runs::ProgressLine progress_{"restoring", "rows", true};
 };
 
-std::string restore_usage() {
-  return "lockstep snapshot restore FILE [FLAGS]\n\n"
-         "Makes the data directory of a member from a backup of etcd 3.4 or later, or of Lockstep. For a cluster it is run once for each member, with\n"
-         "the same file and the same --initial-cluster. Start the members with --data-dir.\n\n" +
-         restore_flags_help();
-}
-
-// As etcd's tools log: scripts wait for some of these lines.
+// Logs in the format of etcd's tools, because scripts wait for some of these lines.
 void log_line(std::string_view message, const Fields& fields) {
   const std::time_t now = std::time(nullptr);
   char time[32];
@@ -72,7 +65,7 @@ base::Result<etcd::RestoredRows> restore(const RestoreOptions& options) {
   if (!place) return base::fail(place.error());
   base::Result<BackupSource> source = BackupSource::open(options.file);
   if (!source) return base::fail(source.error());
-  // First what kind of file it is: whatever else it may be has no checksum either.
+  // Check the file type first: for a file that is not a backup, "no checksum" would be a misleading error.
   const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(*source);
   if (!file) return base::fail(base::Error{file.error().code, options.file + ": " + file.error().detail});
   if (base::Status whole = options.skips_checksum ? base::Status() : etcd::check_checksum(*source); !whole)
@@ -84,12 +77,12 @@ base::Result<etcd::RestoredRows> restore(const RestoreOptions& options) {
   plan.revision_bump = options.revision_bump;
   plan.store = etcd::store_options(options.config.tuning);
   plan.log = etcd::log_options(options.config.tuning);
-  UntilInterrupted patience;
+  UntilInterrupted timeouts;
   io::real::RealWorld world(place->directory(), {});
   log_line("Trimming membership information from the backend...", Fields::object());
-  base::Result<etcd::RestoredRows> restored = etcd::restore_member(world.world().disk, world.world().random, *file, plan, patience);
+  base::Result<etcd::RestoredRows> restored = etcd::restore_member(world.world().disk, world.world().random, *file, plan, timeouts);
   world.abandon();
-  patience.clear_line();
+  timeouts.clear_line();
   if (!restored) return base::fail(restored.error().code, "data-dir \"" + options.data_directory + "\": " + restored.error().detail);
   place->keep();
   log_members(plan.ids);
@@ -100,28 +93,37 @@ base::Result<etcd::RestoredRows> restore(const RestoreOptions& options) {
                                  {"revision", restored->revision},
                                  {"compact-revision", restored->compacted}});
   if (restored->missing_lease_count > 0) {
-    std::fprintf(stderr, "Warning: %llu leases of keys are not in the backup; these keys stay, on leases that do not run out\n",
+    std::fprintf(stderr, "Warning: %llu leases are missing from the backup; their keys are attached to leases that never expire\n",
                  static_cast<unsigned long long>(restored->missing_lease_count));
   }
   return restored;
 }
 
-}  // namespace
-
-int run_snapshot_restore(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = parse_restore_flags(arguments);
-  if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
-  if (flags->has("help")) {
-    std::printf("%s", restore_usage().c_str());
-    return kSnapshotGood;
-  }
-  const base::Result<RestoreOptions> options = restore_options(*flags);
+int restore_snapshot(const runs::Flags& flags) {
+  const base::Result<RestoreOptions> options = restore_options(flags);
   if (!options)
     return snapshot_error(options.error().code == base::Code::invalid ? kSnapshotBadArguments : kSnapshotFailed, options.error().detail);
   if (base::Status fits = check_advertised_urls(options->config); !fits) return snapshot_error(kSnapshotFailed, fits.error().detail);
   const base::Result<etcd::RestoredRows> restored = restore(*options);
   if (restored) return kSnapshotGood;
   return snapshot_error(is_interrupted != 0 ? kSnapshotInterrupted : kSnapshotFailed, restored.error().detail);
+}
+
+}  // namespace
+
+runs::Command snapshot_restore_command() {
+  return {.name = "snapshot restore",
+          .arguments = "FILE",
+          .summary = "create a data directory from a backup",
+          .description =
+              "Creates the data directory of a new member from a backup of Lockstep or of etcd 3.4 or later. To restore a cluster, "
+              "run the command once per member, with the same file and the same --initial-cluster. Then start each member with "
+              "--data-dir.",
+          .flags = restore_flags(),
+          .example = "snapshot restore backup.db --data-dir restored.etcd",
+          .exit_codes = "0 success; 1 the restore failed; 5 it was interrupted; 128 invalid command line.",
+          .run = restore_snapshot,
+          .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep

@@ -1,10 +1,11 @@
-// apps/lockstep/snapshot/restore_options.h: the command line of `lockstep snapshot restore`, with the flags and defaults of etcd's (backup reference §7).
+// apps/lockstep/snapshot/restore_options.h: the flags of `lockstep snapshot restore`, which are etcdutl's (backup reference §7).
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
-#include "apps/lockstep/client/flags.h"
+#include "apps/runs/flags.h"
 #include "core/base/result.h"
 #include "core/etcd/config.h"
 
@@ -19,11 +20,10 @@ struct RestoreOptions {
   std::uint64_t revision_bump = 0;
 };
 
-std::string restore_flags_help();
+std::vector<runs::Flag> restore_flags();
 
-// Whatever can be told from the text. `invalid`: the arguments are none (exit code 128); `not_found`: they contradict each other as the
-// flags of a server can (exit code 1).
-base::Result<Flags> parse_restore_flags(const std::vector<std::string>& arguments);
-base::Result<RestoreOptions> restore_options(const Flags& flags);
+// Validates the flags without reading any file. `invalid`: a malformed command line (exit code 128). `not_found`: the flags contradict each
+// other, as a server's flags can (exit code 1).
+base::Result<RestoreOptions> restore_options(const runs::Flags& flags);
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// lockstep snapshot save: what one member has, in a file.
+// lockstep snapshot save: downloads a backup from one member.
 #include <cstdio>
 #include <string>
 #include <string_view>
@@ -13,26 +13,10 @@ namespace lockstep {
 
 namespace {
 
-constexpr Flag kSaveFlags[] = {
-    {"endpoints", "HOST:PORT",
-     "the member; 127.0.0.1:2379. With https:// before it, it is asked over TLS. Also unix:///PATH, or unixs:///PATH"},
-    {"dial-timeout", "TIME", "limit for connecting and logging in"},
-    {"command-timeout", "TIME", "limit for the transfer; default: none"},
-    {"auth-jwt-token", "TOKEN", "token to use instead of --user"},
-};
-
-std::string save_usage() {
-  return "lockstep snapshot save FILE [FLAGS]\n\n"
-         "Writes FILE.part, and renames it once it is whole and durable. What was at FILE before stays until then.\n\n" +
-         help_of(kSaveFlags) + client_flags_help();
-}
-
 struct SaveOptions {
   std::string file;
   ClientOptions client;  // has one endpoint
 };
-
-tl::unexpected<base::Error> bad_save(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
 
 // [a b], as Go prints a list.
 std::string as_list(std::string text) {
@@ -42,26 +26,26 @@ std::string as_list(std::string text) {
   return "[" + text + "]";
 }
 
-base::Result<SaveOptions> save_options(const Flags& flags) {
+base::Result<SaveOptions> save_options(const runs::Flags& flags) {
   SaveOptions out;
-  if (flags.words().size() != 1 || flags.words()[0].empty()) return bad_save("snapshot save expects one argument <filename>");
+  if (flags.words().size() != 1 || flags.words()[0].empty()) return runs::usage_error("snapshot save expects one argument <filename>");
   out.file = flags.words()[0];
   // Ignoring it would save whatever runs at the default endpoint.
   if (!flag_or_variable(flags, "discovery-srv").empty() && !flags.is_given("endpoints")) {
-    return bad_save("--discovery-srv is not supported; name one member with --endpoints");
+    return runs::usage_error("--discovery-srv is not supported; name one member with --endpoints");
   }
-  const std::string endpoint = flag_or_variable(flags, "endpoints", "127.0.0.1:2379");
+  const std::string endpoint = flag_or_variable(flags, "endpoints");
   if (endpoint.find(',') != std::string::npos) {
     return base::fail(base::Code::unavailable, "snapshot must be requested to one selected node, not multiple " + as_list(endpoint));
   }
   base::Result<ClientOptions> client = client_options(flags, endpoint);
   if (!client) return base::fail(client.error());
-  if (client->endpoints.empty()) return bad_save("--endpoints takes HOST:PORT, not `" + endpoint + "`");
+  if (client->endpoints.empty()) return runs::usage_error("--endpoints takes HOST:PORT, not `" + endpoint + "`");
   out.client = std::move(*client);
   return out;
 }
 
-// The version of the server's storage format, if it says one.
+// The version of the server's storage format, or an empty string if the server reports none.
 base::Result<std::string> save(const SaveOptions& options) {
   const ClientOptions& client = options.client;
   for (const std::string& warning : client.warnings) std::fprintf(stderr, "Warning: %s\n", warning.c_str());
@@ -77,16 +61,8 @@ base::Result<std::string> save(const SaveOptions& options) {
   return fetch.version();
 }
 
-}  // namespace
-
-int run_snapshot_save(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = parse_with_global_flags(arguments, kSaveFlags);
-  if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
-  if (flags->has("help")) {
-    std::printf("%s", save_usage().c_str());
-    return kSnapshotGood;
-  }
-  const base::Result<SaveOptions> options = save_options(*flags);
+int save_snapshot(const runs::Flags& flags) {
+  const base::Result<SaveOptions> options = save_options(flags);
   if (!options)
     return snapshot_error(options.error().code == base::Code::invalid ? kSnapshotBadArguments : kSnapshotInterrupted,
                           options.error().detail);
@@ -95,6 +71,30 @@ int run_snapshot_save(const std::vector<std::string>& arguments) {
   std::printf("Snapshot saved at %s\n", options->file.c_str());
   if (!version->empty()) std::printf("Server version %s\n", version->c_str());
   return kSnapshotGood;
+}
+
+}  // namespace
+
+runs::Command snapshot_save_command() {
+  return {
+      .name = "snapshot save",
+      .arguments = "FILE",
+      .summary = "save a backup from one member",
+      .description =
+          "Downloads a backup that etcd's tools can read too. The data goes to FILE.part, which replaces FILE only when it is "
+          "complete and durable." +
+          std::string(kVariablesHelp),
+      .flags = with_client_flags({
+          {"endpoints", "HOST:PORT", "the one member to back up; also https://HOST:PORT, unix:///PATH or unixs:///PATH", "127.0.0.1:2379"},
+          {"dial-timeout", "TIME", "timeout for connecting and logging in, such as 2s"},
+          {"command-timeout", "TIME", "timeout for the transfer, such as 5m (default: none)"},
+          {"auth-jwt-token", "TOKEN", "JWT to authenticate with, instead of --user"},
+          {"discovery-srv", "DOMAIN", "not supported; name the member with --endpoints", "", 'd'},
+      }),
+      .example = "snapshot save backup.db --endpoints 127.0.0.1:2379",
+      .exit_codes = "0 the backup was saved; 5 it failed or was interrupted; 128 invalid command line.",
+      .run = save_snapshot,
+      .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// lockstep snapshot status: whether a backup is whole, and what is in it.
+// lockstep snapshot status: verifies a backup and prints its statistics.
 #include <cstdio>
 #include <filesystem>
 #include <string>
@@ -17,19 +17,8 @@ namespace lockstep {
 
 namespace {
 
-constexpr Flag kStatusFlags[] = {
-    {"write-out", "FORM", "simple, json, fields or table", 'w'},
-    {"skip-hash-check", "", "check the file as `restore --skip-hash-check` does"},
-    {"timeout", "TIME", "no effect here: a file in use can be read"},
-};
-
-std::string status_usage() {
-  return "lockstep snapshot status FILE [FLAGS]\n\nChecks all that a restore of the backup checks, and prints its hash, newest revision, keys, size and version. The file stays as it is.\n\n" +
-         help_of(kStatusFlags);
-}
-
-// A database from a data directory of etcd has no checksum, and neither has a backup that lost its end. Only the database has that name, spare
-// pages, or (since etcd 3.5) a list of free pages.
+// A database from a data directory of etcd has no checksum, and neither has a backup that lost its end. Only the former is named `db`, or has
+// spare pages or (since etcd 3.5) a list of free pages.
 bool is_from_data_directory(const std::string& path, BackupSource& source, const bbolt::Reader& pages) {
   const std::uint64_t size = source.size().value_or(1);
   if (size % pages.meta().page_bytes != 0) return false;
@@ -64,22 +53,30 @@ std::vector<NamedValue> status_values(const etcd::FileStatus& status) {
           {"version", "Version", "VERSION", status.version, status.version, true}};
 }
 
-}  // namespace
-
-int run_snapshot_status(const std::vector<std::string>& arguments) {
-  const base::Result<Flags> flags = parse_with_global_flags(arguments, kStatusFlags);
-  if (!flags) return snapshot_error(kSnapshotBadArguments, flags.error().detail);
-  if (flags->has("help")) {
-    std::printf("%s", status_usage().c_str());
-    return kSnapshotGood;
-  }
-  if (flags->words().size() != 1) return snapshot_error(kSnapshotBadArguments, "snapshot status requires exactly one argument");
-  const std::string form = flag_or_variable(*flags, "write-out", "simple");
+int print_snapshot_status(const runs::Flags& flags) {
+  if (flags.words().size() != 1) return snapshot_error(kSnapshotBadArguments, "snapshot status requires exactly one argument");
+  const std::string form = flag_or_variable(flags, "write-out");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
-  const base::Result<etcd::FileStatus> status = read_status(flags->words()[0], flags->has("skip-hash-check"));
+  const base::Result<etcd::FileStatus> status = read_status(flags.words()[0], flags.has("skip-hash-check"));
   if (!status) return snapshot_error(kSnapshotFailed, status.error().detail);
   std::printf("%s", write_values(form, status_values(*status))->c_str());
   return kSnapshotGood;
+}
+
+}  // namespace
+
+runs::Command snapshot_status_command() {
+  return {.name = "snapshot status",
+          .arguments = "FILE",
+          .summary = "verify a backup and print its statistics",
+          .description =
+              "Runs the same checks on a backup as a restore does, and prints its hash, latest revision, key count, size and "
+              "version. The file is only read.",
+          .flags = with_global_flags({kWriteOutFlag, {"skip-hash-check", "", "do not verify the checksum at the end of the file"}}),
+          .example = "snapshot status backup.db -w table",
+          .exit_codes = "0 success; 1 the file is damaged or unreadable; 4 unsupported output format; 128 invalid command line.",
+          .run = print_snapshot_status,
+          .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep
