@@ -84,9 +84,16 @@ base::Result<Arguments> read_arguments(const runs::Flags& flags) {
 }
 
 template <int (*Run)(const Arguments&)>
+base::Result<int> with_arguments(const runs::Flags& flags) {
+  const base::Result<Arguments> arguments = read_arguments(flags);
+  if (!arguments) return base::fail(arguments.error());
+  return Run(*arguments);
+}
+
+template <int (*Run)(const Arguments&)>
 base::Result<int> run_in_work_directory(const runs::Flags& flags) {
   if (flags.text("work").empty()) return usage_error("name a directory for the build with --work");
-  return read_arguments(flags).map(Run);
+  return with_arguments<Run>(flags);
 }
 
 base::Result<int> check_with(const runs::Flags& flags) {
@@ -168,7 +175,7 @@ runs::Command faults_command() {
           {kSourceFlag, runs::kIgnoredJsonFlag, runs::kFilesFlag},
           "faults --source .",
           "0 the table is correct; 1 the table is outdated; 2 invalid command line or file.",
-          [](const runs::Flags& flags) { return read_arguments(flags).map(run_faults); }};
+          with_arguments<run_faults>};
 }
 
 runs::Command check_command() {

@@ -245,7 +245,7 @@ class Totals final : public ReportListener {
   std::string details() const {
     using std::to_string;
     const auto add = [](std::string& list, std::string_view name, const std::string& value) {
-      list.append(list.ends_with(':') ? " " : ", ").append(name).append(" ").append(value);
+      list.append(list.ends_with(':') ? " " : ", ").append(name).append("=").append(value);
     };
     std::string out = "operations:";
     for (const auto& count : counts_) add(out, count.first, to_string(count.second));
@@ -256,7 +256,7 @@ class Totals final : public ReportListener {
     out += "longest time to recover after the last fault:";
     for (const auto& one : slowest_) {
       const auto tenths = (one.second.count() + 50'000'000) / 100'000'000;
-      add(out, one.first, to_string(tenths / 10) + "." + to_string(tenths % 10) + " s");
+      add(out, one.first, to_string(tenths / 10) + "." + to_string(tenths % 10) + "s");
     }
     out += "\nfaults that took effect:";
     for (std::size_t kind = 0; kind < io::sim::kFaultKindCount; ++kind) {

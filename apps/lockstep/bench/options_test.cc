@@ -20,7 +20,9 @@ std::vector<std::string> words(const std::string& line) {
 }
 
 base::Result<BenchOptions> bench_options_of(const std::string& line) {
-  return runs::Flags::parse(words(line), bench_flags()).and_then(parse_bench_options);
+  const base::Result<runs::Flags> flags = runs::Flags::parse(words(line), bench_flags());
+  if (!flags) return base::fail(flags.error());
+  return parse_bench_options(*flags);
 }
 
 }  // namespace

@@ -85,6 +85,12 @@ int examine(const DoctorOptions& options) {
   return is_healthy(findings) ? kHealthy : kWrong;
 }
 
+base::Result<int> run_doctor(const runs::Flags& flags) {
+  const base::Result<DoctorOptions> options = doctor_options(flags);
+  if (!options) return base::fail(options.error());
+  return examine(*options);
+}
+
 }  // namespace
 
 runs::Command doctor_command() {
@@ -107,7 +113,7 @@ runs::Command doctor_command() {
           .example = "doctor 127.0.0.1:2379",
           .exit_codes =
               "0 no problem was found, or only advice; 1 a problem was found, or the diagnosis is incomplete; 2 invalid command line.",
-          .run = [](const runs::Flags& flags) { return doctor_options(flags).map(examine); }};
+          .run = run_doctor};
 }
 
 }  // namespace lockstep

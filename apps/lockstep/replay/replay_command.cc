@@ -108,6 +108,12 @@ int replay_directory(const ReplayOptions& options) {
   return kDoesNotStart;
 }
 
+base::Result<int> run_on_directory(const runs::Flags& flags, bool is_page) {
+  const base::Result<ReplayOptions> options = replay_options(flags, is_page);
+  if (!options) return base::fail(options.error());
+  return replay_directory(*options);
+}
+
 // A trace is a JSON object.
 bool is_trace(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -137,7 +143,7 @@ runs::Command replay_directory_command() {
           .flags = {std::begin(kReplayFlags), std::end(kReplayFlags)},
           .example = "replay /var/lib/lockstep",
           .exit_codes = kDirectoryExitCodes,
-          .run = [](const runs::Flags& flags) { return replay_options(flags, false).map(replay_directory); },
+          .run = [](const runs::Flags& flags) { return run_on_directory(flags, false); },
           .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kReplayFlags); }};
 }
 
@@ -149,7 +155,7 @@ runs::Command report_directory_command() {
           .flags = {std::begin(kPageFlags), std::end(kPageFlags)},
           .example = "report /var/lib/lockstep -o startup.html",
           .exit_codes = kDirectoryExitCodes,
-          .run = [](const runs::Flags& flags) { return replay_options(flags, true).map(replay_directory); },
+          .run = [](const runs::Flags& flags) { return run_on_directory(flags, true); },
           .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kPageFlags); }};
 }
 
