@@ -34,7 +34,7 @@ std::optional<double> positive_number(std::string_view text) {
 
 struct Option;
 
-// What has been read so far, and what cannot be decided before the end.
+// The options parsed so far, and the values that can be validated only after the last flag.
 struct OptionsReading {
   BenchOptions out;
   int pids[2] = {0, 0};
@@ -64,7 +64,7 @@ std::string take_number(OptionsReading& reading, std::string_view value) {
 
 template <auto Member, std::uint64_t Least>
 std::string take_size(OptionsReading& reading, std::string_view value) {
-  constexpr std::uint64_t kBytesMax = 1U << 20U;  // what a request may hold is a little more
+  constexpr std::uint64_t kBytesMax = 1U << 20U;  // slightly below the request size limit
   const base::Result<std::uint64_t> bytes = base::parse_byte_size(value);
   if (!bytes || std::cmp_less(*bytes, Least) || *bytes > kBytesMax)
     return "a size from " + std::to_string(Least) + " to 1MiB, such as 256 or 4KiB";
@@ -108,7 +108,7 @@ std::string take_endpoint(OptionsReading& reading, std::string_view value) {
 struct Option {
   runs::Flag flag;
   Take take;
-  std::string_view loads = {};  // that it belongs to; empty: to most
+  std::string_view loads = {};  // the loads that accept the flag; empty: all
 };
 
 constexpr Option kOptions[] = {
@@ -210,7 +210,7 @@ base::Status check_watch(const BenchOptions& options) {
   return {};
 }
 
-// Everything that depends on the load being this one has its default here.
+// Applies the defaults of the lease load, and validates its flags.
 base::Status finish_lease(OptionsReading& reading) {
   LoadOptions& load = reading.out.load;
   if (load.seconds > 0) return usage_error("the lease load does not support --seconds; use --operations");
@@ -225,11 +225,11 @@ base::Status finish_lease(OptionsReading& reading) {
   if (load.operations < load.key_space)
     return usage_error("--operations must be at least --leases, because --run-out first renews every lease");
   if (!reading.has("ttl")) load.ttl_seconds = 60;
-  load.with_keys = true;  // a watcher of the keys says when they go
+  load.with_keys = true;  // a watcher on the keys reports when the leases expire
   return {};
 }
 
-// What no option can judge by itself.
+// Validates combinations of flags.
 base::Result<BenchOptions> finish(OptionsReading reading) {
   BenchOptions& out = reading.out;
   if (!reading.has_kind) return usage_error("name a load: " + kind_list());
@@ -243,7 +243,7 @@ base::Result<BenchOptions> finish(OptionsReading reading) {
       std::any_of(out.targets.begin(), out.targets.end(), [](const TargetOptions& target) { return !target.program.empty(); });
   if (out.is_secure && !is_any_started)
     return usage_error("--tls requires --spawn; for a running server, use --endpoint https://HOST:PORT");
-  if (out.is_secure) out.tls.verifies_dialled = false;  // their certificates are made for the occasion
+  if (out.is_secure) out.tls.verifies_dialled = false;  // spawned servers have self-signed certificates
   if (out.targets.size() > 2) return usage_error("at most two servers can be compared");
   for (std::size_t i = 0; i < 2; ++i) {
     if (reading.pids[i] == 0) continue;

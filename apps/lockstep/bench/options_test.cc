@@ -133,12 +133,12 @@ TEST_CASE("leases have options of their own, and defaults") {
   CHECK_EQ(given->pairs, 5);
   const auto run_out = bench_options_of("lease --spawn a --against b --run-out");
   REQUIRE(run_out.has_value());
-  CHECK(run_out->load.with_keys);  // their deletion tells when
+  CHECK(run_out->load.with_keys);  // their deletion shows when the leases expire
   CHECK_EQ(run_out->load.ttl_seconds, 60);
   CHECK_EQ(run_out->pairs, 1);
 }
 
-TEST_CASE("what makes no sense is refused in one line that names it") {
+TEST_CASE("an invalid command line gets a one-line error that names the problem") {
   struct Case {
     const char* line;
     const char* says;
