@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from process import Stopped
 
 VARIABLE = 'LOCKSTEP_TEST_MINUTES'
-MINUTES_DEFAULT = 60
+MINUTES_DEFAULT = 80  # with the overrun, within the 90 minutes that CI allows
 # What a stage may run on beyond the budget: most of it is done by then, and an estimate is no promise.
 OVERRUN_SECONDS = 180
 
 
 def minutes_from(text: str | None) -> int:
-    """The budget that the environment variable asks for. Raises ValueError with words for whoever has set it."""
+    """The budget that the environment variable asks for. Raises ValueError with a message for the user."""
     if not text:
         return MINUTES_DEFAULT
     if not re.fullmatch(r'[0-9]{1,6}', text):
@@ -48,6 +48,7 @@ class Stage:
     name: str
     steps: Sequence[Step]
     overrun: float = OVERRUN_SECONDS
+    tests: Sequence[str] = ()  # the test programs, if each has a result of its own
 
 
 def work_through(stages: Iterable[Stage], budget: Budget) -> list[str]:
@@ -72,13 +73,9 @@ def work_through(stages: Iterable[Stage], budget: Budget) -> list[str]:
     return left_out
 
 
-def fitting(tests: Iterable[tuple[str, float]], slots: int, left: float) -> tuple[list[str], float]:
-    """The tests, named with their seconds, that end within `left` when `slots` of them run at a time; and when the last one ends."""
+def side_by_side(seconds: Iterable[float], slots: int) -> float:
+    """How long tests of these durations take when `slots` of them run at a time."""
     free_at = [0.0] * slots
-    chosen = []
-    for name, seconds in tests:
-        slot = free_at.index(min(free_at))
-        if free_at[slot] + seconds <= left:
-            free_at[slot] += seconds
-            chosen.append(name)
-    return chosen, max(free_at)
+    for duration in seconds:
+        free_at[free_at.index(min(free_at))] += duration
+    return max(free_at)

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import ClassVar
 
 import process
-from budget import Budget, Stage, Step, fitting, minutes_from, work_through
+from budget import Budget, Stage, Step, minutes_from, side_by_side, work_through
 from builds import Build
 from estimates import UNLISTED, Estimates
 from planner import Planner
@@ -28,8 +28,8 @@ class Minutes(unittest.TestCase):
         self.assertEqual(minutes_from('0'), 0)
 
     def test_without_one_it_is_an_hour(self) -> None:
-        self.assertEqual(minutes_from(None), 60)
-        self.assertEqual(minutes_from(''), 60)
+        self.assertEqual(minutes_from(None), 80)
+        self.assertEqual(minutes_from(''), 80)
 
     def test_anything_else_is_refused_with_a_way_out(self) -> None:
         for text in ('an hour', '-5', '1.5', '1e3', 'inf', 'nan', ' 60', '60\n', '٣', '0x10', '9' * 400):
@@ -103,17 +103,10 @@ class WorkThrough(unittest.TestCase):
         self.assertEqual(self.work_through(30, Stage('a', [self.step('a', 10)]), spent=99 * MINUTE), ['a: needs about 10 min, 0 min left'])
 
 
-class Fitting(unittest.TestCase):
-    """Tests that run side by side."""
-
-    def test_they_share_the_slots(self) -> None:
-        self.assertEqual(fitting([('a', 10), ('b', 5), ('c', 5)], 2, 10), (['a', 'b', 'c'], 10))
-
-    def test_one_that_is_too_long_makes_room_for_the_next(self) -> None:
-        self.assertEqual(fitting([('a', 10), ('b', 8), ('c', 3), ('d', 2)], 2, 10), (['a', 'b', 'd'], 10))
-
-    def test_without_time_none_fits(self) -> None:
-        self.assertEqual(fitting([('a', 1)], 2, 0), ([], 0))
+class SideBySide(unittest.TestCase):
+    def test_a_test_starts_when_a_slot_is_free(self) -> None:
+        self.assertEqual(side_by_side([10, 3, 4, 5], 2), 12)
+        self.assertEqual(side_by_side([], 2), 0)
 
 
 class Estimating(unittest.TestCase):
@@ -179,7 +172,7 @@ class Planning(unittest.TestCase):
         estimates.build_took('gcc', 1, 60)
         stage = Planner(Runner(), estimates).suite('tests', SlowBuild('clang', 'build-clang', 'clang++'), [])
         self.assertAlmostEqual(stage.steps[0].seconds(), 60)
-        # First it gets three minutes for what should take one. Then nobody believes in the cache, and it fits without one.
+        # First it gets three minutes for what should take one. Then the cache counts as cold, and the build fits without it.
         for left, given in ((500, 180), (700, 700)):
             with self.subTest(left), self.assertRaises(process.Stopped):
                 stage.steps[0].run(time.monotonic() + left)

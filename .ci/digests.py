@@ -41,5 +41,5 @@ class Digests(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    # A difference ends the program at once. If it went on and ran out of time, nobody would hear of the difference.
+    # A difference ends the program at once. If it went on and ran out of time, the difference would go unreported.
     unittest.main(argv=sys.argv[:1], failfast=True)

@@ -4,7 +4,7 @@ To measure them again, run this in a fresh clone on a machine that does nothing 
 
     CCACHE_RECACHE=1 LOCKSTEP_TEST_MINUTES=600 ./test --all
 
-Most are measured. The tests and the build of everything with ASan and UBSan, and the fuzzers, are extrapolated from samples.
+Most are measured. The build of everything with ASan and UBSan, its tests, the fuzzers and the builds with Clang are estimates.
 """
 from yardstick import Pace, Takes
 
@@ -16,7 +16,8 @@ TAKES: dict[str, Takes] = {
     'membership_long': Takes(256, TWO_CORES),
     'build of the inner tests with ASan and UBSan': Takes(1057, ALL_CORES),
     'inner tests with ASan and UBSan': Takes(381, ALL_CORES),
-    'build with Clang': Takes(1256, ALL_CORES),
+    'build with Clang': Takes(450, ALL_CORES),
+    'build file by file': Takes(800, ALL_CORES),
     'digests of GCC and Clang': Takes(254, TWO_CORES),
     'build with TSan': Takes(108, ALL_CORES),
     'tests with TSan': Takes(90, ALL_CORES),
@@ -66,7 +67,9 @@ TAKES: dict[str, Takes] = {
     'bench_users_etcd': Takes(27, CLOCK),
     'source': Takes(400, TWO_CORES),
     'build with ASan and UBSan': Takes(1342, ALL_CORES),
-    'tests with ASan and UBSan': Takes(1000, ALL_CORES),
+    'unit tests with ASan and UBSan': Takes(450, ALL_CORES),
+    'simulation tests with ASan and UBSan': Takes(350, ALL_CORES),
+    'process tests with ASan and UBSan': Takes(200, ALL_CORES),
     'fuzzers': Takes(100, ALL_CORES),
     'headers by themselves': Takes(205, ALL_CORES),
 }

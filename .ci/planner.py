@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from budget import Stage, Step, fitting
+from budget import Stage, Step, side_by_side
 from builds import Build
 from estimates import Estimates
 from process import Stopped
@@ -46,7 +46,7 @@ class Planner:
 
     def long_tests(self, tests: Sequence[str], build: Build) -> Stage:
         """Tests that run side by side, or a single one. Each counts for itself, so they end with the budget."""
-        name = tests[0] if len(tests) == 1 else 'long tests side by side'
+        name = ', '.join(tests)
 
         def run(until: float) -> bool:
             try:
@@ -59,14 +59,10 @@ class Planner:
                     if test in self._runner.took:
                         self._estimates.took(test, self._runner.took[test])
             return True
-        return Stage(name, [self._build_step(build), Step(lambda: self._fitting(tests, math.inf)[1], run)], overrun=0)
 
-    def those_that_fit(self, tests: Iterable[str], left: float) -> list[str]:
-        """Which of `tests` end within `left` seconds when they run side by side."""
-        return self._fitting(tests, left)[0]
-
-    def _fitting(self, tests: Iterable[str], left: float) -> tuple[list[str], float]:
-        return fitting(((test, self._estimates.seconds(test)) for test in tests), SLOTS, left)
+        def seconds() -> float:
+            return side_by_side(map(self._estimates.seconds, tests), SLOTS)
+        return Stage(name, [self._build_step(build), Step(seconds, run)], overrun=0, tests=tests)
 
     def _stage(self, name: str, builds: Iterable[Build], run: Callable[[float], None]) -> Stage:
         """`run` is one of the runner's, which notes under `name` how long it took."""

@@ -43,7 +43,7 @@ require_packages() {
   if ! apt_install >"$log" 2>&1; then
     if ! { "${as_root[@]}" apt-get update && apt_install; } >>"$log" 2>&1; then
       tail -n 20 "$log"
-      echo "The packages could not be installed; the whole story is in $log"
+      echo "The packages could not be installed; the full log is in $log"
       return 1
     fi
   fi
@@ -54,14 +54,14 @@ apt_install() {
 }
 
 # unpack FOLDER PACKAGE PROGRAM: a package of Debian's release below build/. Unpacked, not installed: it would start a service of its own, on the
-# ports of ./run if it is etcd. Without it the tests that need it are left out, and this says so.
+# ports of ./run if it is etcd. Without it the tests that need it are skipped, and this says so.
 unpack() {
   local into=$root/build/$1 package=$2 program=$3
   [ ! -x "$into/$program" ] || return 0
   mkdir -p "$into"
   if ! (cd "$into" && apt-get download "$package" && dpkg -x "$package"_*.deb .) >"$into/log" 2>&1; then
     tail -n 5 "$into/log"
-    echo "no package $package: the tests that need it are left out"
+    echo "no package $package: the tests that need it are skipped"
   elif [ -f "$root/build/build.ninja" ]; then
     # The directory is configured, and meson has found no such program.
     quietly "$root/build/setup.log" meson setup --reconfigure "$root/build" "$root"
@@ -74,15 +74,11 @@ build_etcd_3_7() {
   [ ! -x "$into/etcd" ] || [ ! -x "$into/etcdutl" ] || return 0
   version=$(go env GOVERSION 2>/dev/null | grep -oE '^go1\.[0-9]+' | cut -d. -f2 || true)
   if [ "${version:-0}" -lt 24 ]; then
-    echo "no Go of 1.24 or newer to build etcd 3.7.1 with: the tests that compare with it are left out"
+    echo "no Go of 1.24 or newer to build etcd 3.7.1 with: the tests that compare with it are skipped"
     return 0
   fi
   mkdir -p "$into/source"
-  if ! quietly "$into/log" make_etcd_3_7 "$into"; then
-    echo "etcd 3.7.1 could not be built: the tests that compare with it are left out"
-  elif [ -f "$root/build/build.ninja" ]; then
-    quietly "$root/build/setup.log" meson setup --reconfigure "$root/build" "$root"
-  fi
+  quietly "$into/log" make_etcd_3_7 "$into" || echo "etcd 3.7.1 could not be built: the tests that compare with it are skipped"
 }
 make_etcd_3_7() (  # a shell of its own: it changes the directory
   local into=$1 module=go.etcd.io/etcd
@@ -127,7 +123,7 @@ quietly() {
       tail -n 40 "$log"
     fi
     echo "failed: $*"
-    echo "the whole story is in $log"
+    echo "the full log is in $log"
   fi
   return $status
 }

@@ -57,7 +57,7 @@ def explain(log: Path) -> None:
     # What ninja says about a failure begins with the first FAILED line.
     failed = next((number for number, line in enumerate(lines) if line.startswith('FAILED: ')), None)
     print('\n'.join(lines[-LAST_LINES:] if failed is None else lines[failed:failed + FAILED_LINES]))
-    print(f'the whole story is in {log}')
+    print(f'the full log is in {log}')
 
 
 def _show_newest_line(log: Path) -> None:
@@ -75,7 +75,7 @@ def _end(child: 'subprocess.Popen[bytes]') -> None:
         with suppress(subprocess.TimeoutExpired):
             child.wait(SECONDS_TO_END)
     give_up = time.monotonic() + SECONDS_TO_END
-    # What is killed may have started something a moment before, so this looks again until nobody is there.
+    # What is killed may have started something a moment before, so this looks again until no process is left.
     while (left := descendants(os.getpid())) and time.monotonic() < give_up:
         for pid in left:
             with suppress(ProcessLookupError):

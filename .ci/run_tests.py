@@ -1,6 +1,6 @@
 """What ./test does once Debian's packages are there.
 
-usage: run_tests.py SECONDS [--all]
+usage: run_tests.py SECONDS [--quick | --all]
 
 SECONDS have gone by since ./test began; they count as time of the budget, too.
 """
@@ -10,36 +10,40 @@ import signal
 import sys
 import time
 import traceback
-from collections.abc import Callable
 
 from budget import VARIABLE, Budget, minutes_from, work_through
-from builds import Build
 from durations import TAKES
 from estimates import Estimates
 from planner import Planner
 from runner import Runner
-from stages import FAST_TESTS, GCC, stages
+from stages import FAST_TESTS, GCC, commit_number, quick_tests, read_tests, stages
 from yardstick import measure
 
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-def fast_tests(runner: Runner, make: Callable[[Build], bool]) -> None:
-    """Those of every day."""
-    if make(GCC):
-        runner.suite('fast tests', GCC, FAST_TESTS, {})
+def everyday_tests(runner: Runner, is_quick: bool) -> None:
+    if not runner.make(GCC):
+        return
+    tests = read_tests()
+    chosen = quick_tests(tests) if is_quick else [test.name for test in tests if test.suite != 'long']
+    runner.suite('quick tests' if is_quick else 'fast tests', GCC, chosen if is_quick else FAST_TESTS, {})
+    print(f'{len(tests) - len(chosen)} more test programs belong to {"./test and " if is_quick else ""}./test --all')
 
 
 def all_tests(runner: Runner, budget: Budget) -> None:
-    """The fast tests, whatever they take, and then what fits into the budget."""
+    """The fast tests, however long they take, and then the stages that fit into the budget."""
     estimates = Estimates(measure(), TAKES)
     planner = Planner(runner, estimates)
-    fast_tests(runner, planner.make)
-    left_out = work_through(stages(planner, budget), budget)
+    if planner.make(GCC):
+        runner.suite('fast tests', GCC, FAST_TESTS, {})
+    planned = stages(planner, read_tests(), commit_number())
+    left_out = work_through(planned, budget)
+    runner.skipped += sum(name not in runner.took for stage in planned for name in stage.tests or [stage.name])
     if measured := estimates.lines():
         print('Measured, as lines of .ci/durations.py:', *measured, sep='\n')
     if left_out:
-        print(f'Left out for want of time ({VARIABLE} is the budget):', *left_out, sep='\n    ')
+        print(f'Skipped for lack of time ({VARIABLE} sets the budget):', *left_out, sep='\n    ')
 
 
 def main(spent: float, *options: str) -> int:
@@ -56,12 +60,12 @@ def main(spent: float, *options: str) -> int:
         if is_all:
             all_tests(runner, Budget(minutes, spent))
         else:
-            fast_tests(runner, runner.make)
-    except Exception:  # pylint: disable=broad-exception-caught  # who reads the last line wants one in any case
+            everyday_tests(runner, '--quick' in options)
+    except Exception:  # pylint: disable=broad-exception-caught  # the last line is printed in any case
         traceback.print_exc()
         runner.failed += 1
     print(f'[all: {time.monotonic() - begin:.0f} s]')
-    print(f'{runner.passed} passed, {runner.failed} failed')
+    print(f'{runner.passed} passed, {runner.failed} failed, {runner.skipped} skipped')
     return 1 if runner.failed else 0
 
 

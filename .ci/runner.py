@@ -1,4 +1,4 @@
-"""Runs builds and tests, says how long each took, and counts what passed and failed."""
+"""Runs builds and tests, says how long each took, and counts the results."""
 import math
 import re
 import time
@@ -20,6 +20,7 @@ class Runner:
     def __init__(self) -> None:
         self.passed = 0
         self.failed = 0
+        self.skipped = 0
         self.took: dict[str, float] = {}  # seconds, by the name of a build, a suite or a single test program
         self._made: dict[Build, bool] = {}
 
@@ -37,7 +38,7 @@ class Runner:
 
     def suite(self, name: str, build: Build, arguments: Sequence[str], environment: Mapping[str, str], until: float = math.inf) -> None:
         """Runs tests that stand built. `arguments` are options of `meson test`, or names of tests."""
-        file = re.sub('[^A-Za-z0-9]+', '-', name)
+        file = re.sub('[^A-Za-z0-9]+', '-', name)[:100]
         programs, log = build.directory / 'meson-logs' / f'{file}.json', build.directory / f'{file}.log'
         programs.unlink(missing_ok=True)
         # Time limits are for what hangs, not for a busy machine.
@@ -51,6 +52,7 @@ class Runner:
             result = tally(programs, name)
             self.passed += result.passed
             self.failed += result.failed
+            self.skipped += result.skipped
             self.took.update(result.seconds)
         # meson's exit code says less than its log, but for one thing: that meson itself has failed.
         is_complete = bool(result.seconds) and (status == 0 or result.failed > 0)
@@ -62,12 +64,13 @@ class Runner:
         """Runs a program that counts its tests itself, as Python's unittest does."""
         begin = time.monotonic()
         status = process.run(command, log, until)
-        passed, failed, _ = count('OK' if status == 0 else 'FAIL', log.read_text(errors='replace'))
+        passed, failed, skipped = count('OK' if status == 0 else 'FAIL', log.read_text(errors='replace'))
         if failed:
             process.explain(log)
-        print(f'{name}: {passed} passed, {failed} failed')
+        print(f'{name}: {passed} passed, {failed} failed, {skipped} skipped')
         self.passed += passed
         self.failed += failed
+        self.skipped += skipped
         self._ended(name, begin, True)
 
     def _ended(self, name: str, begin: float, is_good: bool) -> None:

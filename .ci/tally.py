@@ -79,6 +79,5 @@ def tally(log: Path, label: str) -> Tally:
         if skipped:
             for reason in re.findall(r"^.*(?:SKIP|skipped '?).*$", output, re.MULTILINE):
                 print(f'    skipped in {name}: {reason.strip()}')
-    more = f', {total.skipped} skipped' if total.skipped else ''
-    print(f'{label}: {total.passed} passed, {total.failed} failed{more} in {len(total.seconds)} programs')
+    print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')
     return total

@@ -1,4 +1,4 @@
-"""How long a piece of work takes on this machine, told from how fast the machine compiles one fixed file.
+"""How long a piece of work takes on this machine, estimated from how fast the machine compiles one fixed file.
 
 Machines differ by a factor of four. So durations.py says how many such files could be compiled meanwhile, and Yardstick turns that into
 seconds.

@@ -6,10 +6,13 @@ python = find_program('/usr/bin/python3', 'python3')
 
 test('tally', python, args: files('../.ci/tally_test.py'), suite: 'tree')
 test('budget', python, args: files('../.ci/budget_test.py'), suite: 'tree')
+test('stages', python, args: files('../.ci/stages_test.py'), suite: 'tree')
 
 test('patches', python, args: [files('tidy/patches_test.py'), meson.project_source_root()], suite: 'tree')
 
 test('tidy_samples', python, args: files('tidy/tidy_test.py'), suite: 'tree')
+test('tidy_words', python, args: files('tidy/words_test.py'), suite: 'tree')
+test('manual', python, args: [files('tidy/manual_test.py'), meson.project_source_root()], suite: 'tree')
 test('tidy_citations', python, args: files('tidy/citations_test.py'), suite: 'tree')
 # Where files are compiled one by one, also compiles every header alone, with the flags in this build directory.
 tidy_build = get_option('unity') == 'off' ? [meson.project_build_root()] : []
@@ -40,11 +43,18 @@ test('bank_preload', python, args: [files('preload/sim_preload_test.py'), bank_s
 # The contract of io/*.h, once for each world.
 subdir('worlds')
 
-# ./test unpacks Debian's etcd-server there; elsewhere an installed one does.
+# The programs that tests compare with. A test that needs one is always registered, and runs through needs.sh, so that it counts as skipped
+# where the program is missing. ./test unpacks Debian's etcd 3.4; ./test --all also builds etcd 3.7 and unpacks Prometheus.
+needs = find_program('needs.sh')
 etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', 'etcd', required: false)
-etcd_3_7 = find_program(meson.project_source_root() / 'build/etcd-3.7/etcd', required: false)  # ./test --all builds it
-etcdutl_3_7 = find_program(meson.project_source_root() / 'build/etcd-3.7/etcdutl', required: false)
 has_etcd_3_4 = etcd.found() and run_command(etcd, '--version', check: false).stdout().startswith('etcd Version: 3.4.')
+etcd_3_4 = has_etcd_3_4 ? etcd.full_path() : meson.project_source_root() / 'build/etcd/usr/bin/etcd'
+etcd_3_7_tools = meson.project_source_root() / 'build/etcd-3.7'
+etcd_3_7 = etcd_3_7_tools / 'etcd'
+prometheus = meson.project_source_root() / 'build/prometheus/usr/bin/prometheus'
+with_etcd_3_4 = [etcd_3_4, python.full_path()]
+with_etcd_3_7 = [etcd_3_7, python.full_path()]
+with_prometheus = [prometheus, python.full_path()]
 
 # What released versions wrote, and what today's code makes of it.
 subdir('formats')
@@ -78,10 +88,10 @@ test('report_page', python, suite: 'long', timeout: 600,
 
 test('ui_page', python, suite: 'long', timeout: 600, args: [files('browser/ui_test.py'), lockstepd_exe])
 
-# Real processes on free ports of the loopback: an operator's mistakes, unmodified clients, and `kill -9`.
+# Real processes on free ports of the loopback: an operator's errors, unmodified clients, and `kill -9`.
 test('daemon', python, args: [files('interop/daemon_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('settings', python, args: [files('interop/settings_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-test('settings_etcd', python, args: [files('interop/settings_test.py'), lockstepd_exe, meson.project_source_root() / 'build/etcd-3.7/etcd'], suite: 'long', timeout: 300)
+test('settings_etcd', python, args: [files('interop/settings_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 test('insight', python, args: [files('interop/insight_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('clients', python, args: [files('interop/clients_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('watch_clients', python, args: [files('interop/watch_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
@@ -92,38 +102,30 @@ test('tls_clients', python, args: [files('interop/tls_test.py'), lockstepd_exe],
 foreach name : ['certificate', 'peer_names']
   script = [files('interop' / name + '_test.py'), lockstepd_exe]
   test(name, python, args: script, suite: 'process', timeout: 300)
-  test(name + '_etcd', python, args: script + [meson.project_source_root() / 'build/etcd-3.7/etcd'], suite: 'long', timeout: 900)
+  test(name + '_etcd', python, args: script + [etcd_3_7], suite: 'long', timeout: 900)
 endforeach
 test('auth_clients', python, args: [files('interop/auth_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('alarm', python, args: [files('interop/alarm_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('room', python, args: [files('interop/room_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 # The same with today's etcdctl, which asks more and says other things.
-if etcd_3_7.found()
-  etcdctl_3_7 = environment({'LOCKSTEP_NEW_ETCDCTL': '1'})
-  etcdctl_3_7.prepend('PATH', meson.project_source_root() / 'build/etcd-3.7')
-  foreach name : ['alarm', 'auth', 'clients', 'watch', 'lease', 'lock', 'mirror', 'room', 'tls']
-    test(name + '_etcdctl_3_7', python, args: [files('interop' / name + '_test.py'), lockstepd_exe], suite: 'long', timeout: 300, env: etcdctl_3_7)
-  endforeach
-  test('checks_etcdctl_3_7', python, args: [files('interop/checks_test.py'), lockstepd_exe, meson.project_source_root() / 'build/etcd-3.7/etcdctl'], suite: 'long', timeout: 300)
-endif
+etcdctl_3_7 = environment({'LOCKSTEP_NEW_ETCDCTL': '1'})
+etcdctl_3_7.prepend('PATH', etcd_3_7_tools)
+foreach name : ['alarm', 'auth', 'clients', 'watch', 'lease', 'lock', 'mirror', 'room', 'tls']
+  test(name + '_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop' / name + '_test.py'), lockstepd_exe], suite: 'long', timeout: 300, env: etcdctl_3_7)
+endforeach
+test('checks_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop/checks_test.py'), lockstepd_exe, etcd_3_7_tools / 'etcdctl'], suite: 'long', timeout: 300)
 # Backups, as etcd's own tools see them.
-if etcdutl_3_7.found()
-  test('backup', python, suite: 'process', timeout: 600,
-    args: [files('interop/backup_test.py'), lockstepd_exe, lockstep_exe, meson.project_source_root() / 'build/etcd-3.7'])
-endif
+test('backup', needs, suite: 'process', timeout: 600,
+  args: with_etcd_3_7 + [files('interop/backup_test.py'), lockstepd_exe, lockstep_exe, etcd_3_7_tools])
 # What is wrong with a cluster: ten incidents of ours, and of etcd's.
 doctor_test = [files('interop/doctor_test.py'), lockstep_exe]
 test('doctor_few', python, suite: 'process', timeout: 300, args: doctor_test + [lockstepd_exe, 'few'])
 test('doctor_incidents', python, suite: 'long', timeout: 600, args: doctor_test + [lockstepd_exe])
-if etcd_3_7.found()
-  test('doctor_incidents_etcd', python, suite: 'long', timeout: 600, args: doctor_test + [etcd_3_7.full_path()])
-endif
+test('doctor_incidents_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + doctor_test + [etcd_3_7])
 bench_users_test = [files('interop/bench_users_test.py'), lockstep_exe]
 test('bench_users', python, suite: 'process', timeout: 300, args: bench_users_test + [lockstepd_exe])
-if etcd_3_7.found()
-  test('bench_users_etcd', python, suite: 'long', timeout: 300,
-    args: bench_users_test + [etcd_3_7.full_path(), meson.project_source_root() / 'build/etcd-3.7/etcdctl'])
-endif
+test('bench_users_etcd', needs, suite: 'long', timeout: 300,
+  args: with_etcd_3_7 + bench_users_test + [etcd_3_7, etcd_3_7_tools / 'etcdctl'])
 # Installs from npm's registry, so it is no part of ./test: `ninja interop-npm`.
 run_target('interop-npm', command: [python, files('interop/npm/run.py'), lockstepd_exe, meson.current_build_dir() / 'npm'])
 # The same for Rust, from crates.io: `ninja interop-rust`.
@@ -131,52 +133,38 @@ run_target('interop-rust', command: [python, files('interop/rust/run.py'), locks
 # And for Python, from PyPI: `ninja interop-python`.
 run_target('interop-python', command: [python, files('interop/python/run.py'), lockstepd_exe, meson.current_build_dir() / 'python'])
 test('gateway', python, args: [files('interop/gateway_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-# New members that are not told of each other, and clients behind proxies.
+# New members that discover each other, and clients behind proxies.
 test('discovery', python, args: [files('interop/discovery_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('dns', python, args: [files('interop/dns_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 proxies_test = [files('interop/proxies_test.py'), lockstepd_exe, files('../docs/operations.md')]
-test('proxies', python, args: proxies_test + (etcd_3_7.found() ? [etcd_3_7.full_path()] : []), suite: 'long', timeout: 300)
-if etcd_3_7.found()
-  test('discovery_etcd', python, args: [files('interop/discovery_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-  test('dns_etcd', python, args: [files('interop/dns_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-endif
-if etcd_3_7.found()
-  test('gateway_etcd', python, args: [files('interop/gateway_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-endif
+test('proxies', python, args: proxies_test + [etcd_3_7], suite: 'long', timeout: 300)
+test('discovery_etcd', needs, args: with_etcd_3_7 + [files('interop/discovery_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
+test('dns_etcd', needs, args: with_etcd_3_7 + [files('interop/dns_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
+test('gateway_etcd', needs, args: with_etcd_3_7 + [files('interop/gateway_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 # All flags and paths of either.
-if etcd_3_7.found()
-  test('surface', python, args: [files('interop/surface_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-endif
+test('surface', needs, args: with_etcd_3_7 + [files('interop/surface_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 # Patroni's own module for etcd, without its PostgreSQL.
 test('patroni', python, args: [files('interop/patroni_test.py'), lockstepd_exe], suite: 'long', timeout: 300)
 # Debian's Prometheus, which ./test --all unpacks: what dashboards and alerts ask for.
-prometheus = find_program(meson.project_source_root() / 'build/prometheus/usr/bin/prometheus', 'prometheus', required: false)
-if prometheus.found()
-  test('prometheus', python, args: [files('interop/prometheus_test.py'), lockstepd_exe, prometheus.full_path()], suite: 'long', timeout: 300)
-  test('alerts', python, args: [files('../apps/packages/monitoring_test.py'), lockstepd_exe, prometheus.full_path()], suite: 'long', timeout: 300)
-endif
+test('prometheus', needs, args: with_prometheus + [files('interop/prometheus_test.py'), lockstepd_exe, prometheus], suite: 'long', timeout: 300)
+test('alerts', needs, args: with_prometheus + [files('../apps/packages/monitoring_test.py'), lockstepd_exe, prometheus], suite: 'long', timeout: 300)
 test('doors', python, args: [files('interop/doors_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-if etcd_3_7.found()
-  test('doors_etcd', python, args: [files('interop/doors_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-endif
+test('doors_etcd', needs, args: with_etcd_3_7 + [files('interop/doors_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 # Names, types, labels and bounds of all metrics; in the long one etcd is asked whether what is remembered of its own is true.
 test('metrics', python, args: [files('interop/metrics_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-if etcd_3_7.found()
-  test('metrics_etcd_3_7', python, args: [files('interop/metrics_test.py'), lockstepd_exe, etcd_3_7.full_path()], suite: 'long', timeout: 300)
-endif
+test('metrics_etcd_3_7', needs, args: with_etcd_3_7 + [files('interop/metrics_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 test('metric_values', python, suite: 'long', timeout: 900,
-  args: [files('interop/metric_values_test.py'), lockstepd_exe, meson.project_source_root() / 'build/etcd-3.7/etcd'])
+  args: [files('interop/metric_values_test.py'), lockstepd_exe, etcd_3_7])
 test('log_lines', python, args: [files('interop/log_lines_test.py'), lockstepd_exe], suite: 'process', timeout: 120)
 test('pages', python, args: [files('interop/pages_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
 directories_test = [files('interop/directories_test.py'), lockstepd_exe, lockstep_exe, files('../docs/etcd/vectors/small.snapshot.db')]
 test('directories', python, suite: 'process', timeout: 300,
-  args: directories_test + (etcd.found() ? [etcd.full_path()] : []) + (etcd_3_7.found() ? [etcd_3_7.full_path()] : []))
+  args: directories_test + (etcd.found() ? [etcd.full_path()] : []))
+test('directories_etcd_3_7', needs, suite: 'long', timeout: 300, args: with_etcd_3_7 + directories_test + [etcd_3_7])
 test('snapshot_tool', python, args: [files('interop/snapshot_tool_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
 restore_test = [files('interop/restore_test.py'), lockstep_exe, lockstepd_exe, files('../docs/etcd/vectors/hashes.json')]
 test('restore', python, args: restore_test + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 600)
-if etcd_3_7.found()
-  test('restore_etcd_3_7', python, args: restore_test + [etcd_3_7.full_path()], suite: 'long', timeout: 600)
-endif
+test('restore_etcd_3_7', needs, args: with_etcd_3_7 + restore_test + [etcd_3_7], suite: 'long', timeout: 600)
 test('hashkv', python, args: [files('interop/hashkv_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
 test('drive_servers', python, suite: 'process', timeout: 600,
   args: [files('interop/drive_test.py'), lockstep_exe, lockstepd_exe] + (etcd.found() ? [etcd.full_path()] : []))
@@ -187,16 +175,12 @@ test('member_changes', python, suite: 'process', timeout: 300, args: [files('int
 # To five members and back, under load.
 membership_test = [files('interop/membership_test.py'), lockstep_exe]
 test('membership_under_load', python, suite: 'process', timeout: 300, args: membership_test + [lockstepd_exe])
-if has_etcd_3_4
-  test('member_changes_etcd', python, suite: 'process', timeout: 300, args: [files('interop/member_changes_test.py'), etcd.full_path()])
-  test('membership_under_load_etcd', python, suite: 'long', timeout: 600, args: membership_test + [etcd.full_path(), '60'])
-endif
+test('member_changes_etcd', needs, suite: 'process', timeout: 300, args: with_etcd_3_4 + [files('interop/member_changes_test.py'), etcd_3_4])
+test('membership_under_load_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_4 + membership_test + [etcd_3_4, '60'])
 cluster_test = [files('interop/cluster_test.py'), lockstep_exe]
 test('cluster_faults', python, suite: 'process', timeout: 400, args: cluster_test + [lockstepd_exe, '20', '1'])
 test('cluster_faults_long', python, suite: 'long', timeout: 1200, args: cluster_test + [lockstepd_exe, '120', '2'])
-if etcd.found()
-  test('cluster_faults_etcd', python, suite: 'long', timeout: 900, args: cluster_test + [etcd.full_path(), '60', '3'])
-endif
+test('cluster_faults_etcd', needs, suite: 'long', timeout: 900, args: with_etcd_3_4 + cluster_test + [etcd_3_4, '60', '3'])
 # Descriptors, room on a disk and threads run out, and come back.
 test('one_way', python, args: [files('interop/one_way_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('shortages', python, args: [files('interop/shortage_test.py'), lockstepd_exe], suite: 'process', timeout: 600)

@@ -16,32 +16,28 @@ test('differential_parts', executable('differential_parts_test', 'expected_test.
   implicit_include_directories: false, dependencies: [differential_dep, test_dep]))
 
 # What it lists as expected are differences from 3.4, so it has to be one.
-if has_etcd_3_4
-  test('differential', differential_exe, args: [lockstepd_exe, etcd.full_path()], suite: 'process', timeout: 600)
-  test('differential_50000', differential_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd.full_path(), '--requests', '50000', '--seed', '2', '--each', '20'])
-  test('differential_watches', differential_watches_exe, args: [lockstepd_exe, etcd.full_path(), '--requests', '600', '--epoch', '300'], suite: 'process', timeout: 600)
-  test('differential_watches_8000', differential_watches_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd.full_path(), '--requests', '8000', '--seed', '2', '--each', '5'])
-  # Memberships are mostly waiting: for connections to be old enough, and for elections.
-  test('differential_members', differential_members_exe, suite: 'process', timeout: 300,
-    args: [lockstepd_exe, etcd.full_path(), '--first', '3', '--epochs', '5'])
-  test('differential_members_healthy', differential_members_exe, suite: 'process', timeout: 300,
-    args: [lockstepd_exe, etcd.full_path(), '--first', '1', '--epochs', '2'])
-  test('differential_members_26', differential_members_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd.full_path(), '--epochs', '26', '--seed', '2'])
-endif
+test('differential', needs, args: [etcd_3_4, differential_exe, lockstepd_exe, etcd_3_4], suite: 'process', timeout: 600)
+test('differential_50000', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_4, differential_exe, lockstepd_exe, etcd_3_4, '--requests', '50000', '--seed', '2', '--each', '20'])
+test('differential_watches', needs, args: [etcd_3_4, differential_watches_exe, lockstepd_exe, etcd_3_4, '--requests', '600', '--epoch', '300'], suite: 'process', timeout: 600)
+test('differential_watches_8000', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_4, differential_watches_exe, lockstepd_exe, etcd_3_4, '--requests', '8000', '--seed', '2', '--each', '5'])
+# Memberships are mostly waiting: for connections to be old enough, and for elections.
+test('differential_members', needs, suite: 'process', timeout: 300,
+  args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--first', '3', '--epochs', '5'])
+test('differential_members_healthy', needs, suite: 'process', timeout: 300,
+  args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--first', '1', '--epochs', '2'])
+test('differential_members_26', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_4, differential_members_exe, lockstepd_exe, etcd_3_4, '--epochs', '26', '--seed', '2'])
 
 # Of 3.7 hardly any difference is expected: it is the release that we follow.
-if etcd_3_7.found()
-  test('differential_3_7', differential_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd_3_7.full_path(), '--requests', '20000', '--seed', '3'])
-  test('differential_watches_3_7', differential_watches_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd_3_7.full_path(), '--requests', '4000', '--seed', '3'])
-  test('differential_members_3_7', differential_members_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd_3_7.full_path(), '--epochs', '10', '--seed', '3'])
-  test('differential_auth_3_7', differential_auth_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd_3_7.full_path(), '--requests', '10000', '--seed', '3', '--each', '2'])
-  test('differential_signed_auth_3_7', differential_auth_exe, suite: 'long', timeout: 1800,
-    args: [lockstepd_exe, etcd_3_7.full_path(), '--requests', '3000', '--seed', '4', '--signed', '1'])
-endif
+test('differential_3_7', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_7, differential_exe, lockstepd_exe, etcd_3_7, '--requests', '20000', '--seed', '3'])
+test('differential_watches_3_7', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_7, differential_watches_exe, lockstepd_exe, etcd_3_7, '--requests', '4000', '--seed', '3'])
+test('differential_members_3_7', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_7, differential_members_exe, lockstepd_exe, etcd_3_7, '--epochs', '10', '--seed', '3'])
+test('differential_auth_3_7', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_7, differential_auth_exe, lockstepd_exe, etcd_3_7, '--requests', '10000', '--seed', '3', '--each', '2'])
+test('differential_signed_auth_3_7', needs, suite: 'long', timeout: 1800,
+  args: [etcd_3_7, differential_auth_exe, lockstepd_exe, etcd_3_7, '--requests', '3000', '--seed', '4', '--signed', '1'])

@@ -25,7 +25,7 @@ DOMAIN = 'cluster.test'
 
 
 class Named(Cluster):
-    """Members that are told a domain; each has a host name."""
+    """Members that discover each other through a DNS domain. Each has a host name."""
 
     def peer_url(self, name: str) -> str:
         return f'{self.peer_scheme}://{name}.{DOMAIN}:{self.peer_ports[name]}'
@@ -106,7 +106,7 @@ class DnsTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if not enter_network():
-        print('left out: this machine lets nobody have a network of his own')
+        print('SKIP: this machine does not allow network namespaces')
         sys.exit(77)  # as meson has it
     with tempfile.TemporaryDirectory() as own:
         be_the_only_one(own)

@@ -3,7 +3,7 @@
 
 usage: proxies_test.py LOCKSTEPD DOCS [ETCD]
 
-HAProxy is configured as docs/operations.md says. What is not installed is left out, and the test says so.
+DOCS is the page of the manual that has the configuration of HAProxy.
 """
 import os
 import re
@@ -50,26 +50,22 @@ class ProxiesTest(unittest.TestCase):
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
 
-    def start_proxies(self) -> dict[str, str]:
-        """Their addresses, by name."""
-        proxies = {}
-        if ETCD:
-            for name in ('gateway', 'grpc-proxy'):
-                proxies[name] = f'127.0.0.1:{free_port()}'
-                more = ['--retry-delay=1s'] if name == 'gateway' else []
-                self.start(ETCD, name, 'start', f'--endpoints={self.cluster.endpoints}', f'--listen-addr={proxies[name]}', *more)
-        else:
-            print('left out: there is no etcd for its gateway and grpc-proxy')
-        if HAPROXY:
-            port = free_port()
-            proxies['haproxy'] = f'127.0.0.1:{port}'
-            path = os.path.join(self.folder, 'haproxy.cfg')
-            with open(path, 'w', encoding='utf-8') as file:
-                file.write(haproxy_settings(port, self.cluster))
-            self.start(HAPROXY, '-db', '-f', path)
-        else:
-            print('left out: haproxy is not installed')
-        return proxies
+    @unittest.skipUnless(ETCD and os.path.exists(ETCD), 'etcd 3.7 is not installed')
+    def test_the_gateway_and_the_grpc_proxy_of_etcd(self) -> None:
+        proxies = {name: f'127.0.0.1:{free_port()}' for name in ('gateway', 'grpc-proxy')}
+        for name, address in proxies.items():
+            more = ['--retry-delay=1s'] if name == 'gateway' else []
+            self.start(str(ETCD), name, 'start', f'--endpoints={self.cluster.endpoints}', f'--listen-addr={address}', *more)
+        self.check_failover(proxies)
+
+    @unittest.skipUnless(HAPROXY, 'haproxy is not installed')
+    def test_haproxy(self) -> None:
+        port = free_port()
+        path = os.path.join(self.folder, 'haproxy.cfg')
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write(haproxy_settings(port, self.cluster))
+        self.start(str(HAPROXY), '-db', '-f', path)
+        self.check_failover({'haproxy': f'127.0.0.1:{port}'})
 
     def patiently(self, *arguments: str) -> str:
         deadline = time.monotonic() + PATIENCE
@@ -81,10 +77,8 @@ class ProxiesTest(unittest.TestCase):
                     raise
                 time.sleep(0.1)
 
-    def test_clients_behind_a_proxy_go_on_while_one_member_after_the_other_dies(self) -> None:
-        proxies = self.start_proxies()
-        if not proxies:
-            self.skipTest('no proxy is installed')
+    def check_failover(self, proxies: dict[str, str]) -> None:
+        """Clients behind each proxy (name: address) keep working while the members are killed one after the other."""
         watches = {}
         for name, address in proxies.items():
             self.assertEqual(self.patiently(address, 'put', name, 'first'), 'OK\n')
