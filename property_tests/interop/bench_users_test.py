@@ -71,7 +71,7 @@ class BenchUsersTest(unittest.TestCase):
 
     def test_a_drive_logs_in_again_and_is_right(self) -> None:
         drive = Drive(LOCKSTEP, self.cluster.endpoints, os.path.join(self.folder, 'history'), 8, *USER)
-        time.sleep(3)
+        self.cluster.wait_for_writes(50)
         self.etcdctl(*USER, 'role', 'grant-permission', 'other', 'read', 'a')
         code, out, err = drive.finish(120)
         self.assertEqual(code, 0, out + err)

@@ -26,7 +26,8 @@ class ChecksTest(unittest.TestCase):
 
     def setUp(self) -> None:
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
-        flags = ['--feature-gates=CompactHashCheck=true', '--compact-hash-check-time=1s', '--corrupt-check-time=2s']
+        flags = ['--feature-gates=CompactHashCheck=true', '--compact-hash-check-time=1s', '--corrupt-check-time=2s',
+                 '--log-level=debug']
         self.cluster = Cluster(PROGRAM, self.folder, 3, flags=flags)
         self.enterContext(self.cluster)
         self.until(lambda: all(self.ctl('get', 'x', at=name).returncode == 0 for name in self.cluster.names))
@@ -44,6 +45,10 @@ class ChecksTest(unittest.TestCase):
             self.assertLess(time.monotonic() - begin, PATIENCE, self.cluster.last_words('m0'))
             time.sleep(0.05)
         return time.monotonic() - begin
+
+    def wait_for_checks(self) -> None:
+        """Until each check has run from start to end. The first one to finish may have begun earlier."""
+        self.cluster.wait_for_log('finished peer corruption check', 'finished compaction hash check', 'compared state hashes', times=2)
 
     def statuses(self) -> 'dict[str, dict[str, object]]':
         """What each member that answers says of itself."""
@@ -69,7 +74,7 @@ class ChecksTest(unittest.TestCase):
         self.assertEqual(self.ctl('compact', '15', '--physical').returncode, 0)
         self.assertEqual(self.ctl('compact', '18', '--physical').returncode, 0)
         self.until(lambda: self.hashes(15) == before)
-        time.sleep(5)  # all checks have looked
+        self.wait_for_checks()
         self.assertEqual(self.ctl('alarm', 'list').stdout, '')
 
     def test_downgrade(self) -> None:
@@ -85,7 +90,7 @@ class ChecksTest(unittest.TestCase):
         self.until(lambda: all(one['downgradeInfo'] == {} and one['storageVersion'] == '3.7.0' for one in self.statuses().values()))
 
     def test_rot_in_a_running_follower(self) -> None:
-        """One bit of a row changes on its disk. The alarm names it, it ends, and somebody can put it right."""
+        """One bit flips on a follower's disk. The alarm names the member, the member exits, and the operator can replace it."""
         self.assertEqual(self.ctl('put', 'key', VALUE).returncode, 0)
         statuses = self.statuses()
         leader = next(iter(statuses.values()))['leader']
@@ -109,7 +114,7 @@ class ChecksTest(unittest.TestCase):
         self.until(lambda: VALUE in self.ctl('get', 'key', '--consistency=s', at=victim).stdout)
         self.assertIn('alarm:CORRUPT', self.ctl('alarm', 'disarm').stdout)
         self.assertEqual(self.ctl('put', 'key', 'x').returncode, 0)
-        time.sleep(10)
+        self.wait_for_checks()
         self.assertEqual(self.ctl('alarm', 'list').stdout, '')
 
 

@@ -4,7 +4,7 @@ import signal
 import subprocess
 import time
 
-from member import environment, free_port
+from member import environment, free_port, metric, wait_until
 from proxy import Proxy
 
 
@@ -102,6 +102,22 @@ class Cluster:
     def last_words(self, name, lines=20):
         with open(os.path.join(self.directory, name + '.log'), encoding='utf-8', errors='replace') as log:
             return ''.join(log.readlines()[-lines:])
+
+    def wait_for_writes(self, count):
+        """Until the first member has applied `count` more puts than now."""
+        def puts():
+            return metric(self.client_url(self.names[0]), 'etcd_mvcc_put_total')
+        wanted = puts() + count
+        wait_until(lambda: puts() >= wanted, f'{count} writes')
+
+    def count_logged(self, text):
+        """How often `text` occurs in the logs of all members."""
+        return sum(self.last_words(name, lines=0).count(text) for name in self.processes)
+
+    def wait_for_log(self, *texts, times=1):
+        """Until each of `texts` has been logged `times` more often than now."""
+        wanted = {text: self.count_logged(text) + times for text in texts}
+        wait_until(lambda: all(self.count_logged(text) >= count for text, count in wanted.items()), f'the log lines {texts}')
 
     def __enter__(self):
         for name in self.names:

@@ -107,7 +107,7 @@ class ClusterTest(unittest.TestCase):
             cluster.start_later = set()
             history = os.path.join(folder, 'history')
             drive = Drive(LOCKSTEP, cluster.endpoints, history, SECONDS + CALM_SECONDS, '--seed', str(SEED))
-            time.sleep(3)  # for the first leader
+            cluster.wait_for_writes(10)
             nemesis = Nemesis(cluster, chance, drive.begin + SECONDS)
             nemesis.run()
             code, out, err = drive.finish(SECONDS + 300)

@@ -98,7 +98,7 @@ class DriveTest(unittest.TestCase):
     def test_a_signal_ends_it_with_a_verdict(self):
         with Cluster(LOCKSTEPD, self.folder, 1) as cluster:
             drive = Drive(LOCKSTEP, cluster.endpoints, self.history, 600)
-            time.sleep(2)
+            cluster.wait_for_writes(100)
             drive.process.send_signal(signal.SIGINT)
             report = self.finish(drive)
         self.assertLess(report['seconds'], 60)

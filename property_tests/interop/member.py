@@ -7,6 +7,7 @@ import socket
 import subprocess
 import threading
 import time
+import urllib.request
 
 READY = 'ready to serve client requests'
 # Generous: the machine may be busy with other tests.
@@ -31,6 +32,24 @@ def free_port():
         if len(PORT_CLAIMS) > PORT_CLAIMS_MAX:
             os.close(PORT_CLAIMS.pop(0))
         return port
+
+
+def wait_until(condition, what):
+    deadline = time.monotonic() + 60
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError(f'timed out waiting for {what}')
+        time.sleep(0.02)
+
+
+def metric(client_url, name):
+    """The value of a metric without labels; 0 while the member does not serve it."""
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(client_url + '/metrics', timeout=10) as response:
+            lines = response.read().decode().splitlines()
+    except OSError:
+        return 0
+    return next((float(line.split()[1]) for line in lines if line.startswith(name + ' ')), 0)
 
 
 def environment(**more):

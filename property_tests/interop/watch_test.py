@@ -7,15 +7,18 @@ import os
 import shutil
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import Lines, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
-from member import Member  # noqa: E402
+from member import Member, metric, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
+
+
+def wait_for_watchers(count, *urls):
+    wait_until(lambda: sum(metric(url, 'etcd_debugging_mvcc_watcher_total') for url in urls) == count, f'{count} watchers')
 
 
 class Etcdctl(unittest.TestCase):
@@ -26,6 +29,9 @@ class Etcdctl(unittest.TestCase):
         cls.member = Member(PROGRAM, os.path.join(folder, 'data')).start()
         cls.addClassCleanup(cls.member.__exit__)
         cls.endpoint = cls.member.client_url
+
+    def setUp(self):
+        wait_for_watchers(0, self.endpoint)
 
     def watch(self, *arguments, stdin=None):
         return start_watch(self.endpoint, *arguments, stdin=stdin)
@@ -42,7 +48,7 @@ class Etcdctl(unittest.TestCase):
     def test_a_prefix(self):
         etcdctl(self.endpoint, 'put', 'prefix/old', '0')
         with self.watch('prefix/', '--prefix', '-w', 'simple') as watch:
-            time.sleep(0.5)  # nothing says that it is there
+            wait_for_watchers(1, self.endpoint)
             etcdctl(self.endpoint, 'put', 'prefix/a', '1')
             etcdctl(self.endpoint, 'put', 'other', '2')
             etcdctl(self.endpoint, 'del', 'prefix/a')
@@ -52,7 +58,7 @@ class Etcdctl(unittest.TestCase):
         with self.watch('-i', stdin='watch a1\nwatch --prefix b\nprogress\n') as watch:
             self.assertTrue(watch.take(1)[0].startswith('progress notify: '))
             watch.say('watch c\n')
-            time.sleep(0.5)
+            wait_for_watchers(3, self.endpoint)
             for key in ('a1', 'bb', 'x', 'c'):
                 etcdctl(self.endpoint, 'put', key, 'v')
             told = []
@@ -92,7 +98,7 @@ for _ in range(int(sys.argv[2])):
             with Lines('/usr/bin/python3', '-c', self.PROGRAM, str(port), '4') as watch, \
                  start_watch(cluster.endpoints, '--prefix', 'p/') as other:
                 self.assertEqual(watch.take(1), ['ready'])
-                time.sleep(1)
+                wait_for_watchers(2, *map(cluster.client_url, cluster.names))
                 etcdctl(cluster.endpoints, 'put', 'p/1', 'a')
                 etcdctl(cluster.endpoints, 'del', 'p/1')
                 self.assertEqual(watch.take(2), ['PutEvent p/1 a', 'DeleteEvent p/1 '])

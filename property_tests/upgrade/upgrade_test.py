@@ -21,7 +21,8 @@ from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from member import Member, environment  # noqa: E402  # pylint: disable=wrong-import-position
+from etcdctl import leader_of  # noqa: E402  # pylint: disable=wrong-import-position
+from member import Member, environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402  # pylint: disable=wrong-import-position
 from releases import Writer, build_released, etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
 
@@ -32,7 +33,7 @@ NOT_CAPABLE = 'PreconditionFailedError'  # what python3-etcd3 makes of `etcdserv
 
 
 def unmount(disk: Path) -> None:
-    """Whoever still uses it keeps it."""
+    """A lazy unmount: processes that still use the disk keep it."""
     subprocess.run(['umount', '-l', disk], check=False)
 
 
@@ -61,7 +62,7 @@ class UpgradeTest(unittest.TestCase):
         """No write fails for good, no member ends, and what is new is refused until all members know it."""
         data = self.folder / 'data'
         data.mkdir()
-        with Cluster(str(self.released), str(data), 3) as cluster:
+        with Cluster(str(self.released), str(data), 3, flags=['--log-level=debug']) as cluster:
             for name in cluster.names:
                 self.wait_until_served(cluster, name)
             writer = Writer(cluster.endpoints)
@@ -70,7 +71,7 @@ class UpgradeTest(unittest.TestCase):
                                             ('m0', LOCKSTEPD, True), ('m2', LOCKSTEPD, False)):
                 self.run_program(cluster, name, program)
                 if is_mixed:
-                    time.sleep(6)  # the leader has asked who understands more
+                    self.wait_for_level_poll(cluster)
                     self.assertIn(NOT_CAPABLE, self.activate(cluster, 'm1' if program == self.released else name))
                 self.assertEqual(cluster.dead(), [])
             writer.stop()
@@ -84,7 +85,7 @@ class UpgradeTest(unittest.TestCase):
             self.enable_authentication(cluster)
 
             # What the versions have made of the same log is the same.
-            time.sleep(12)  # two comparisons
+            cluster.wait_for_log('compared state hashes', times=2)
             self.assertNotIn('alarm', etcdctl(cluster.endpoints, '--user', 'root:secret', 'alarm', 'list').stdout)
 
             # From now on the old version refuses these files, and says so at once, whatever a downgrade says. It leaves them as they are.
@@ -99,6 +100,13 @@ class UpgradeTest(unittest.TestCase):
             deadline = time.monotonic() + PATIENCE
             while etcdctl(f'127.0.0.1:{cluster.client_ports["m0"]}', '--user', 'root:secret', 'get', 'n1').returncode != 0:
                 self.assertLess(time.monotonic(), deadline, cluster.last_words('m0'))
+
+    def wait_for_level_poll(self, cluster: Cluster) -> None:
+        """Until the leader has had the chance to raise the feature level. A leader of the released version never does."""
+        line = '"path":"/lockstep.etcd.Peers/Level"'
+        before = cluster.count_logged(line)
+        wait_until(lambda: cluster.count_logged(line) >= before + 2 or cluster.processes[leader_of(cluster)].args[0] == str(self.released),
+                   'the leader to poll the feature levels')
 
     def begin_downgrade(self, cluster: Cluster) -> None:
         """As `etcdctl downgrade enable 3.6` does, which Debian's etcdctl does not know."""

@@ -117,7 +117,7 @@ TEST_CASE("when too many large transactions wait the next ones are refused, and 
   CHECK_EQ(rpc::to_text(*f.call.status), rpc::to_text(rpc::Status()));
 }
 
-TEST_CASE("a client may go away, and a member may stop, while a large transaction is checked") {
+TEST_CASE("a large transaction is applied whole or not at all if its client leaves, or its member stops, while it is checked") {
   LargeTxnFixture f;
   f.send(txn_with(kGroup));
   f.run(2ms);
@@ -127,8 +127,23 @@ TEST_CASE("a client may go away, and a member may stop, while a large transactio
   TestServer::Call other;
   f.test.channel->unary("/etcdserverpb.KV/Txn", txn_with(kGroup).SerializeAsString(), {}, other);
   f.test.sim.run_for(1ms);
+  REQUIRE_FALSE(other.status.has_value());
   f.test.stop();
   f.test.start();
+
+  const auto before = f.test.get("k", "l");
+  const std::int64_t applied = before.body.header().revision() - 1;  // each transaction writes the same keys
+  CHECK_LE(applied, 2);
+  CHECK_EQ(before.body.count(), applied == 0 ? 0 : kGroup * kGroup);
+  for (const mvccpb::KeyValue& kv : before.body.kvs()) REQUIRE_EQ(kv.version(), applied);
+
+  // The member still takes large transactions.
+  f.call.status.reset();
+  f.send(txn_with(kGroup));
+  f.run(30s);
+  REQUIRE(f.call.status.has_value());
+  CHECK_EQ(rpc::to_text(*f.call.status), rpc::to_text(rpc::Status()));
+  CHECK_EQ(f.test.get(nested_key(0)).body.kvs(0).version(), applied + 1);
 }
 
 }  // namespace etcd

@@ -166,7 +166,7 @@ TEST_CASE("clients that go away at any moment leave nothing behind") {
   test.stop();  // which finds the memory that clients have had given back
 }
 
-TEST_CASE("a member may crash while it sends a snapshot") {
+TEST_CASE("a member that crashes while it sends a snapshot restarts with all keys, and sends a complete one") {
   for (int i = 0; i < 10; ++i) {
     TestServer test;
     test.start();
@@ -175,6 +175,14 @@ TEST_CASE("a member may crash while it sends a snapshot") {
     saving.begin(test);
     test.sim.run_for(std::chrono::milliseconds(i * 15));
     test.crash(io::sim::CrashKind::process_kill);
+
+    test.start();
+    Saving again;
+    again.begin(test);
+    REQUIRE(again.end(test).code == rpc::StatusCode::ok);
+    const Buckets buckets = Walk(std::string_view(again.file).substr(0, again.file.size() - kChecksumBytes)).read();
+    CHECK(buckets.at("key").size() == 50);
+    test.stop();
   }
 }
 
