@@ -3,7 +3,7 @@
 Which reference a section belongs to:
 - With a name it is the one named: `behaviour reference §4.1`, `TLS reference §5`.
 - Without a name it is the behaviour reference in core/etcd and sim/etcd, and in docs/etcd the reference that the page belongs to.
-  Elsewhere it is somebody else's: core/raft cites the Raft paper that way.
+  Elsewhere it cites another document: core/raft cites the Raft paper that way.
 - Behind one of OTHERS it is never ours.
 
 A link, `[§4.1](watch.md#41-create-request)`, has to lead to the page and the heading of its section.

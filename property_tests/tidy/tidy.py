@@ -6,7 +6,7 @@ usage: tidy.py ROOT [BUILD]
 Include arrows (arrows.py), banned names (names.py), the shape of files (shape.py) and, given a build directory,
 that each header compiles alone (headers.py); that every mark stands somewhere (marks.py), and
 that files can be compiled together (unity.py). Prints one line per finding; the exit code says whether there were any.
-Each section of etcd's contract that is cited exists (citations.py).
+Each section of etcd's contract that is cited exists (citations.py). Text uses the standard terms (words.py).
 """
 import sys
 
@@ -17,15 +17,17 @@ import marks
 import names
 import shape
 import unity
+import words
 from source import read_tree
 
 
-def findings_of(sources):
+def findings_of(sources, new=()):
     paths = {source.path for source in sources}
     for source in sources:
         yield from arrows.check(source)
         yield from names.check(source)
         yield from shape.check(source, paths)
+        yield from words.check(source, new)
     yield from marks.check(sources)
     yield from citations.check(sources)
     yield from unity.check(sources)
@@ -33,7 +35,7 @@ def findings_of(sources):
 
 def main(root, build=None):
     sources = read_tree(root)
-    findings = list(findings_of(sources))
+    findings = list(findings_of(sources, words.new_paths(root)))
     if build:
         findings += headers.check(sources, root, build)
     for finding in findings:
