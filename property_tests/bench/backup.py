@@ -5,7 +5,7 @@ usage: backup.py LOCKSTEP SERVER [SERVER] [--keys 1000000] [--rate 2000] [--seco
 
 Keys have 8 bytes and values 256. Puts come at the rate for some seconds, first alone, then while one backup follows the other, all of them
 by `lockstep snapshot save`. Memory is the server's anonymous memory; a backup's own, and what it does to that of others, is the difference.
-The last line of each server is a backup while nobody writes. Not part of any test.
+The last line of each server is a backup without concurrent writes. Not part of any test.
 """
 import argparse
 import json
@@ -59,7 +59,7 @@ def measure(args: argparse.Namespace, server: Server, file: str) -> None:
           f'anonymous memory at most {peak.bytes >> 20} MiB, before that {before >> 20}', flush=True)
     time.sleep(5)
     alone = save(args.lockstep, server, file)
-    print(f'{server.name}, saved while nobody writes: {alone:.1f} s, {os.path.getsize(file) / 1e6:.0f} MB', flush=True)
+    print(f'{server.name}, saved without writes: {alone:.1f} s, {os.path.getsize(file) / 1e6:.0f} MB', flush=True)
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""A bare gRPC client over HTTP/2 for the benchmarks beside this file: it costs little, and reads answers no faster than it is told to."""
+"""A minimal gRPC client over HTTP/2 for these benchmarks. It costs little, and its caller controls how fast it reads."""
 import multiprocessing
 import socket
 import struct
@@ -32,7 +32,7 @@ def head(path: str) -> bytes:
 
 class Connection:
     """Answers are read by a thread and thrown away, but for their bytes, and whether they are over. `window`: what a stream may bring
-    before somebody opens it further.
+    before the caller opens it further.
     Without `is_read` that is the caller's matter, and so are all frames."""
 
     def __init__(self, port: int, window: int = WINDOW_MAX, is_read: bool = True) -> None:
@@ -160,7 +160,7 @@ def watch_request(key: bytes, end: bytes = b'', start: int = 0) -> bytes:
 
 
 class Others:
-    """What somebody else feels, from a process of its own: how long GET /version waits, and small puts that come at a fixed rate."""
+    """Measures from a separate process what other clients see: the latency of GET /version, and of small puts at a fixed rate."""
     RATE = 500
 
     def __init__(self, version_port: int, put_port: int) -> None:

@@ -30,7 +30,7 @@ WATCH_SECONDS = 20
 
 
 def open_raw(port: int, window: int, path: str, message: bytes, is_last: bool) -> Connection:
-    """A call on a connection that nobody reads."""
+    """A call on a connection that is never read."""
     connection = Connection(port, window, is_read=False)
     connection.write(frame(HEADERS, END_HEADERS, 1, head(path)) + frame(DATA, END_STREAM if is_last else 0, 1, message))
     return connection

@@ -47,7 +47,7 @@ def times(flags: list[str], clients: int, count: int, *more: str) -> dict[str, f
         figures = put(member, clients, count, *more)
         return {'CPU per put, us': figures['server_cpu_us_per_operation'], 'p99, us': figures['p99_us'],
                 'bytes written per put': (number_in(process / 'io', 'wchar') - before) / count,
-                'bytes of tape per put': sum(tape.stat().st_size for tape in Path(folder).rglob('tape')) / count,
+                'bytes recorded per put': sum(tape.stat().st_size for tape in Path(folder).rglob('tape')) / count,
                 'most memory, MiB': number_in(process / 'status', 'VmHWM') / 1024}
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What everybody else waits while one client asks for much: the longest wait of GET /version, and the latency of small puts.
+"""How one heavy request delays other clients: the longest wait of GET /version, and the latency of small puts.
 
 usage: stalls.py LOCKSTEPD [--items 10000 1000000] [--only NAME ...]
 

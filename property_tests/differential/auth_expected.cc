@@ -27,7 +27,7 @@ constexpr AuthDifference kAuthDifferences[] = {
        return asked != nullptr && asked->role() == "twice" && ours.ok() && theirs.ok();
      }},
     {"a range without keys",
-     "etcd permits one that ends before its first key, or does not, by the shape of a tree; ours does to whoever has that key",
+     "etcd's verdict on an inverted range depends on the shape of a tree; ours permits it to a user who may access its first key",
      [](const AuthStep& step, const AuthAnswer& ours, const AuthAnswer& theirs) {
        return is_without_keys(step) && ours.ok() && to_text(theirs).find("permission denied") != std::string::npos;
      }},

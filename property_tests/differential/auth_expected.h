@@ -1,4 +1,4 @@
-// property_tests/differential/auth_expected.h: where our server is other than etcd 3.7 about users, on purpose.
+// property_tests/differential/auth_expected.h: the intended differences between our authentication and that of etcd 3.7.
 #pragma once
 
 #include <string_view>

@@ -182,7 +182,7 @@ AuthStep AuthGenerator::change_roles(const AuthKnown& known) {
   return auth_step("Auth.RoleRevokePermission", request);
 }
 
-// The role is nobody's, and gone behind it.
+// No user has the role, and it is deleted afterwards.
 void AuthGenerator::plan_a_range_granted_twice() {
   const std::string role = "twice";
   etcdserverpb::AuthRoleAddRequest add;
@@ -255,7 +255,7 @@ etcdserverpb::DeleteRangeRequest AuthGenerator::erase() {
   return request;
 }
 
-// Where somebody has the first key of a range that ends before it, etcd takes it or not by the shape of a tree. That is no matter where nothing else
+// If a user has the first key of an inverted range, etcd's verdict depends on the shape of a tree. That does not matter where nothing else
 // is asked.
 template <typename Request>
 Request AuthGenerator::forwards(Request request) {
@@ -335,7 +335,7 @@ AuthStep AuthGenerator::use_leases() {
   return auth_step("Lease.LeaseKeepAlive", request);
 }
 
-// Nobody waits for another one: each name is new.
+// Each name is new, so no client waits for another.
 AuthStep AuthGenerator::use_locks(const AuthKnown& known) {
   const std::string name = dice_.pick(kAuthKeys) + std::to_string(count_);
   const std::uint64_t what = dice_.below(100);
@@ -371,7 +371,7 @@ AuthStep AuthGenerator::watch(const AuthKnown& known) {
   return auth_step("Watch.Watch", request);
 }
 
-// Whoever may change the cluster is told why this is no change.
+// An authorized user gets the error that explains why the change is invalid.
 AuthStep AuthGenerator::look_after_cluster(const AuthKnown& known) {
   const std::uint64_t what = dice_.below(100);
   if (what < 20) {

@@ -1,7 +1,7 @@
-// property_tests/differential/auth_generator.h: what users of many roles ask of a server, and what its root changes about them.
+// property_tests/differential/auth_generator.h: generates requests of users with various roles, and root's changes to those users.
 //
-// Few names and few keys, so that rights and requests meet. Whoever asks has a token that counts, or one that was taken from him, or none, or
-// something that no server gave.
+// There are few names and keys, so that permissions and requests overlap. A request carries a valid token, an invalidated one, a made-up
+// one, or none.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// property_tests/differential/auth_known.h: what etcd has accepted so far, as far as it decides what is worth asking next.
+// property_tests/differential/auth_known.h: tracks what etcd has accepted so far, to choose useful next requests.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct AuthKnown {
   void learn(const AuthStep& step, const AuthAnswer& theirs);
   void sign_out(const std::string& user);
   bool has_root() const;  // who could switch authentication on
-  // The last that was not taken from the user since; null: he has none.
+  // The user's last token that has not been invalidated, or null.
   const Login* newest_login(const std::string& user) const;
   // Another range that begins at the same key was granted to the role before this one, if this one was.
   bool is_behind_another(const std::string& role, const std::string& key, const std::string& end) const;
@@ -38,7 +38,7 @@ struct AuthKnown {
   std::map<std::string, User> users;
   // By role: keys and ends in the order in which they were granted.
   std::map<std::string, std::vector<std::pair<std::string, std::string>>> roles;
-  std::string election = "none";  // the last that somebody won
+  std::string election = "none";  // the last election that a client won
   std::vector<Login> logins;      // whose tokens should count
 };
 

@@ -64,7 +64,7 @@ class TokenKey {
   ~TokenKey() { std::remove(file_.c_str()); }
   TokenKey(const TokenKey&) = delete;
   TokenKey& operator=(const TokenKey&) = delete;
-  // As both servers are told.
+  // The same for both servers.
   std::string flag(const AuthOptions& options) const {
     return options.is_signed == 0 ? "--auth-token=simple" : "--auth-token=jwt,sign-method=HS256,ttl=5h,priv-key=" + file_;
   }

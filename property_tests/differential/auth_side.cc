@@ -115,7 +115,7 @@ std::int64_t revision_in(const Message& message) {
 std::string to_text(const AuthStep& step) {
   std::string text = "#" + std::to_string(step.number) + " " + step.method + " { " + in_one_line(*step.request) + "}";
   const AuthCaller& caller = step.caller;
-  if (caller.header.empty()) return text + " by nobody";
+  if (caller.header.empty()) return text + " without a token";
   text += " with " + caller.header + " `" + base::escaped(caller.text);
   return text + (caller.login != 0 ? "token of #" + std::to_string(caller.login) : "") + "`";
 }

@@ -1,4 +1,4 @@
-// property_tests/differential/auth_side.h: one server, and the tokens that it gave.
+// property_tests/differential/auth_side.h: one of the two compared servers, and the tokens that it issued.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// property_tests/differential/auth_step.h: a call of any service with what its client says of himself, and what came back.
+// property_tests/differential/auth_step.h: a request to any service, with its credentials and its response.
 //
-// Tokens are words: each is known by the number of the step that logged in, so that it is the same for both servers.
+// A token is identified by the number of the step that logged in, so that the step is the same for both servers.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,8 @@
 namespace property_tests::differential {
 
 struct AuthCaller {
-  std::string header;       // of the metadata: `token` or `authorization`; empty: he says nothing
-  std::uint64_t login = 0;  // the step that brought his token; 0: it is `text`, which no server gave
+  std::string header;       // of the metadata: `token` or `authorization`; empty: no credentials
+  std::uint64_t login = 0;  // the step that returned the token; 0: it is `text`, which no server gave
   std::string text;         // before the token, or in its place
 };
 

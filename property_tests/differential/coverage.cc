@@ -77,7 +77,7 @@ constexpr std::string_view kRemoveRows[] = {
 };
 constexpr std::string_view kUpdateRows[] = {
     "7.3 update: the same URLs", "7.3 update: other URLs", "7.3 update: several URLs", "7.3 update: no URL",
-    "7.3 update: a URL that nobody can read", "7.3 update a learner", "7.3 update: MemberNotFound", "7.3 update: PeerURLExist",
+    "7.3 update: a malformed URL", "7.3 update a learner", "7.3 update: MemberNotFound", "7.3 update: PeerURLExist",
     "7.3 update: no answer without a quorum", "7.6 update: asked at a learner",
 };
 constexpr std::string_view kPromoteRows[] = {

@@ -28,7 +28,7 @@ const ExpectedDifference kUnknownSortOption = {
 const ExpectedDifference kClientApiVersion = {"client-api-version that is no UTF-8",
                                                 "refused since 3.6; 3.4 does not look at it", Kind::raw};
 const ExpectedDifference kLeaseBeforeKey = {"a txn's put with ignore_value and a lease",
-                                            "to 3.6 a missing key is told first, since 3.7 a missing lease", Kind::txn};
+                                            "to 3.6 a missing key is reported first, since 3.7 a missing lease", Kind::txn};
 const ExpectedDifference kPutsBeforeRanges = {"a txn with a put and a range to refuse",
                                               "3.4 checks all puts and then all ranges, later releases in the order of the list",
                                               Kind::txn};

@@ -25,9 +25,9 @@ const ExpectedDifference kConnectedToAll = {
 const ExpectedDifference kEndsItself = {"MemberRemove of the last voter, not strict", "ends etcd 3.4 with a panic, removed all voters; ours refuses it",
                                           Kind::member_remove};
 const ExpectedDifference kPromoteAsksAgain = {
-    "MemberPromote of nobody, at a follower", "etcd's follower takes the leader's refusal for none and asks again until the time is over", Kind::member_promote};
+    "MemberPromote of an unknown member, at a follower", "etcd's follower takes the leader's refusal for none and asks again until the time is over", Kind::member_promote};
 const ExpectedDifference kLearnerCode = {"what a learner does not serve", "UNAVAILABLE to 3.5, FAILED_PRECONDITION since; the same words", Kind::member_list};
-const ExpectedDifference kTimeOverCode = {"the time is over and nobody leads", "UNKNOWN in 3.4, DEADLINE_EXCEEDED since 3.5; the same words", Kind::member_add};
+const ExpectedDifference kTimeOverCode = {"a timeout without a leader", "UNKNOWN in 3.4, DEADLINE_EXCEEDED since 3.5; the same words", Kind::member_add};
 const ExpectedDifference kUpdatePromotes = {"MemberUpdate of a learner", "makes it a voter in the lists of etcd before 3.5.31 and 3.6.12, an old bug",
                                               Kind::member_update};
 const ExpectedDifference kBothMajorities = {

@@ -66,7 +66,7 @@ void observe_update(const GroupView& view, const MemberUpdateRequest& update, co
   const bool is_same = std::equal(update.peerurls().begin(), update.peerurls().end(), member->peerurls().begin(), member->peerurls().end());
   coverage.count(is_same ? "7.3 update: the same URLs" : update.peerurls_size() == 0 ? "7.3 update: no URL" : "7.3 update: other URLs");
   if (update.peerurls_size() > 1) coverage.count("7.3 update: several URLs");
-  if (update.peerurls_size() > 0 && update.peerurls(0).rfind("http://", 0) != 0) coverage.count("7.3 update: a URL that nobody can read");
+  if (update.peerurls_size() > 0 && update.peerurls(0).rfind("http://", 0) != 0) coverage.count("7.3 update: a malformed URL");
   if (member->islearner()) coverage.count("7.3 update a learner");
 }
 

@@ -15,7 +15,7 @@ std::vector<std::string_view> watch_rows() {
           "4.1 create: from now on", "4.1 create: in the past", "4.1 create: in the future", "4.1 create: at the compacted revision", "4.1 create: before it",
           "4.1 create: one key", "4.1 create: a range", "4.1 create: to the end", "4.1 create: no key", "4.1 create: an empty range",
           "4.1 create: id of the client", "4.1 create: id that is taken", "4.1 create: previous values", "4.1 create: no puts", "4.1 create: no deletes",
-          "4.1 create: neither", "4.1 create: fragments", "4.2 cancel: a watcher", "4.2 cancel: nobody", "4.1 no request"};
+          "4.1 create: neither", "4.1 create: fragments", "4.2 cancel: a watcher", "4.2 cancel: an unknown watcher", "4.1 no request"};
 }
 
 std::string to_text(const WatchStep& step) {
@@ -169,7 +169,7 @@ WatchStep WatchGenerator::cancel() {
   const bool is_nobody = dice_.chance(20);
   etcdserverpb::WatchRequest out;
   out.mutable_cancel_request()->set_watch_id(is_nobody ? 999 : dice_.between(0, 40));
-  return {{is_nobody ? "4.2 cancel: nobody" : "4.2 cancel: a watcher"}, {request(Kind::watch, std::move(out))}, stream};
+  return {{is_nobody ? "4.2 cancel: an unknown watcher" : "4.2 cancel: a watcher"}, {request(Kind::watch, std::move(out))}, stream};
 }
 
 }  // namespace property_tests::differential

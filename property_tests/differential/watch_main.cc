@@ -20,7 +20,7 @@ constexpr std::string_view kWatchUsage =
     "usage: differential_watches LOCKSTEPD ETCD [--requests N] [--seed N] [--each N] [--epoch N]\n"
     "\n"
     "Both servers get the same requests, half of them about leases. Every answer must be the same, and what each watcher is\n"
-    "told, answer for answer and event for event. Lease ids that a server chooses are translated; what remains of a lease may\n"
+    "sent, response by response and event by event. Lease ids that a server chooses are translated; what remains of a lease may\n"
     "be other by five seconds.\n"
     "How events are grouped into answers and what a catching-up header says is each server's own; that a revision\n"
     "is never split and never goes back is checked for both. Not compared: what 3.4.23 does otherwise than 3.7, which is\n"

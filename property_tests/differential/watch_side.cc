@@ -145,7 +145,7 @@ void WatchSide::on_message(Stream& stream, std::string_view bytes) {
   for (const mvccpb::Event& event : response.events()) {
     const std::int64_t revision = event.kv().mod_revision();
     if (revision < last) broken_ = "events go back: " + event_text(event);
-    if (revision == last && is_first) broken_ = "a revision is told in two answers: " + event_text(event);
+    if (revision == last && is_first) broken_ = "a revision is split over two responses: " + event_text(event);
     last = revision;
     is_first = false;
     if (id == kBarrierId) stream.barrier = revision;

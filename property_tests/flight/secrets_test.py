@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Takes the tapes and the exports of members with users, and looks.
+"""Searches the recordings and exports of members with authentication for secrets.
 
 usage: secrets_test.py LOCKSTEPD LOCKSTEP TROUBLES-LIBRARY
 """

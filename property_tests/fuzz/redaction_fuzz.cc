@@ -1,6 +1,6 @@
-// Whatever a member reads while it records: the same fillers however the bytes are cut.
+// Fuzzes what a recording member reads: the placeholders must be the same however the input is split.
 //
-// The first byte chooses what is blanked and who has dialled, the second where the input is cut.
+// The first byte chooses what is redacted and which side dialled, the second where the input is split.
 #include <cstdint>
 #include <memory>
 #include <span>

@@ -1,4 +1,4 @@
-// What strangers show as tokens, what somebody with the key has signed, and what operators name as key files.
+// Fuzzes tokens from clients, claims that are validly signed, and key files.
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -28,7 +28,7 @@ void check_signed(std::string_view bytes, const etcd::TokenProvider& provider) {
   const std::optional<etcd::TokenClaims> claims = provider.read(token, kNow);
   if (!claims) return;
   ASSERT(claims->expires > kNow);
-  // Whoever it is, he gets a token of his own that says the same.
+  // A new token for the same user must have the same claims.
   std::string own;
   ASSERT(!provider.issue(claims->credential, kNow, own));
   const std::optional<etcd::TokenClaims> again = provider.read(own, kNow);

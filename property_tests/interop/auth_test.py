@@ -46,7 +46,7 @@ class Case(unittest.TestCase):
         return ()
 
     def command(self, who: str, *arguments: str) -> list[str]:
-        """etcdctl as `ann:password`; as nobody when that is empty."""
+        """Runs etcdctl as `ann:password`, or without credentials if that is empty."""
         user = ['--user', who] if who else []
         return ['etcdctl', '--endpoints', self.cluster.client_url('m0'), '--cacert', self.authority.path('crt'), *user, *arguments]
 
@@ -57,7 +57,7 @@ class Case(unittest.TestCase):
         return result.stdout if result.returncode == 0 else result.stderr
 
     def wait_until_it_serves(self) -> None:
-        """As nobody, before authentication is on."""
+        """Without credentials, before authentication is enabled."""
         deadline = time.monotonic() + PATIENCE
         while self.say('', 'put', 'are you there', 'yes') != 'OK\n':
             if time.monotonic() > deadline:
@@ -86,7 +86,7 @@ class Case(unittest.TestCase):
             self.assertEqual(self.succeed('', 'role', 'add', role), f'Role {role} created\n')
             self.assertEqual(self.succeed('', 'role', 'grant-permission', role, permission, '/app/', '--prefix'), f'Role {role} updated\n')
             self.assertEqual(self.succeed('', 'user', 'grant-role', user, role), f'Role {role} is granted to user {user}\n')
-        # etcdctl makes the role of root, and gives it to him.
+        # etcdctl creates the role root and grants it.
         self.assertIn('Authentication Enabled\n', self.succeed('', 'auth', 'enable'))
 
 
@@ -94,7 +94,7 @@ ROOT, ANN, BOB = 'root:root-word', 'ann:ann-word', 'bob:bob-word'
 
 
 class Tokens(Case):
-    """Whoever knows a password gets a token."""
+    """A client with the right password gets a token."""
 
     def test_users_do_what_their_roles_permit(self) -> None:
         self.enable()
@@ -220,13 +220,13 @@ class Tokens(Case):
 
 
 class Certificates(Case):
-    """Whoever shows a certificate is the user whom it names."""
+    """A client certificate authenticates the user that it names."""
 
     def more_flags(self) -> tuple[str, ...]:
         return ('--client-cert-auth', '--trusted-ca-file', self.authority.path('crt'))
 
     def command(self, who: str, *arguments: str) -> list[str]:
-        """`who` is a name, for which there is a certificate; with a password behind it he logs in besides."""
+        """`who` is a name that has a certificate. With `:password` the client also logs in."""
         name, _, password = who.partition(':')
         certificate, key = self.shown[name or 'stranger']
         return super().command(who if password else '', '--cert', certificate, '--key', key, *arguments)

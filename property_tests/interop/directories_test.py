@@ -198,7 +198,7 @@ class WalDirectory(Case):
         create('bad')
         before = tree()
         for log in ('log', 'data/wal', 'data/a/b', 'data/member/wal'):
-            self.assertIn('no backup', self.restore('--wal-dir', log, file='bad').stderr)
+            self.assertIn('not an etcd snapshot', self.restore('--wal-dir', log, file='bad').stderr)
             self.assertEqual(tree(), before)
 
     def test_a_missing_or_foreign_log_is_refused(self) -> None:

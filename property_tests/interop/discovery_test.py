@@ -23,7 +23,7 @@ REGISTRIES = [os.path.abspath(path) for path in sys.argv[1:3]]
 
 
 class Found(Cluster):
-    """A cluster whose members are told a token, and nothing of each other."""
+    """A cluster whose members get a discovery token instead of --initial-cluster."""
 
     def command(self, name: str) -> list[str]:
         command: list[str] = super().command(name)
@@ -59,7 +59,7 @@ class DiscoveryTest(unittest.TestCase):
         return cluster
 
     def has_met(self, cluster: Found) -> None:
-        """They are one cluster, and nobody else is in it."""
+        """They form one cluster, without other members."""
         wait_for(cluster)
         members = json.loads(etcdctl(cluster.endpoints, 'member', 'list', '-w', 'json'))['members']
         self.assertEqual(sorted(one['peerURLs'][0] for one in members), sorted(cluster.peer_url(name) for name in cluster.names))

@@ -77,7 +77,7 @@ class DoctorTest(unittest.TestCase):
         return wrong
 
     def first(self, endpoints: str, *flags: str) -> tuple[str, list[str]]:
-        """The cause that is told first, and the members that it names."""
+        """The first cause in the report, and the members that it names."""
         wrong = self.findings(endpoints, *flags)
         self.assertTrue(wrong, 'nothing was found')
         return wrong[0]['cause'], sorted(wrong[0]['members'])
@@ -210,7 +210,7 @@ class Incidents(DoctorTest):
         return self.start(1, '--cert-file', certificate, '--key-file', key, schemes=('https', 'http'))
 
     def wait_for_door(self, cluster: Cluster) -> list[dict[str, Any]]:
-        """What is wrong, once somebody answers or refuses."""
+        """The findings, once a member responds or refuses the connection."""
         deadline = time.monotonic() + PATIENCE
         while True:
             wrong = self.findings('https://' + self.one(cluster), '--cacert', self.authority.path('crt'))

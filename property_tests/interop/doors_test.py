@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Listeners and files of a server: doors for HTTP, for metrics and in the file system, who may ask there, and the log on a disk of its own.
+"""A server's listeners for HTTP, metrics and unix sockets, who may use them, and a WAL on a separate disk.
 
 What both can do lockstepd does as etcd 3.7.1 does it, where one is given.
 

@@ -209,7 +209,7 @@ class Gateway(unittest.TestCase):
         told: list[list[Any]] = []
         for member in self.members:
             heard: list[Any] = []
-            with WebSocket(member.client_port, '/v3/watch', Sec_WebSocket_Protocol='Bearer, nobody') as watch:
+            with WebSocket(member.client_port, '/v3/watch', Sec_WebSocket_Protocol='Bearer, invalid') as watch:
                 self.assertIn(' 101 ', watch.head)
                 self.assertIn('s3pPLMBiTxaQ9kYGzzhZRbK+xOo=', watch.head)
                 self.assertIn('bearer\r\n', watch.head.lower())

@@ -142,7 +142,7 @@ class Outputs(Case):
     def test_a_reader_who_takes_nothing_holds_nobody_up(self) -> None:
         log = self.path('member.log')
         member = self.member('--log-level=debug', '--log-outputs', f'stderr,{log}')
-        with subprocess.Popen(member.command(), stderr=subprocess.PIPE, env=environment()) as process:  # whose output nobody reads
+        with subprocess.Popen(member.command(), stderr=subprocess.PIPE, env=environment()) as process:  # its output is never read
             try:
                 with self.keys(member) as keys:
                     for _ in range(3):  # each second has its lines
@@ -201,7 +201,7 @@ class Requests(Case):
         port = free_port()
         with self.member('--enable-distributed-tracing', f'--distributed-tracing-address=127.0.0.1:{port}',
                          '--distributed-tracing-instance-id=m1') as member, self.keys(member) as keys:
-            for number in range(100):  # nobody listens yet
+            for number in range(100):  # no collector listens yet
                 keys.Put(etcdrpc.PutRequest(key=b'early %d' % number), metadata=[PARENT], timeout=SECONDS_MAX)
             service, method = EXPORT[1:].split('/')
             handler = grpc.method_handlers_generic_handler(service, {method: grpc.unary_unary_rpc_method_handler(export)})

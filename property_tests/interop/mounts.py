@@ -1,9 +1,9 @@
-"""File systems of a test's own, in a mount namespace that nobody else sees."""
+"""File systems for a test, in a private mount namespace."""
 import os
 import subprocess
 import sys
 
-IN_NAMESPACE = 'LOCKSTEP_TEST_MOUNTS'  # set: what this process mounts nobody else sees
+IN_NAMESPACE = 'LOCKSTEP_TEST_MOUNTS'  # set inside the private mount namespace
 
 
 def enter_namespace() -> None:

@@ -1,4 +1,4 @@
-"""A small name server for tests, on 127.0.0.1:53 of a network that nobody else sees."""
+"""A small name server for tests, on 127.0.0.1:53 of a private network namespace."""
 import os
 import socket
 import struct
@@ -6,7 +6,7 @@ import subprocess
 import sys
 import threading
 
-IN_NAMESPACE = 'LOCKSTEP_TEST_NETWORK'  # set: nobody outside hears this process
+IN_NAMESPACE = 'LOCKSTEP_TEST_NETWORK'  # set inside the private network namespace
 A, PTR, SRV = 1, 12, 33
 NO_SUCH_NAME = 3
 
@@ -25,7 +25,7 @@ def enter_network() -> bool:
 
 
 def be_the_only_one(folder: str) -> None:
-    """Whoever resolves names in this namespace asks 127.0.0.1. `folder` stays as long as it does."""
+    """Makes 127.0.0.1 the resolver of this namespace. `folder` must outlive the namespace."""
     path = os.path.join(folder, 'resolv.conf')
     with open(path, 'w', encoding='ascii') as file:
         file.write('nameserver 127.0.0.1\noptions timeout:1 attempts:1\n')

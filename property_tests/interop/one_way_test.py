@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Real members of which one has moved: it dials the others, and they find nobody at its peer URL.
+"""Real members of which one has moved: it dials the others, but they cannot reach its peer URL.
 
 usage: one_way_test.py LOCKSTEPD
 

@@ -42,10 +42,10 @@ class Node(Lines):
 
 
 class Patroni(unittest.TestCase):
-    """Who leads is agreed upon, whoever dies."""
+    """All nodes agree on a leader, whichever process dies."""
 
     def agree(self, nodes: list[Node]) -> Node:
-        """Waits until one of them leads, and the others follow him."""
+        """Waits until one of them leads, and the others follow it."""
         deadline = time.monotonic() + PATIENCE
         while time.monotonic() < deadline:
             roles = [node.listen() for node in nodes]
@@ -68,7 +68,7 @@ class Patroni(unittest.TestCase):
             second = self.agree(nodes)
             cluster.kill(leader_of(cluster))
             wait_for(cluster)
-            time.sleep(TTL_SECONDS + 1)  # nobody keeps the lock so long without renewing it
+            time.sleep(TTL_SECONDS + 1)  # without renewals the lock would have expired by now
             self.assertIs(self.agree(nodes), second)
 
 

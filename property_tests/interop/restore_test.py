@@ -247,7 +247,7 @@ class Clusters(Restoring):
 
 
 class Moves(Restoring):
-    """The way in: whatever a client can ask of the member that was saved, it is told by the restored one."""
+    """Migration: the restored member gives the same responses as the member that was saved."""
 
     def questions(self, client_url: str, revisions: range) -> Iterator[object]:
         user = ['--user', 'root:secret']

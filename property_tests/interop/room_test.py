@@ -85,7 +85,7 @@ class RoomTest(unittest.TestCase):
         self.assertIn('finished defragment', messages)
 
     def test_three_members_stop_and_go_on_together(self) -> None:
-        """Whoever has met its quota."""
+        """A member that has reached its quota."""
         flags = [f'--quota-backend-bytes={QUOTA}']
         with Cluster(PROGRAM, str(self.folder), 3, flags=flags) as cluster:
             wait_for(cluster)
@@ -98,7 +98,7 @@ class RoomTest(unittest.TestCase):
                 self.succeed(cluster.client_url(name), 'put', 'small', name)
 
     def test_status_tells_sizes_and_the_quota(self) -> None:
-        """The default, where nobody has said another one."""
+        """The default quota."""
         for said, quota in (('', 2 << 30), ('0', 2 << 30), ('9000000000', 9_000_000_000)):
             flags = [f'--quota-backend-bytes={said}'] if said else []
             with Member(PROGRAM, str(self.folder / 'status'), flags=flags) as member:

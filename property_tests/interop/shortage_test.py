@@ -230,7 +230,7 @@ class FullDisk(Case):
 class Threads(Case):
     @unittest.skipIf(os.geteuid() != 0 or os.environ.get(IN_NAMESPACE) == '-rm', 'only root can act as a user without threads')
     def test_a_start_without_threads_ends_with_a_clear_error(self) -> None:
-        user = 54_321  # nobody's, so that the limit counts this process alone
+        user = 54_321  # unused, so that the limit counts only this process
         os.chown(self.folder, user, user)
 
         def become_user() -> None:

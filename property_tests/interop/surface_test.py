@@ -36,7 +36,7 @@ PRINTERS = ('help', 'version')
 NO_DIRECTORY = 'file'
 LOG = '--log-outputs='
 SECONDS_MAX = 30
-# Nothing happens on a watch, and the lock is held already by whoever has the empty name in the election.
+# Nothing happens on a watch, and the lock is held already by the candidate with the empty name in the election.
 WAITING = {'watch': 1, 'lock/lock': 1}  # seconds
 
 
@@ -92,7 +92,7 @@ def another(default: str) -> str:
         return 'false' if default == 'true' else 'true'
     number = re.fullmatch(r'(\d+)(.*)', default)
     if number is None:
-        raise AssertionError(f'nobody has said what else {default!r} could be: other_values() has to know')
+        raise AssertionError(f'add an alternative for {default!r} to other_values()')
     return str(int(number[1]) * 2 or 1) + number[2]
 
 

@@ -40,7 +40,7 @@ def read_targets(root: str, build: str) -> list[Target]:
 
 
 def target_of(path: str, targets: list[Target]) -> Target:
-    """The one that `path` belongs to, or its .cc if it is a header; of what nobody compiles, one that compiles its neighbours."""
+    """The target of `path`, or of its .cc if it is a header. For a file in no target, one that compiles its neighbours."""
     own = os.path.splitext(path)[0] + '.cc'
     is_test = 'test' in os.path.basename(path)
 

@@ -24,13 +24,13 @@ def git(root: str, *arguments: str, index: str | None = None, stdin: str = '') -
 
 
 def new_files(root: str, since: str = SINCE) -> list[str]:
-    """Their paths from `root`, sorted; also of those that git has not been told of, unless it ignores them."""
+    """Their paths from `root`, sorted; including untracked files that git does not ignore."""
     if shutil.which('git') is None:
         raise NoHistory('there is no git')
     if not os.path.exists(os.path.join(root, '.git')):
         raise NoHistory('this is no clone')
     old = {line.split()[2] for line in git(root, 'ls-tree', '-r', since).splitlines()}
-    # In an index of our own git is told of everything: whatever was moved by other means meets the place that it has left.
+    # In a temporary index with all files added, git also detects moves that were made without `git mv`.
     with tempfile.TemporaryDirectory() as folder:
         index = os.path.join(folder, 'index')
         its_own = os.path.join(root, git(root, 'rev-parse', '--git-path', 'index').rstrip('\n'))

@@ -25,7 +25,7 @@ namespace {
 using namespace sim::etcd;
 using std::chrono::milliseconds;
 
-// docs/your-state-machine.md: for tenants that outgrow the ready-made parts.
+// docs/your-state-machine.md: for services that outgrow the ready-made parts.
 static_assert(std::is_base_of_v<replica::StateMachine, replica::FileMachine>);
 static_assert(std::is_class_v<peer::Member> && std::is_class_v<peer::PlainServer> && std::is_class_v<rpc::Server>);
 static_assert(std::has_virtual_destructor_v<sim::Tenant>);
@@ -64,7 +64,7 @@ class Names final : public Application {
   explicit Names(Run& run) : run_(run) {}
   std::unique_ptr<Process> start(Machine& machine) override;
   void at_end() override {
-    for (const auto& [key, value] : run_.committed().under("name/")) run_.check(value == "x", "somebody else's value (" + key + ")");
+    for (const auto& [key, value] : run_.committed().under("name/")) run_.check(value == "x", "a foreign value (" + key + ")");
     if (run_.committed().value("done") != "yes") run_.fail("what was put last is not there");
   }
 
@@ -84,7 +84,7 @@ class Asker final : public Process, private io::ListenHandler, private io::Strea
   }
 
   void begin(const Job& job) override {
-    machine_.check(job.attempt == 0, "nobody was killed");
+    machine_.check(job.attempt == 0, "no process was killed");
     if (job.what == "ask") put();
     else call();
   }
@@ -132,7 +132,7 @@ class Asker final : public Process, private io::ListenHandler, private io::Strea
   }
 
   void call() {
-    machine_.check(machine_.is_calm(), "the calm comes later than was said");
+    machine_.check(machine_.is_calm(), "the recovery phase starts late");
     stream_ = machine_.world().network.connect({"c0", kPort}, *this);
   }
   void finish_call() {

@@ -1,4 +1,4 @@
-// property_tests/worlds/secure_world.h: a world with TLS on every address: the contract of a network holds there too.
+// property_tests/worlds/secure_world.h: a world with TLS on every address, for running the network's contract tests over TLS.
 #pragma once
 
 #include <memory>

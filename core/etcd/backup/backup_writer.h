@@ -1,4 +1,4 @@
-// core/etcd/backup/backup_writer.h: a store as the file that etcd's tools open, from the first byte to the last, in jobs.
+// core/etcd/backup/backup_writer.h: writes a store as a bbolt file that etcd's tools open, sequentially, in a series of jobs.
 //
 //   measuring -> writing -> written
 #pragma once
@@ -17,7 +17,7 @@ namespace etcd {
 
 class BackupWriter {
  public:
-  // `backend` is not looked at. `records_at_once`: what a job does at most, after which somebody may see whether the file is still wanted.
+  // `backend` is not read. `records_at_once` limits one job; between jobs the caller can cancel the backup.
   BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once = 20'000);
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
@@ -39,7 +39,7 @@ class BackupWriter {
  private:
   BackupRecords records_;
   const std::uint64_t records_at_once_;
-  std::string pages_;  // that were written and are in nobody's `out`
+  std::string pages_;  // written, but not yet handed to the caller
   std::unique_ptr<bbolt::FileWriter> writer_;
   bbolt::FileShape shape_;
   Sha256 sum_;

@@ -1,4 +1,4 @@
-// core/etcd/backup/json_text.h: text in JSON as Go writes it.
+// core/etcd/backup/json_text.h: encodes JSON strings as Go does.
 #pragma once
 
 #include <string>

@@ -18,7 +18,7 @@ base::Result<std::optional<StoredLease>> LeaseOrder::next(sqlite::Rows& rows) {
   }
   if (next_ == leases_.size()) return std::optional<StoredLease>();
   const StoredLease& lease = leases_[next_++];
-  if (last_ == lease.id) return base::fail(base::Code::invalid, "two rows of the bucket `lease` are of one lease");
+  if (last_ == lease.id) return base::fail(base::Code::invalid, "two rows of the bucket `lease` have the same lease id");
   last_ = lease.id;
   return std::optional(lease);
 }
@@ -41,7 +41,7 @@ base::Status LeaseOrder::gather(sqlite::Rows& rows) {
     if (!*row) break;
     leasepb::Lease lease;
     if (!parse(lease, (*row)->value) || lease.id() == 0) {
-      return base::fail(base::Code::invalid, "row " + std::to_string((*row)->id) + " of the bucket `lease` is no lease");
+      return base::fail(base::Code::invalid, "row " + std::to_string((*row)->id) + " of the bucket `lease` is not a valid lease");
     }
     const auto id = static_cast<std::uint64_t>(lease.id());
     if (last_ && id <= *last_) continue;

@@ -1,7 +1,7 @@
-// core/etcd/backup/lease_order.h: the leases of a store by id, as etcd's files have them. Our rows are numbered as they came.
+// core/etcd/backup/lease_order.h: reads a store's leases in the order of their ids, which etcd's files require.
 //
-// So many of the lowest ids are gathered at once, and then the next ones, with another look at all rows: however many leases there are, the memory
-// that this takes is bounded.
+// Our rows are in the order of creation. Each pass over them collects a batch of the lowest remaining ids, so memory use does not depend on
+// the number of leases.
 #pragma once
 
 #include <cstddef>

@@ -35,8 +35,8 @@ class LeaseRows final : public sqlite::Rows {
     const std::size_t at = next_++;
     return std::optional(sqlite::RowView{sqlite::Bucket::lease, at + 1, 0, 0, rows_[at]});
   }
-  base::Status begin_sizes(sqlite::Bucket) override { return base::fail(base::Code::invalid, "nobody asks"); }
-  base::Result<std::optional<sqlite::RowSize>> next_size() override { return base::fail(base::Code::invalid, "nobody asks"); }
+  base::Status begin_sizes(sqlite::Bucket) override { return base::fail(base::Code::invalid, "unused"); }
+  base::Result<std::optional<sqlite::RowSize>> next_size() override { return base::fail(base::Code::invalid, "unused"); }
 
   int looks = 0;
 

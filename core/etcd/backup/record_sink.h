@@ -1,4 +1,4 @@
-// core/etcd/backup/record_sink.h: what becomes of a backup's records, which come bucket by bucket, in the order of the file.
+// core/etcd/backup/record_sink.h: the interface that receives a backup's records, bucket by bucket, in file order.
 #pragma once
 
 #include <cstddef>

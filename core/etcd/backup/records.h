@@ -1,7 +1,8 @@
-// core/etcd/backup/records.h: a store's rows as the records of an etcd file, all ten buckets in their order (backup reference §4).
+// core/etcd/backup/records.h: converts a store's rows to the records of an etcd database, for all ten buckets in order (backup reference
+// §4).
 //
-// Keys come as they stand in the store, and so in as many steps as somebody likes. What compaction has made superfluous and nobody has
-// removed yet is among them; etcd's files are like that too, and say so (small_buckets.h).
+// Keys are read in store order, in batches of any size. They include compacted revisions that are not yet removed. etcd's files can hold
+// those too, and mark it in the same way (small_buckets.h).
 #pragma once
 
 #include <cstddef>

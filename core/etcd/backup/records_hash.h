@@ -1,4 +1,4 @@
-// core/etcd/backup/records_hash.h: the number by which etcd compares whole files (backup reference §5).
+// core/etcd/backup/records_hash.h: the hash by which etcd compares whole databases (backup reference §5).
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-// ids.cc says why these functions, and not EVP. Whoever is compiled in front of this file may have read their header already.
+// ids.cc explains why this does not use EVP. In a unity build, an earlier file may have included this header already.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 

@@ -1,4 +1,4 @@
-// core/etcd/backup/sha256.h: the checksum at the end of a backup (backup reference §1).
+// core/etcd/backup/sha256.h: the SHA-256 checksum at the end of a backup (backup reference §1).
 #pragma once
 
 #include <cstddef>

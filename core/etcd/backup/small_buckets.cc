@@ -115,7 +115,7 @@ void add_alarms(const Alarms& alarms, SmallBuckets& out) {
     member.set_memberid(alarm.second.value());
     member.set_alarm(alarm.first);
     std::string key = member.SerializeAsString();
-    if (!key.empty()) out.alarm.emplace_back(std::move(key), "");  // nobody's alarm of no kind has no place in a file
+    if (!key.empty()) out.alarm.emplace_back(std::move(key), "");  // bbolt cannot store the empty key of an alarm without member and type
   }
   sort_by_key(out.alarm);
 }

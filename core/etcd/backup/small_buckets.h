@@ -1,6 +1,6 @@
-// core/etcd/backup/small_buckets.h: all of a backup but keys and leases, as etcd writes it (backup reference §4).
+// core/etcd/backup/small_buckets.h: all buckets of a backup except keys and leases, in etcd's encoding (backup reference §4).
 //
-// A member has all of that in memory too, in a larger form.
+// They are built in memory, where a member holds the same data anyway.
 #pragma once
 
 #include <cstddef>

@@ -34,7 +34,7 @@ std::optional<io::Level> level_in(std::string_view body) {
   return std::nullopt;
 }
 
-// Who asks by HTTP. His token is all that counts: a certificate's name says nothing here, as it does at the gateway.
+// An HTTP client. As at the JSON gateway, only its token identifies it, not its certificate.
 class PageCaller final : public rpc::CallContext {
  public:
   explicit PageCaller(const rpc::HttpCall& call) : call_(call) {}
@@ -66,7 +66,7 @@ void LogLevelEndpoint::handle(rpc::HttpCall& call) {
   ProcessTools& tools = *context_.config.tools;
   if (request.method == "PUT") {
     const std::optional<io::Level> level = level_in(request.body);
-    if (!level) return call.respond(rpc::http_error(400, R"(say {"level":"debug"}, or info, warn, error or fatal)"));
+    if (!level) return call.respond(rpc::http_error(400, R"(the body must be {"level":"debug"}, or name info, warn, error or fatal)"));
     tools.set_log_level(*level);
   }
   rpc::HttpResponse response;

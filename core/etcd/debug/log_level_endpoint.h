@@ -1,10 +1,10 @@
-// core/etcd/debug/log_level_endpoint.h: how much the member logs, at /debug/log-level; for root alone.
+// core/etcd/debug/log_level_endpoint.h: /debug/log-level, where root reads and sets the log level.
 //
 //   curl -H "Authorization: $TOKEN" http://127.0.0.1:2379/debug/log-level                              {"level":"info"}
 //   curl -H "Authorization: $TOKEN" -X PUT -d '{"level":"debug"}' http://127.0.0.1:2379/debug/log-level
 //
-// Requests and answers are those of the page that zap, etcd's logger, has for it. While authentication is off nobody can show that he is root, and
-// everybody is refused: there are signals for whoever stands at the machine.
+// Requests and responses are those of the HTTP handler of zap, etcd's logger. While authentication is disabled no client can prove that it
+// is root, so all requests are rejected; an operator can send signals instead.
 #pragma once
 
 #include "core/etcd/debug/process_tools.h"

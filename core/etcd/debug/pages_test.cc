@@ -79,7 +79,7 @@ TEST_CASE("the figures have etcd's names") {
   CHECK(PageCall(server, "POST", "/debug/vars").answer().starts_with("405 "));
 }
 
-TEST_CASE("root alone changes the log level, and nobody while authentication is off") {
+TEST_CASE("only root can change the log level, and only while authentication is enabled") {
   TestAuth auth;
   const auto tools = std::make_shared<FakeTools>();
   auth.server.config.tools = tools;

@@ -1,5 +1,6 @@
-// core/etcd/debug/process_tools.h: what the process that runs a member tells of itself, and lets others change (log_level_endpoint.h, vars_endpoint.h,
-// profile_endpoint.h). Of the real world alone: a simulated member has none.
+// core/etcd/debug/process_tools.h: what the debug endpoints need from the process: its log level, its statistics and its profiler.
+//
+// Only the real world implements this.
 #pragma once
 
 #include <cstdint>

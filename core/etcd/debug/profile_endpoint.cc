@@ -51,7 +51,7 @@ rpc::HttpResponse pprof_error(int status, std::string_view text) {
 
 }  // namespace
 
-// The page outlives it only while somebody waits.
+// The endpoint outlives this job only while a client waits for it.
 class ProfileEndpoint::Naming final : public WorkerTask, private rpc::CallCancelled {
  public:
   Naming(std::shared_ptr<ProcessTools> tools, ProcessTools::ProfileForm form, rpc::HttpCall* call)
@@ -75,7 +75,7 @@ class ProfileEndpoint::Naming final : public WorkerTask, private rpc::CallCancel
 
   const std::shared_ptr<ProcessTools> tools_;
   const ProcessTools::ProfileForm form_;
-  rpc::HttpCall* call_;  // null: nobody wants it any more
+  rpc::HttpCall* call_;  // null: the client has gone
   std::string profile_;
 };
 
@@ -97,7 +97,7 @@ void ProfileEndpoint::handle(rpc::HttpCall& call) {
 
 void ProfileEndpoint::begin(rpc::HttpCall& call) {
   const std::optional<unsigned> seconds = profile_seconds(call.request());
-  if (!seconds) return call.respond(pprof_error(400, "seconds is a number from 1 to " + std::to_string(kProfileSecondsMax)));
+  if (!seconds) return call.respond(pprof_error(400, "seconds must be a number from 1 to " + std::to_string(kProfileSecondsMax)));
   if (const base::Status begun = context_.config.tools->begin_profile(); !begun) {
     return call.respond(pprof_error(500, "Could not enable CPU profiling: " + begun.error().detail));
   }

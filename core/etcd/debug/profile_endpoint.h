@@ -1,10 +1,10 @@
-// core/etcd/debug/profile_endpoint.h: where the process spends its time, below /debug/pprof/, with --enable-pprof or --log-level debug.
+// core/etcd/debug/profile_endpoint.h: CPU profiles at /debug/pprof/, enabled by --enable-pprof or --log-level debug.
 //
 //   go tool pprof http://127.0.0.1:2379/debug/pprof/profile?seconds=10
 //   curl 'http://127.0.0.1:2379/debug/pprof/profile?seconds=10&debug=1' | flamegraph.pl >profile.svg
 //
-// The first form is the one that etcd answers with, so that whoever knows how to look into etcd can look into this. Noting what happens costs the
-// loop next to nothing. Names are found by a worker afterwards.
+// The first form is etcd's, so the same tools work. Sampling costs the loop almost nothing, because a worker resolves the symbols
+// afterwards.
 #pragma once
 
 #include "core/etcd/debug/process_tools.h"

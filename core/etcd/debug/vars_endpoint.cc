@@ -59,7 +59,7 @@ OrderedJson raft_status(const replica::Replica& replica) {
   return json;
 }
 
-// How much of the heap is free nobody can say without holding up who allocates.
+// The free part of the heap cannot be measured without blocking allocations.
 OrderedJson memory_figures(std::uint64_t heap_bytes, const ProcessStats& process) {
   OrderedJson json;
   json["Alloc"] = heap_bytes;

@@ -1,7 +1,7 @@
-// core/etcd/debug/vars_endpoint.h: figures of the process in JSON, at /debug/vars (behaviour reference §10.2).
+// core/etcd/debug/vars_endpoint.h: /debug/vars, which returns process statistics in JSON (behaviour reference §10.2).
 //
-// `cmdline`, `file_descriptor_limit` and `raft.status` are as etcd has them. Of `memstats`, which tell of Go's memory, those are there that mean
-// something for ours. `loop.turns` says how many turns of the loop took how long.
+// `cmdline`, `file_descriptor_limit` and `raft.status` are as in etcd. `memstats` has those of Go's fields that apply to our allocator.
+// `loop.turns` is a histogram of turn durations.
 #pragma once
 
 #include "core/etcd/request/service_context.h"

@@ -1,6 +1,6 @@
-// core/etcd/discovery/cluster_finder.h: who knows with whom a member begins, when --initial-cluster does not say it.
+// core/etcd/discovery/cluster_finder.h: the interface that finds the initial cluster when --initial-cluster is not given.
 //
-// Only a member without a log wants to know. The daemon chooses: another cluster that keeps a register (register_client.h), or DNS.
+// Only a member without a WAL uses it. The daemon chooses the implementation: a discovery service (register_client.h) or DNS.
 #pragma once
 
 #include <string>

@@ -1,10 +1,11 @@
-// core/etcd/discovery/register.h: the keys by which members of a new cluster find each other in another one (discovery reference §1).
+// core/etcd/discovery/register.h: the keys in a discovery service through which the members of a new cluster find each other (discovery
+// reference §1).
 //
 //   /_etcd/registry/TOKEN/_config/size        "3", written by the operator
 //   /_etcd/registry/TOKEN/members/8e9e05c5…   "m1=http://10.0.0.1:2380", written by each member
 //
-// Who was registered first belongs to the cluster. The revision that created a key never changes, so all who read the register at any time
-// after it is full find the same members.
+// The members that registered first form the cluster. A key's create revision never changes, so every reader of a full register finds the
+// same members.
 #pragma once
 
 #include <cstddef>

@@ -175,7 +175,7 @@ void RegisterClient::read_size() {
 
 void RegisterClient::on_size() {
   etcdserverpb::RangeResponse response;
-  if (!parse(response, question_.answer)) return fail_over("the answer is none");
+  if (!parse(response, question_.answer)) return fail_over("the response is malformed");
   const std::string key = register_size_key(config_.token);
   if (response.kvs_size() == 0) {
     return end(base::fail(base::Code::invalid,
@@ -201,7 +201,7 @@ void RegisterClient::read_members() {
 
 void RegisterClient::on_members() {
   etcdserverpb::RangeResponse response;
-  if (!parse(response, question_.answer)) return fail_over("the answer is none");
+  if (!parse(response, question_.answer)) return fail_over("the response is malformed");
   failures_ = 0;
   const std::vector<RegisteredMember> members = registered_members(response);
   for (const RegisteredMember& one : members) {
@@ -268,7 +268,7 @@ void RegisterClient::wait_for_others(std::int64_t revision) {
 // Also when the watcher was ended, as by a compaction of what it wants: reading tells more.
 void RegisterClient::on_news(std::string_view message) {
   etcdserverpb::WatchResponse response;
-  if (!parse(response, message)) return fail_over("the answer is none");
+  if (!parse(response, message)) return fail_over("the response is malformed");
   if (response.events_size() > 0 || response.canceled()) read_again();
 }
 

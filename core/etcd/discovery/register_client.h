@@ -1,11 +1,12 @@
-// core/etcd/discovery/register_client.h: a new member finds its cluster in the register of another one (discovery reference §1).
+// core/etcd/discovery/register_client.h: registers a new member with a discovery service, and waits for the others (discovery reference
+// §1).
 //
 //   idle -> [logging_in ->] reading_size -> reading_members -> registering -> reading_size -> reading_members -> over: the register is full
-//                 ^                               ^                                                  \-> waiting: somebody is missing
-//                 \-- resting: nobody answers     \----------- somebody has come, or may have ----------/
+//                 ^                               ^                                                  \-> waiting: a member is missing
+//                 \-- resting: no response        \----------- a member may have registered ------------/
 //
-// The cluster always comes out of one answer, of one revision. What a watch tells is only that it is time to read again, and while it is silent
-// questions show that the other side is there. Whatever fails is tried again at the next endpoint, with a longer rest after each round.
+// The result always comes from one response, at one revision. A watch only signals when to read again, and periodic requests check that the
+// service is alive. A failed request is retried at the next endpoint, with a longer backoff after each round.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +31,8 @@ struct RegisterConfig {
   base::Duration request_timeout = std::chrono::seconds(5);
   base::Duration keepalive_time = std::chrono::seconds(2);  // of silence, while it waits for others
   base::Duration keepalive_timeout = std::chrono::seconds(6);
-  base::Duration longest_rest = std::chrono::seconds(256);  // between rounds in which nobody answers; the first rests are shorter
-  std::string user = {};                                    // with a password; else nobody logs in
+  base::Duration longest_rest = std::chrono::seconds(256);  // the maximum backoff after a round in which no endpoint responds
+  std::string user = {};                                    // empty: do not authenticate
   std::string password = {};
 };
 
@@ -100,7 +101,7 @@ class RegisterClient final : public ClusterFinder, private io::Timer, private io
   std::size_t size_ = 0;
   std::vector<std::string> known_;  // keys of members that the log has named
   std::string auth_token_;
-  std::optional<base::Result<FoundCluster>> found_;  // told at the end of the turn
+  std::optional<base::Result<FoundCluster>> found_;  // reported at the end of the turn
 
   Question question_{*this};
   Watch watch_{*this};

@@ -39,7 +39,7 @@ TEST_CASE("the size of a register is a number above 0") {
   }
 }
 
-TEST_CASE("who was registered first belongs to the cluster, whatever his key is") {
+TEST_CASE("the members that registered first form the cluster, whatever their keys are") {
   const std::vector<RegisteredMember> members = registered_members(
       listing({{"a", "m3=http://c:1", 9}, {"b", "m1=http://a:1,m1=http://a:2", 4}, {"c", " m2=http://b:1\n", 7}, {"d", "note", 1}}));
   REQUIRE_EQ(members.size(), 3);

@@ -1,4 +1,4 @@
-// core/etcd/gateway/counted_call.h: a call in JSON among the calls of its service, as etcd counts it: its gateway is a client of the member's own.
+// core/etcd/gateway/counted_call.h: counts a JSON request in the gRPC metrics of its service, as etcd does, whose gateway is a gRPC client.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
-// core/etcd/gateway/gateway_caller.h: who asks by HTTP, as services know callers.
+// core/etcd/gateway/gateway_caller.h: presents an HTTP client to the services as a caller.
 //
-// A token comes in `Authorization`, and anything else in `Grpc-Metadata-…`. A certificate says nothing of who asks here.
+// The token comes in `Authorization`, and other metadata in `Grpc-Metadata-…` headers. Client certificates do not authenticate here.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// core/etcd/gateway/gateway_context.h: what the calls of the JSON gateway share.
+// core/etcd/gateway/gateway_context.h: the state that all calls of the JSON gateway share.
 #pragma once
 
 #include "core/base/mark.h"

@@ -1,4 +1,4 @@
-// core/etcd/gateway/gateway_response.h: how the gateway answers, well or not (behaviour reference §10.3).
+// core/etcd/gateway/gateway_response.h: the gateway's HTTP responses, for success and for errors (behaviour reference §10.3).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// core/etcd/gateway/gateway_routes.h: which call stands behind which path of the JSON gateway (behaviour reference §10.3).
+// core/etcd/gateway/gateway_routes.h: maps each path of the JSON gateway to a gRPC method (behaviour reference §10.3).
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// core/etcd/gateway/json.h: messages of etcd's API as JSON, as its gateway has them (behaviour reference §10.3).
+// core/etcd/gateway/json.h: converts messages of etcd's API to and from JSON, as etcd's gateway does (behaviour reference §10.3).
 #pragma once
 
 #include <cstddef>

@@ -17,7 +17,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
   handler_ = &handler;
   counts_ = &counts;
   call.on_cancel(*this);
-  // Or a client without patience would hold the lock one day.
+  // Otherwise a client that has timed out could still acquire the lock later.
   if (method.waits_for_others) call.ends_with_client();
   std::optional<base::Instant> deadline;
   if (const std::optional<std::string_view> text = call.request().header("grpc-timeout")) {

@@ -1,8 +1,8 @@
-// core/etcd/gateway/json_call.h: one request with one response, in JSON.
+// core/etcd/gateway/json_call.h: one unary call in JSON.
 //
 //   idle -> reading -> serving -> writing -> idle
 //
-// To the service it is a call like one of gRPC, so the same gates and the same memory rules apply.
+// The service sees it as a gRPC call, so the same admission checks and memory limits apply.
 #pragma once
 
 #include <string>

@@ -1,8 +1,8 @@
-// core/etcd/gateway/json_gateway.h: etcd's API in JSON, for who has no client of gRPC (behaviour reference §10.3).
+// core/etcd/gateway/json_gateway.h: serves etcd's API in JSON over HTTP, for clients without gRPC (behaviour reference §10.3).
 //
 //   curl -X POST http://127.0.0.1:2379/v3/kv/put -d '{"key": "Zm9v", "value": "YmFy"}'
 //
-// It knows no service: which call stands behind a path is a table, and messages are read and written by their descriptors.
+// The gateway does not depend on any service: a table maps paths to methods, and protobuf descriptors drive the conversion.
 #pragma once
 
 #include <map>

@@ -130,7 +130,7 @@ TEST_CASE("who stops listening leaves no watcher behind, and no place in a queue
   CHECK_EQ(post(server, "lock/lock", R"({"name":"Zm9v"})").substr(0, 4), "200 ");
 }
 
-TEST_CASE("who says how long he waits is answered by then") {
+TEST_CASE("a request with a timeout gets its response by then") {
   TestServer server;
   server.start();
   REQUIRE_EQ(WebCall(server, "lock/lock", R"({"name":"Zm9v"})").answer().substr(0, 4), "200 ");
@@ -178,7 +178,7 @@ struct Socket : WebCall {
 
 }  // namespace
 
-TEST_CASE("by a WebSocket a page goes on talking while it is told of changes") {
+TEST_CASE("a WebSocket client can send requests while it receives events") {
   TestServer server;
   server.start();
   Socket watch(server, "watch");
@@ -196,7 +196,7 @@ TEST_CASE("by a WebSocket a page goes on talking while it is told of changes") {
   watch.say("", 0x88);
   CHECK(watch.is_over());
   CHECK(watch.peer.received.ends_with(std::string_view("\x88\x02\x03\xE8", 4)));
-  CHECK(server.put("foo", "nobody listens").ok());
+  CHECK(server.put("foo", "not watched").ok());
 }
 
 TEST_CASE("a question by WebSocket is its first message, and has one answer") {

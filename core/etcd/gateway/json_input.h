@@ -1,6 +1,7 @@
-// core/etcd/gateway/json_input.h: turns the JSON that a client has sent into serialized requests, one value after the other.
+// core/etcd/gateway/json_input.h: converts the JSON values that a client sends into serialized requests, in order.
 //
-// Small values are converted on the loop, in slices; large ones by a worker. The JSON counts in the memory ledger until it is converted.
+// Small values are converted on the loop, in slices, and large ones by a worker. The JSON counts against the memory limit until it is
+// converted.
 #pragma once
 
 #include <cstddef>
@@ -71,7 +72,7 @@ class JsonInput final : public base::ListNode<JsonInput>, private Sliced {
   struct Text {
     std::string json;
     std::size_t converted = 0;  // bytes from its front
-    std::size_t counted = 0;    // in the ledger
+    std::size_t counted = 0;    // against the memory limit
   };
 
   void run_slice() override;

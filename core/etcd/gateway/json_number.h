@@ -1,4 +1,4 @@
-// core/etcd/gateway/json_number.h: whole numbers, in any form that JSON has for them: 1000, 1000.0 and 1e3.
+// core/etcd/gateway/json_number.h: parses integers in any JSON notation: 1000, 1000.0 and 1e3.
 #pragma once
 
 #include <charconv>

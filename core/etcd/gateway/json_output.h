@@ -1,7 +1,7 @@
-// core/etcd/gateway/json_output.h: sends the responses of a service as JSON, as fast as the client reads.
+// core/etcd/gateway/json_output.h: sends the responses of a service as JSON, as fast as the client reads them.
 //
-// Responses wait in their serialized form, which the memory ledger counts as it does for gRPC; only a few pieces of JSON exist at a time.
-// A large response is measured first, so that it can be one HTTP chunk or one WebSocket frame: clients parse each of those by itself.
+// Responses wait in serialized form and count against the memory limit, as for gRPC; only a few pieces of JSON exist at a time. A large
+// response is measured first, so that it can be one HTTP chunk or one WebSocket frame, because clients parse each of those separately.
 #pragma once
 
 #include <cstddef>

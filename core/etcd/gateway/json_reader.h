@@ -1,7 +1,6 @@
-// core/etcd/gateway/json_reader.h: messages from JSON, as etcd's gateway reads them (behaviour reference §10.3).
+// core/etcd/gateway/json_reader.h: parses JSON into messages, as etcd's gateway does (behaviour reference §10.3).
 //
-// Protobuf's own library reads them otherwise than etcd does, who refuses a field that comes twice and passes over the names of enumerations that
-// he does not know.
+// Protobuf's C++ library differs from etcd, which rejects a duplicate field and ignores unknown enum names.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
-// core/etcd/gateway/json_stream.h: a stream of responses, each a line of JSON.
+// core/etcd/gateway/json_stream.h: a streaming call in JSON, with one response per line.
 //
-// The body of the request has the client's messages, one value after the other. Its end, or a value that cannot be read, ends the client's
-// side; the stream goes on. To the service it is a stream like one of gRPC, with the same back-pressure in both directions.
+// The request body holds the client's messages, one JSON value after the other. The end of the body, or a malformed value, half-closes the
+// stream. The service sees a gRPC stream, with the same back-pressure in both directions.
 #pragma once
 
 #include <initializer_list>

@@ -1,4 +1,4 @@
-// core/etcd/gateway/json_syntax.h: what is JSON (RFC 8259), and what is wrong with the rest, in the words of Go's encoding/json.
+// core/etcd/gateway/json_syntax.h: validates JSON syntax (RFC 8259), with the error messages of Go's encoding/json.
 #pragma once
 
 #include <string_view>

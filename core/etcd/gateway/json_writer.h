@@ -1,7 +1,7 @@
-// core/etcd/gateway/json_writer.h: serialized messages as JSON, as etcd's gateway writes them (behaviour reference §10.3).
+// core/etcd/gateway/json_writer.h: writes serialized messages as JSON, as etcd's gateway does (behaviour reference §10.3).
 //
-// It reads the wire format directly and stops after any piece. So a response of any size or depth needs neither a parsed copy nor its whole
-// JSON in memory, and no content can make it fail: invalid UTF-8 becomes U+FFFD.
+// It reads the wire format directly and can stop after any piece. So a response of any size or depth needs neither a parsed copy nor its
+// whole JSON in memory. No content makes it fail: invalid UTF-8 becomes U+FFFD.
 #pragma once
 
 #include <cstddef>

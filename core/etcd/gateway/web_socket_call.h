@@ -1,9 +1,8 @@
-// core/etcd/gateway/web_socket_call.h: a call of the JSON gateway by way of a WebSocket (behaviour reference §10.3).
+// core/etcd/gateway/web_socket_call.h: a call of the JSON gateway over a WebSocket (behaviour reference §10.3).
 //
-// To the gateway it is a call like any other. Each message of the client is JSON, and each line of the answer becomes a message. So a page in a
-// browser can create watchers, and take them back, while it is told of changes.
-//
-// A browser cannot send `Authorization` with it. The token comes as a sub-protocol, `Bearer, TOKEN`, or as the cookie `token`.
+// Each client message is a JSON request, and each line of the response becomes a message. So a browser can create and cancel watchers while
+// it receives events. A browser cannot set `Authorization` on a WebSocket, so the token comes as the sub-protocol `Bearer, TOKEN` or as the
+// cookie `token`.
 #pragma once
 
 #include <optional>

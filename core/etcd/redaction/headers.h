@@ -1,4 +1,4 @@
-// core/etcd/redaction/headers.h: what the name of a header and the path of a request say about secrets.
+// core/etcd/redaction/headers.h: decides by a header's name, or by a request's path, what has to be redacted.
 #pragma once
 
 #include <cstdint>

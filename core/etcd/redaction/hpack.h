@@ -1,8 +1,8 @@
-// core/etcd/redaction/hpack.h: blanks tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each.
+// core/etcd/redaction/hpack.h: redacts tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each request.
 //
-// A library's decoder cannot do this: it does not tell where a value stands before the whole value has come. This one decodes only names
-// and paths that are new. A filler is a literal without Huffman's code, as long as the coded token. It is never longer than the decoded
-// one, so the table of a member that replays it keeps at least the same entries, and indices count from the newest.
+// A library's decoder cannot do this, because it reports a value only once the value is complete. This one decodes only new names and
+// paths. A placeholder is a literal without Huffman coding, as long as the coded token. It is never longer than the decoded token, so a
+// replaying member's dynamic table keeps at least the same entries, and indices count from the newest.
 #pragma once
 
 #include <array>

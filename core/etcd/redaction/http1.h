@@ -1,4 +1,4 @@
-// core/etcd/redaction/http1.h: blanks requests by HTTP/1.1 (RFC 9112), and the messages of a WebSocket (RFC 6455) that one of them opens.
+// core/etcd/redaction/http1.h: redacts HTTP/1.1 requests (RFC 9112), and the messages of a WebSocket (RFC 6455) that one of them opens.
 #pragma once
 
 #include <cstdint>

@@ -38,7 +38,7 @@ class GrpcRedactor final : public io::Redactor {
       return;
     }
     flag_ = byte;
-    if (flag_ == 1) placeholder_.give_up("a client has compressed a request that has to be blanked");
+    if (flag_ == 1) placeholder_.give_up("a client sent a compressed request, which cannot be redacted");
     messages_->begin_message();
   }
 
@@ -117,7 +117,7 @@ inline void Http2Redactor::end_frame() {
 }
 
 void Http2Redactor::begin_request(const Body& body) {
-  if (bodies_.size() == kOpenBodiesMax) return placeholder_.give_up("a client has begun too many requests without ending them");
+  if (bodies_.size() == kOpenBodiesMax) return placeholder_.give_up("a client has too many unfinished requests");
   if (body.kind == Body::Kind::json) bodies_[stream_] = std::make_unique<JsonRedactor>(placeholder_);
   else if (body.kind == Body::Kind::packets)
     bodies_[stream_] = std::make_unique<GrpcRedactor>(placeholder_, std::make_unique<PacketRedactor>(placeholder_));

@@ -1,4 +1,4 @@
-// core/etcd/redaction/http2.h: follows the frames of an HTTP/2 connection (RFC 9113), and hands their contents to other blankers.
+// core/etcd/redaction/http2.h: follows the frames of an HTTP/2 connection (RFC 9113), and passes their payloads to other redactors.
 #pragma once
 
 #include <array>
@@ -16,7 +16,7 @@ class Http2Redactor final : public io::Redactor {
  public:
   // Of a caller, behind its preface.
   explicit Http2Redactor(Placeholder& placeholder) : placeholder_(placeholder), headers_(placeholder) {}
-  // Of whoever was called. Only the answers to the first call go anywhere.
+  // For a connection that this member dialled. Only the responses to its first call are redacted.
   Http2Redactor(Placeholder& placeholder, std::unique_ptr<MessagesRedactor> first_call);
 
   void feed(std::span<char> bytes) override;

@@ -13,7 +13,7 @@ constexpr std::size_t kJsonNameMax = 32;
 
 bool has_letter(std::string_view letters, char letter) { return letters.find(letter) != std::string_view::npos; }
 
-// `\u0065` at the end of a name becomes `e`. The member reads it so, and a filler for a key would change what a replay does.
+// `\u0065` at the end of a name becomes `e`. The member decodes it too, and a placeholder for a key would change the replay.
 void resolve_last_escape(std::string& name) {
   constexpr std::size_t kEscapeBytes = 6;
   if (name.size() < kEscapeBytes) return;

@@ -1,4 +1,4 @@
-// core/etcd/redaction/json.h: blanks a body of JSON by the names of its fields, whatever path it was sent to.
+// core/etcd/redaction/json.h: redacts a JSON body by field name, whatever path it was sent to.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace etcd::redaction {
 
-// Where the body stops being JSON, as when a shell has taken the quotes away, all the rest of it is blanked.
+// If the body stops being valid JSON, for example because a shell removed the quotes, the rest of it is redacted.
 class JsonRedactor final : public io::Redactor {
  public:
   explicit JsonRedactor(Placeholder& placeholder) : placeholder_(placeholder) {}

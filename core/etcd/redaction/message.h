@@ -1,4 +1,4 @@
-// core/etcd/redaction/message.h: blanks fields of a protobuf message, and of the log's commands in it.
+// core/etcd/redaction/message.h: redacts fields of a protobuf message, including log commands nested in it.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +43,7 @@ class MessagesRedactor : public io::Redactor {
   virtual void begin_message() {}
 };
 
-// Where a message stops making sense, all the rest of it is blanked.
+// If a message turns out to be malformed, the rest of it is redacted.
 class FieldRedactor final : public MessagesRedactor {
  public:
   FieldRedactor(Placeholder& placeholder, Schema schema) : placeholder_(placeholder) { begin(schema); }

@@ -1,4 +1,4 @@
-// core/etcd/redaction/packets.h: blanks what another member sends: entries and snapshots (docs/formats/peer.md, snapshot.md).
+// core/etcd/redaction/packets.h: redacts the entries and snapshots that a peer sends (docs/formats/peer.md, snapshot.md).
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class SnapshotRedactor final : public io::Redactor {
   unsigned shift_ = 0;
 };
 
-// Checksums become zeros: they would tell something of what was blanked. The witness has whether each was right.
+// Checksums become zeros, because they would leak the redacted bytes. The replay hook records whether each was valid.
 class PacketRedactor final : public MessagesRedactor {
  public:
   explicit PacketRedactor(Placeholder& placeholder) : message_(placeholder, Schema::raft_message), snapshot_(placeholder) {}

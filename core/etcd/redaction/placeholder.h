@@ -1,4 +1,4 @@
-// core/etcd/redaction/placeholder.h: what stands in place of a secret or a value. It is always as long as what it replaces.
+// core/etcd/redaction/placeholder.h: the bytes that replace a secret or a value. A placeholder has the length of what it replaces.
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,8 @@
-// core/etcd/redaction/redaction.h: finds passwords, their hashes and tokens in whatever an etcd member reads, and on request values too.
+// core/etcd/redaction/redaction.h: redacts passwords, password hashes, tokens and optionally values in everything that an etcd member
+// reads.
 //
-// A member that replays the blanked bytes takes the same way: lengths stay, and the witness has what it decided by the real ones
-// (io/replay_hook.h). A new field that holds a secret or a value needs its line in message.cc, and a new method its line in headers.cc.
+// A replay of the redacted bytes takes the same path: lengths are unchanged, and the replay hook has recorded each decision that depended
+// on the real bytes (io/replay_hook.h). Add a new field with a secret or a value to message.cc, and a new method to headers.cc.
 #pragma once
 
 #include <memory>

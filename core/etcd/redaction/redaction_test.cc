@@ -97,7 +97,7 @@ TEST_CASE("paths and names of HTTP/2 count by their index too, behind padding an
   CHECK_EQ(redacted(connection("\x85xyzzy", "secret")), connection(counted("AAAAA"), "AAAAAA"));
 }
 
-TEST_CASE("a client that changes the size of its header table still has its secrets blanked") {  // RFC 7541 §6.3
+TEST_CASE("secrets are still redacted after a client resizes its header table") {  // RFC 7541 §6.3
   for (const std::string& update : {" "s, ">"s, "\x3f\xe1\x1f"s, " \x3f\xe1\x1f"s}) {            // to 0, to 30, to 4096, and twice
     const auto connection = [&update](const std::string& secret) {
       const std::string headers = update + '\4' + counted("/etcdserverpb.Auth/Authenticate") + '\0' + counted("token") + counted(secret);
@@ -107,7 +107,7 @@ TEST_CASE("a client that changes the size of its header table still has its secr
   }
 }
 
-TEST_CASE("a block of headers that comes again is blanked again, and means what the table says by then") {
+TEST_CASE("a repeated header block is redacted again, and is decoded with the current table") {
   const std::string login = "/etcdserverpb.Auth/Authenticate";
   const auto connection = [&login](const std::string& secret) {
     std::size_t stream = 1;

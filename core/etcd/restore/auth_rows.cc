@@ -26,7 +26,7 @@ tl::unexpected<base::Error> no_auth(const std::string& what) { return base::fail
 base::Status AuthRows::add_setting(std::string_view key, std::string_view value) {
   if (key == "authEnabled") is_enabled_ = value == std::string_view("\1", 1);
   if (key != "authRevision") return {};
-  if (value.size() != 8) return no_auth("a revision of its users that is none");
+  if (value.size() != 8) return no_auth("a malformed auth revision");
   revision_ = std::max<std::uint64_t>(read_big_endian(value), 1);
   if (revision_ > std::uint64_t{kCounterMax}) return no_auth("an auth revision that is too high to continue from");
   return {};
@@ -66,7 +66,7 @@ base::Status AuthRows::add_user(std::string_view name, std::string_view value) {
   if (base::Status checked = check_record("user", name, value); !checked) return checked;
   authpb::User user;
   if (!user.ParseFromArray(value.data(), static_cast<int>(value.size())) || user.name() != name)
-    return no_auth("a user who cannot be read");
+    return no_auth("a user that cannot be read");
   users_.push_back(std::move(user));
   return {};
 }

@@ -1,6 +1,6 @@
-// core/etcd/restore/auth_rows.h: etcd's users, roles, permissions and the switch of authentication, as rows of the bucket `auth`.
+// core/etcd/restore/auth_rows.h: converts etcd's users, roles, permissions and auth switch to rows of the bucket `auth`.
 //
-// Passwords are the same hashes in both, so everybody logs in as before.
+// Both use the same password hashes, so all passwords stay valid.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ class AuthRows {
   base::Status add_role(std::string_view name, std::string_view value);
   base::Status add_user(std::string_view name, std::string_view value);
 
-  // There is nothing to write. The revision outlives the last user: if it began anew, his signed tokens would be good for a namesake.
+  // There is nothing to write. The auth revision outlives the last user: otherwise old JWTs would be valid for a new user of that name.
   bool is_empty() const { return !is_enabled_ && revision_ == 1 && roles_.empty() && users_.empty(); }
   std::size_t user_count() const { return users_.size(); }
   base::Status write(RowConsumer& taker) const;

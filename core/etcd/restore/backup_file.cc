@@ -24,11 +24,11 @@ constexpr std::array kOtherKinds = {
     OtherKind{"BZh", "it is compressed by bzip2: run `bunzip2` on it first"},
     OtherKind{"PK\x03\x04", "it is a zip archive: unpack it first"},
     OtherKind{"SQLite format 3",
-              "it is an SQLite database, such as the store of a member of Lockstep: copy the whole data directory, or use `snapshot save`"},
-    OtherKind{"LockWAL", "it is a log of a member of Lockstep: copy the whole data directory, or use `snapshot save`"},
-    OtherKind{"LKSS", "it is what members of Lockstep send each other, and no backup"},
-    OtherKind{"{", "it is a text, perhaps the answer of a server"},
-    OtherKind{"<", "it is a text, perhaps the answer of a server"},
+              "it is an SQLite database, such as the store of a Lockstep member: copy the whole data directory, or use `snapshot save`"},
+    OtherKind{"LockWAL", "it is a WAL segment of a Lockstep member: copy the whole data directory, or use `snapshot save`"},
+    OtherKind{"LKSS", "it is a Raft snapshot that Lockstep members send each other, not a backup"},
+    OtherKind{"{", "it is text, perhaps an error response from a server"},
+    OtherKind{"<", "it is text, perhaps an error response from a server"},
 };
 constexpr std::size_t kTarMagicOffset = 257;
 constexpr std::string_view kTarMagic = "ustar";
@@ -43,7 +43,7 @@ std::string what_it_is(bbolt::Source& source) {
       std::find_if(kOtherKinds.begin(), kOtherKinds.end(), [&](const OtherKind& one) { return bytes.starts_with(one.beginning); });
   if (kind != kOtherKinds.end()) return std::string(kind->what);
   if (bytes.size() > kTarMagicOffset && bytes.substr(kTarMagicOffset).starts_with(kTarMagic)) return "it is a tar archive: unpack it first";
-  if (bytes.find_first_not_of('\0') == std::string_view::npos) return "it begins with zeros: whoever copied it did not come to the end";
+  if (bytes.find_first_not_of('\0') == std::string_view::npos) return "it begins with zeros, so the copy is probably incomplete";
   return "it is another kind of file, or its first pages are damaged";
 }
 
@@ -52,13 +52,13 @@ std::string what_it_is(bbolt::Source& source) {
 base::Result<BackupFile> BackupFile::open(bbolt::Source& source) {
   const base::Result<bbolt::Reader> pages = bbolt::Reader::open(source);
   if (!pages && pages.error().code == base::Code::invalid) {
-    return base::fail(base::Code::invalid, "this is no backup of etcd: " + what_it_is(source));
+    return base::fail(base::Code::invalid, "the file is not an etcd snapshot: " + what_it_is(source));
   }
   if (!pages) return base::fail(pages.error());
   const base::Result<std::optional<bbolt::Cursor>> keys = pages->find("key");
   if (!keys) return base::fail(keys.error());
   if (!*keys)
-    return base::fail(base::Code::invalid, "this is no backup of etcd: it is a bbolt file of another program, without a bucket `key`");
+    return base::fail(base::Code::invalid, "the file is not an etcd snapshot: it is a bbolt file of another program, without a bucket `key`");
   BackupFile file(*pages);
   if (base::Status read = file.read_meta(); !read) return base::fail(read.error());
   return file;
@@ -70,7 +70,7 @@ base::Status BackupFile::read_meta() {
     if (key == "storageVersion" && parse_version(value)) storage_version_ = value;
     if (key != "scheduledCompactRev" && key != "finishedCompactRev") return {};
     const std::optional<RevisionKey> revision = parse_revision_key(value);
-    if (!revision) return base::fail(base::Code::damaged, "the backup says nothing readable of its last compaction");
+    if (!revision) return base::fail(base::Code::damaged, "the backup's compact revision cannot be read");
     compacted_ = std::max(compacted_, revision->main);
     return {};
   });

@@ -1,6 +1,6 @@
-// core/etcd/restore/backup_file.h: a store of etcd's, which is what its backups are (docs/etcd/backup.md, section 4).
+// core/etcd/restore/backup_file.h: reads an etcd database, which is the format of backups (docs/etcd/backup.md, section 4).
 //
-// Whoever wrote it: etcd from 3.4 on, or this server's own `snapshot save`. It may also have been copied from a data directory.
+// The file may come from etcd 3.4 or later, from this server's `snapshot save`, or from a copy of an etcd data directory.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace etcd {
 
 class BackupFile {
  public:
-  // `invalid` names what the file is instead, where that can be told. `source` outlives this.
+  // An `invalid` error names the actual type of the file, if that is recognised. `source` outlives this.
   static base::Result<BackupFile> open(bbolt::Source& source);
 
   const bbolt::Reader& pages() const { return pages_; }

@@ -49,7 +49,7 @@ base::Status check_checksum(bbolt::Source& source) {
   const std::string found = sum.value();
   if (found == bytes) return {};
   return base::fail(base::Code::damaged, "expected sha256 " + listed_bytes(bytes) + ", got " + listed_bytes(found) +
-                                             ": the file is not as it was saved; take another copy");
+                                             ": the file is corrupt; use another copy");
 }
 
 }  // namespace etcd

@@ -1,4 +1,4 @@
-// core/etcd/restore/checksum.h: the 32 bytes at the end of a backup that was saved over the network (backup reference §1).
+// core/etcd/restore/checksum.h: verifies the 32-byte checksum at the end of a backup that was saved over the network (backup reference §1).
 #pragma once
 
 #include "core/base/result.h"

@@ -1,4 +1,4 @@
-// core/etcd/restore/file_hash.h: by what etcd's tools compare backups (backup reference §5), from the file alone.
+// core/etcd/restore/file_hash.h: computes the hashes by which etcd's tools compare backups, from the file alone (backup reference §5).
 #pragma once
 
 #include <cstdint>

@@ -29,13 +29,13 @@ base::Status KeyRows::add(std::string_view key, std::string_view value) {
   const std::optional<RevisionKey> at = parse_revision_key(key);
   if (!at) return base::fail(base::Code::damaged, "the bucket `key` has a record without a revision");
   const bool is_later = at->main > newest_ || (at->main == newest_ && last_sub_ >= 0 && at->sub > last_sub_);
-  if (!is_later || at->sub > kSubMax) return damaged_record(*at, "stands behind a later one");
+  if (!is_later || at->sub > kSubMax) return damaged_record(*at, "is out of order");
   newest_ = at->main;
   last_sub_ = at->sub;
   // `etcdutl snapshot restore --bump-revision` leaves one: it says how far the revisions have come, and changes nothing.
   if (value.empty()) return {};
   const base::Result<mvcc::Record> record = mvcc::decode(value);
-  if (!record || !is_of(*record, *at)) return damaged_record(*at, "is none that this version can read");
+  if (!record || !is_of(*record, *at)) return damaged_record(*at, "cannot be read by this version");
   if (record->key.find_first_not_of('\0') == std::string_view::npos) zero_key_bytes_ = std::max(zero_key_bytes_, record->key.size());
   if (record->lease != 0 && leases_.count(record->lease) == 0) {
     without_lease_[std::string(record->key)] = record->lease;
@@ -47,7 +47,7 @@ base::Status KeyRows::add(std::string_view key, std::string_view value) {
 }
 
 // A store ends with its last row. Where there is none at that revision, the deletion of a key that never was takes its place: it is as good
-// as compacted, and counts in no hash. A key of zeros that is longer than all others cannot be anybody's.
+// as compacted, and counts in no hash. A key of zeros that is longer than all others cannot be a client's key.
 base::Status KeyRows::end_at(std::int64_t revision) {
   ASSERT(revision >= newest_);
   newest_ = revision;

@@ -1,6 +1,8 @@
-// core/etcd/restore/key_rows.h: etcd's records of keys, with their whole history, as rows of the bucket `key` (docs/formats/key-rows.md).
+// core/etcd/restore/key_rows.h: converts etcd's key records, with their whole history, to rows of the bucket `key` (docs/formats/key-
+// rows.md).
 //
-// Both hold the same serialized message, so nothing is lost and hashes stay. Whatever a store would refuse to open is refused here.
+// Both hold the same serialized message, so nothing is lost and hashes stay equal. Records that a store would refuse to open are rejected
+// here.
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,7 @@ base::Status LeaseRows::add(std::string_view /*key*/, std::string_view value) {
   leasepb::Lease lease;
   const bool is_lease =
       lease.ParseFromArray(value.data(), static_cast<int>(value.size())) && lease.id() != 0 && ids_.insert(lease.id()).second;
-  if (!is_lease) return base::fail(base::Code::damaged, "the bucket `lease` holds what is no lease");
+  if (!is_lease) return base::fail(base::Code::damaged, "the bucket `lease` has a record that is not a lease");
   lease.DiscardUnknownFields();
   // More would overflow in nanoseconds.
   lease.set_ttl(std::min(lease.ttl(), kLeaseTtlMax));

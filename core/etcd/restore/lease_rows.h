@@ -1,4 +1,4 @@
-// core/etcd/restore/lease_rows.h: etcd's leases as rows of the bucket `lease`.
+// core/etcd/restore/lease_rows.h: converts etcd's leases to rows of the bucket `lease`.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ class LeaseRows {
   const KeyRows::LeaseIds& ids() const { return ids_; }
 
   // Behind the keys. Of those whose lease is not there it makes one that never runs out: a store knows no key on a lease that is none, and
-  // nobody may lose a key by a restore. Returns how many such leases there are.
+  // a restore must not lose keys. Returns how many such leases there are.
   base::Result<std::size_t> write(const KeyRows::Attached& without_lease, RowConsumer& taker) const;
 
  private:

@@ -86,7 +86,7 @@ base::Status check_room(io::Disk& disk, const Sum& sum, const RestorePlan& plan)
   if (!free) return base::fail(free.error());
   if (*free >= wanted) return {};
   return base::fail(base::Code::no_space,
-                    "the disk has room for " + megabytes(*free) + ", and the restored member needs " + megabytes(wanted));
+                    "the disk has only " + megabytes(*free) + " free, but the restored member needs " + megabytes(wanted));
 }
 
 class Restore {
@@ -139,7 +139,7 @@ class Restore {
       static_cast<void>(disk_.rename(name, kUnfinishedLog).has_value());
       return synced;
     }
-    // It means nothing any more, and what cannot be removed harms nobody.
+    // It is no longer needed, and a failure to remove it is harmless.
     static_cast<void>(disk_.remove(kUnfinishedRestore).has_value());
     return {};
   }

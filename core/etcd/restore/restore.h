@@ -1,10 +1,10 @@
-// core/etcd/restore/restore.h: makes the data directory of a member from a backup (backup reference §7).
+// core/etcd/restore/restore.h: creates a member's data directory from a backup (backup reference §7).
 //
-//   reading the backup -> making the store -> making the log -> the log gets its name
+//   read the backup -> write the store -> write the WAL -> rename the WAL
 //
-// The last step is the one that counts. Before it the directory holds a folder `unfinished-restore` and no log, which no start accepts;
-// behind it, everything. An error leaves nothing. The store is made as one is of another member's snapshot (storage/sqlite), and the log
-// begins behind it, in term 1, as it does on every member that was restored from the same file for the same initial cluster.
+// The rename commits the restore. Before it the directory holds a folder `unfinished-restore` and no WAL, which a member refuses to start
+// on. An error leaves nothing behind. The store is written like a snapshot from a peer (storage/sqlite). The log starts after it in term 1,
+// identically on every member that is restored from the same file for the same initial cluster.
 #pragma once
 
 #include <cstdint>
@@ -47,7 +47,7 @@ class RestoreTimeouts {
 base::Status check_restorable(const BackupFile& file);
 
 // In a job, or where nothing else runs. `disk` is that of the new member, and empty. `no_space` before anything was written, where it can be
-// known; `unavailable`: patience is over.
+// known; `unavailable`: the timeout expired.
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
                                           RestoreTimeouts& patience);
 

@@ -129,7 +129,7 @@ TEST_SUITE("restore") {
     CHECK(testing::text_of(server.get("a").body) == "a=5@2/7v3");
   }
 
-  TEST_CASE("who waits is told how many rows there are, and how many are written") {
+  TEST_CASE("a restore reports the total number of rows, and how many it has written") {
     TestServer server;
     TestBackup backup;
     for (int i = 0; i < 3; ++i) backup.put("large", std::string(1U << 20U, 'v'));
@@ -164,7 +164,7 @@ TEST_SUITE("restore") {
     CHECK(server.put("a", "1").body.header().revision() == 10);
   }
 
-  TEST_CASE("the row that ends a bumped store deletes nobody's key of zeros") {
+  TEST_CASE("the last row of a store with a bumped revision does not delete a client's key of zeros") {
     TestServer server;
     TestBackup backup;
     const std::string zeros(2, '\0');
@@ -278,7 +278,7 @@ TEST_SUITE("restore") {
     CHECK(status.body.authrevision() == 3);
   }
 
-  TEST_CASE("alarms stay until somebody ends them") {
+  TEST_CASE("alarms survive a restore") {
     TestServer server;
     TestBackup backup;
     backup.alarm(etcdserverpb::NOSPACE, 77);
@@ -311,7 +311,7 @@ TEST_SUITE("restore") {
     CHECK(members.body.members_size() == 3);
   }
 
-  // The log of a restored member begins behind the backup, so whoever comes needs a snapshot first.
+  // The log of a restored member starts after the backup, so a member that joins needs a snapshot first.
   TEST_CASE("a restored member takes in others") {
     TestBackup backup;
     backup.lease(7, 600).put("leased", "1", 7);
@@ -381,16 +381,16 @@ TEST_SUITE("restore") {
       CHECK(names_in(server.member).empty());
       return restored.error().detail;
     };
-    CHECK(why("") == "this is no backup of etcd: it is empty");
-    CHECK(why("\x1f\x8b\x08 and so on") == "this is no backup of etcd: it is compressed by gzip: run `gunzip` on it first");
+    CHECK(why("") == "the file is not an etcd snapshot: it is empty");
+    CHECK(why("\x1f\x8b\x08 and so on") == "the file is not an etcd snapshot: it is compressed by gzip: run `gunzip` on it first");
     CHECK(why("SQLite format 3").find("copy the whole data directory") != std::string::npos);
     bbolt::testing::TestFile other;
     other["pages"]["a"] = "b";
-    CHECK(why(other.bytes()) == "this is no backup of etcd: it is a bbolt file of another program, without a bucket `key`");
+    CHECK(why(other.bytes()) == "the file is not an etcd snapshot: it is a bbolt file of another program, without a bucket `key`");
     TestBackup backup;
     backup.put("a", "1");
     backup.file["key"][testing::revision_key(2)] = "no record";
-    CHECK(why(backup.file.bytes()) == "the record of revision 2/0 is none that this version can read");
+    CHECK(why(backup.file.bytes()) == "the record of revision 2/0 cannot be read by this version");
     CHECK(why(backup.file.bytes().substr(0, 8192)).find("cut short") != std::string::npos);
   }
 

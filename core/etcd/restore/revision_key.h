@@ -1,6 +1,6 @@
-// core/etcd/restore/revision_key.h: under which key etcd stores a change (backup reference §4).
+// core/etcd/restore/revision_key.h: the bbolt key under which etcd stores a change (backup reference §4).
 //
-// Eight bytes of the main revision, `_`, eight of the sub revision, and `t` behind a deletion; numbers are big-endian.
+// It has eight bytes of main revision, `_`, eight bytes of sub revision, and `t` for a tombstone. Numbers are big-endian.
 #pragma once
 
 #include <cstddef>

@@ -104,7 +104,7 @@ base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revi
   }
   if (revision_bump > 0) {
     if (restored.revision > kRevisionMax || revision_bump > static_cast<std::uint64_t>(kRevisionMax - restored.revision))
-      return base::fail(base::Code::invalid, "--bump-revision " + std::to_string(revision_bump) + " is more than there are revisions");
+      return base::fail(base::Code::invalid, "--bump-revision " + std::to_string(revision_bump) + " exceeds the largest possible revision");
     restored.revision += static_cast<std::int64_t>(revision_bump);
     restored.compacted = restored.revision;
   }

@@ -1,6 +1,6 @@
-// core/etcd/restore/rows.h: a backup of etcd's as the rows of a store, in the order in which a store has them.
+// core/etcd/restore/rows.h: converts an etcd backup to the rows of a store, in store order.
 //
-// The same file gives the same rows on every member. Who belonged to the old cluster is left out.
+// The same file gives the same rows on every member. The members of the old cluster are dropped.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ struct RestoredRows {
   std::uint64_t missing_lease_count = 0;  // that keys hang on
 };
 
-// `revision_bump` above 0: the store goes on so many revisions later, and is compacted there, so that whoever has seen a later state of the
-// old cluster is told instead of waiting.
+// With `revision_bump` above 0 the revision is raised by that much and marked as compacted. A watcher that has seen a later revision
+// of the old cluster then gets an error instead of waiting.
 base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker);
 
 }  // namespace etcd

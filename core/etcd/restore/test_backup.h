@@ -1,4 +1,4 @@
-// core/etcd/restore/test_backup.h: a backup as etcd writes it, change by change. Tests only.
+// core/etcd/restore/test_backup.h: builds a backup in etcd's format for tests, one change at a time.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The npm package etcd3 and authentication: an administrator makes users and roles, and clients log in with names and passwords.
 //
-// ENDPOINT is a server where nobody has enabled authentication yet, as http://host:port.
+// ENDPOINT is a server with authentication still disabled, as http://host:port.
 'use strict';
 
 const assert = require('node:assert/strict');

@@ -34,16 +34,16 @@ async function killLeader() {
     one.close();
     if (header.member_id !== leader) continue;
     process.kill(pid, 'SIGKILL');
-    return eventually(() => client.put('somebody leads').value('again'));
+    return eventually(() => client.put('has a leader').value('again'));
   }
-  throw new Error('nobody leads');
+  throw new Error('no leader');
 }
 
 // What each test has begun.
 const begun = {};
 
 before(async () => {
-  await eventually(() => client.put('somebody leads').value('first'));
+  await eventually(() => client.put('has a leader').value('first'));
 
   begun.watcher = await client.watch().prefix('watch/').create();
   begun.told = [];

@@ -180,7 +180,7 @@ const events = (watcher, count) => new Promise((resolve) => {
   watcher.on('delete', (kv) => add(`delete ${kv.key}`));
 });
 
-test('a watcher of a prefix is told of what happens', async () => {
+test('a watcher of a prefix receives its events', async () => {
   const watcher = await client.watch().prefix('watch/').create();
   const told = events(watcher, 3);
   await client.put('watch/a').value('1');
