@@ -14,7 +14,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::string_view kBegin = "<!-- written by `lockstep faults` -->\n";
-constexpr std::string_view kEnd = "<!-- end of what it writes -->\n";
+constexpr std::string_view kEnd = "<!-- end of generated table -->\n";
 constexpr std::string_view kNoBug = "none yet";
 
 io::sim::FaultKind kind_at(std::size_t number) { return static_cast<io::sim::FaultKind>(number); }
@@ -84,13 +84,13 @@ std::string fault_table(const std::vector<Batch>& batches, const std::vector<Bug
     out += (&batch == &batches.front() ? "" : ", ") + std::string("seeds ") + std::to_string(batch.first_seed) + ".." +
            std::to_string(batch.last_seed) + " of *" + batch.scenario + "*";
   }
-  out += ".\n\n| kind | what happens |";
+  out += ".\n\n| kind | effect |";
   std::string rule = "| --- | --- |";
   for (const Batch& batch : batches) {
     out += " " + batch.scenario + " |";
     rule += " --- |";
   }
-  out += " found only with it |\n" + rule + " --- |\n";
+  out += " planted bugs that need it |\n" + rule + " --- |\n";
   for (std::size_t number = 0; number < io::sim::kFaultKindCount; ++number) {
     const std::string kind(io::sim::to_text(kind_at(number)));
     out += "| " + kind + " | " + std::string(sim::describe(kind_at(number))) + " |";
@@ -113,11 +113,11 @@ std::vector<std::string> objections(std::string_view document, const std::vector
   std::vector<std::string> out;
   const auto fault_name_is_known = [&](const Bug& bug) { return bug.fault.empty() || sim::fault_named(bug.fault); };
   for (const Bug& bug : bugs) {
-    if (!fault_name_is_known(bug)) out.push_back("the patch " + bug.name + " names a fault that is none: " + bug.fault);
+    if (!fault_name_is_known(bug)) out.push_back("the patch " + bug.name + " names an unknown fault: " + bug.fault);
   }
   const std::optional<Marks> marks = marks_of(document);
   if (!marks) {
-    out.push_back("the document has no marks for the table");
+    out.push_back("the file is missing, or lacks the two comment lines that enclose the table");
     return out;
   }
   std::map<std::string, std::vector<std::string>> rows;
@@ -127,19 +127,19 @@ std::vector<std::string> objections(std::string_view document, const std::vector
     std::vector<std::string> cells = cells_of(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (cells.size() < 3 || cells[0] == "kind" || cells[0] == "---") continue;
-    if (!sim::fault_named(cells[0])) out.push_back("the table has a kind that is none: " + cells[0]);
+    if (!sim::fault_named(cells[0])) out.push_back("the table lists an unknown fault: " + cells[0]);
     rows[cells[0]] = std::move(cells);
   }
   for (std::size_t number = 0; number < io::sim::kFaultKindCount; ++number) {
     const std::string kind(io::sim::to_text(kind_at(number)));
     const auto row = rows.find(kind);
     if (row == rows.end()) {
-      out.push_back("the table lacks " + kind);
+      out.push_back("the table has no row for " + kind);
       continue;
     }
-    if (row->second[1] != sim::describe(kind_at(number))) out.push_back("the table has other words for " + kind);
+    if (row->second[1] != sim::describe(kind_at(number))) out.push_back("the description of " + kind + " differs from sim/plan/catalogue.cc");
     const std::string wanted = bugs_of(kind, bugs);
-    if (row->second.back() != wanted) out.push_back("the table has " + row->second.back() + " for " + kind + ", and the patches say " + wanted);
+    if (row->second.back() != wanted) out.push_back("the table lists " + row->second.back() + " for " + kind + ", but the patches name " + wanted);
   }
   return out;
 }

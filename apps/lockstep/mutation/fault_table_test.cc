@@ -16,7 +16,7 @@ std::vector<Bug> bugs() {
 
 std::string document(const std::vector<Bug>& planted) {
   const Batch batch{"single", 1, 9, {{"pause", 17}}};
-  const std::string empty = "before\n<!-- written by `lockstep faults` -->\n<!-- end of what it writes -->\nafter\n";
+  const std::string empty = "before\n<!-- written by `lockstep faults` -->\n<!-- end of generated table -->\nafter\n";
   return with_table(empty, fault_table({batch}, planted)).value_or("no marks");
 }
 
@@ -40,18 +40,18 @@ TEST_CASE("a patch says what it is before its first file, and nothing behind tha
 TEST_CASE("the table has every kind, its count and what is found only with it") {
   const std::string text = document(bugs());
   CHECK_EQ(text.substr(0, 7), "before\n");
-  CHECK_NE(text.find("| pause | a process stands still while its clock goes on | 17 | `one`, `three` |\n"), std::string::npos);
+  CHECK_NE(text.find("| pause | a process is paused while its clock keeps running | 17 | `one`, `three` |\n"), std::string::npos);
   CHECK_NE(text.find("| 0 | none yet |\n"), std::string::npos);
   CHECK(objections(text, bugs()).empty());
   // Written again it takes the place of itself.
-  CHECK_EQ(with_table(text, "x\n"), "before\n<!-- written by `lockstep faults` -->\nx\n<!-- end of what it writes -->\nafter\n");
+  CHECK_EQ(with_table(text, "x\n"), "before\n<!-- written by `lockstep faults` -->\nx\n<!-- end of generated table -->\nafter\n");
 }
 
 TEST_CASE("a table that lacks a kind, or has one too many, or names what is not planted, is objected to") {
   const std::string good = document(bugs());
   CHECK_EQ(objections(replaced(good, "| clock_jump |", "| clock_hop |"), bugs()).size(), 2);
   CHECK_EQ(objections(replaced(good, "`one`, ", "`four`, "), bugs()).size(), 1);
-  CHECK_EQ(objections(replaced(good, "a process stands still", "a process lies down"), bugs()).size(), 1);
+  CHECK_EQ(objections(replaced(good, "a process is paused", "a process lies down"), bugs()).size(), 1);
   std::vector<Bug> fewer = bugs();
   fewer.pop_back();
   CHECK_EQ(objections(good, fewer).size(), 1);

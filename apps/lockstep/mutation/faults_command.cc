@@ -1,4 +1,4 @@
-// lockstep faults: the table of the fault catalogue in docs/fault-model.md, written from summaries of batches, or looked at.
+// lockstep faults: the table of the fault catalogue in docs/data/faults.md, written from summaries of batches, or looked at.
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -10,7 +10,7 @@
 namespace lockstep {
 
 int run_faults(const Arguments& arguments) {
-  const std::filesystem::path path = std::filesystem::path(arguments.source) / "docs" / "fault-model.md";
+  const std::filesystem::path path = std::filesystem::path(arguments.source) / "docs" / "data" / "faults.md";
   const std::vector<Bug> bugs = find_bugs(arguments.source, {});
   std::string document = read_file(path);
   if (!arguments.files.empty()) {
@@ -18,14 +18,14 @@ int run_faults(const Arguments& arguments) {
     for (const std::string& file : arguments.files) {
       const std::optional<Batch> batch = batch_of(read_file(file));
       if (!batch) {
-        std::fprintf(stderr, "lockstep: %s is no summary of a whole `lockstep sim --json`\n", file.c_str());
+        std::fprintf(stderr, "lockstep: %s is not the output of `lockstep sim --json`, or that run used --without\n", file.c_str());
         return 2;
       }
       batches.push_back(*batch);
     }
     const std::optional<std::string> written = with_table(document, fault_table(joined(batches), bugs));
     if (!written || !(std::ofstream(path, std::ios::binary | std::ios::trunc) << *written)) {
-      std::fprintf(stderr, "lockstep: %s has no marks for the table, or cannot be written\n", path.c_str());
+      std::fprintf(stderr, "lockstep: cannot update %s: it is not writable, or lacks the two comment lines that enclose the table\n", path.c_str());
       return 2;
     }
     document = *written;
