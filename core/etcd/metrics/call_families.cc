@@ -50,21 +50,21 @@ void add_call_families(MetricsText& text, const ServiceContext& context, const r
     const std::optional<std::string_view> type = type_of(service, method);
     if (!type || (counts.started == 0 && !is_counted_from_first(service))) return;
     MetricLabels labels = {{"grpc_method", std::string(method)}, {"grpc_service", std::string(service)}, {"grpc_type", std::string(*type)}};
-    text.counter("grpc_server_started_total", "Calls that began.", counts.started, labels);
+    text.counter("grpc_server_started_total", "RPCs started on the server.", counts.started, labels);
     // Like etcd, count the end of a client's stream as a received message, and the error of a unary call as a sent one.
     const std::uint64_t ended = std::accumulate(counts.handled.begin(), counts.handled.end(), std::uint64_t{0});
-    text.counter("grpc_server_msg_received_total", "Messages of clients.", counts.received + (type == "bidi_stream" ? ended : 0), labels);
-    text.counter("grpc_server_msg_sent_total", "Messages to clients.", type == "unary" ? ended : counts.sent, labels);
-    if (context.config.times_calls) text.times("grpc_server_handling_seconds", "How long calls take.", counts.times, labels);
+    text.counter("grpc_server_msg_received_total", "gRPC messages received from clients.", counts.received + (type == "bidi_stream" ? ended : 0), labels);
+    text.counter("grpc_server_msg_sent_total", "gRPC messages sent to clients.", type == "unary" ? ended : counts.sent, labels);
+    if (context.config.times_calls) text.times("grpc_server_handling_seconds", "Latency of RPCs handled by the server.", counts.times, labels);
     labels.insert(labels.begin(), {"grpc_code", ""});
     for (std::size_t code = 0; code < counts.handled.size(); ++code) {
       if (counts.handled[code] == 0) continue;
       labels.front().second = code_name(static_cast<rpc::StatusCode>(code));
-      text.counter("grpc_server_handled_total", "Calls that ended.", counts.handled[code], labels);
+      text.counter("grpc_server_handled_total", "RPCs completed on the server, by status code.", counts.handled[code], labels);
     }
   });
-  text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of the messages of clients.", received);
-  text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of the messages to clients.", sent);
+  text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of gRPC messages received from clients.", received);
+  text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of gRPC messages sent to clients.", sent);
 }
 
 }  // namespace etcd

@@ -56,8 +56,8 @@ void MetricsEndpoint::make(const ProcessStats* figures) {
   if (asking_.is_empty()) return;  // nobody wants it any more
   answering_.take_all(asking_);
   MetricsText text = all_families(context_, server_, figures);
-  text.counter("promhttp_metric_handler_requests_total", "Pages of metrics that were sent.", answered_, {{"code", "200"}});
-  text.gauge("promhttp_metric_handler_requests_in_flight", "Whether one is being made: this one is.", 1);
+  text.counter("promhttp_metric_handler_requests_total", "Scrapes of /metrics that were served.", answered_, {{"code", "200"}});
+  text.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes being served. Always 1, for this scrape.", 1);
   context_.loop.budget().pay(io::Work::row_copied, text.sample_count());
   page_ = text.take();
   answer_some();

@@ -12,32 +12,32 @@ namespace etcd {
 
 void add_own_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server) {
   const io::Measures& measures = context.world.observer.measures();
-  text.times("lockstep_turn_duration_seconds", "How long a turn of the loop takes: everybody waits for the longest ones.",
+  text.times("lockstep_turn_duration_seconds", "Duration of one turn of the event loop. A long turn delays all requests.",
              measures.of(io::Timed::turn));
   const replica::Status replica = context.replica.status();
-  text.gauge("lockstep_log_unsynced_entries", "Entries of the log that wait for this member's disk.",
+  text.gauge("lockstep_log_unsynced_entries", "Raft log entries that are not yet synced to this member's WAL.",
              std::max(replica.last, replica.durable).since(replica.durable));
-  text.gauge("lockstep_store_unwritten_bytes", "What was applied, and waits to be written to the store.",
+  text.gauge("lockstep_store_unwritten_bytes", "Bytes of applied changes that are not yet written to the store.",
              context.machine.backend().unmaterialised_bytes());
   text.gauge("lockstep_store_cleared_revision",
-             "What compactions up to it made superfluous has left the store's files; 0: that is not known.",
+             "Compactions up to this revision have been removed from the store's files. 0 if unknown.",
              mvcc::to_signed(context.machine.cleared().value_or(mvcc::Revision())));
-  text.gauge("lockstep_feature_level", "What all members understand.", static_cast<std::uint64_t>(context.machine.members().level()));
-  text.gauge("lockstep_client_connections", "Connections to the ports of clients.", server.connection_count());
+  text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.", static_cast<std::uint64_t>(context.machine.members().level()));
+  text.gauge("lockstep_client_connections", "Open client connections.", server.connection_count());
   const io::MemoryLedger& memory = server.memory();
   const io::MemoryLedger& http_memory = server.http_memory();
   for (std::size_t use = 0; use < io::kMemoryUseCount; ++use) {
     const auto purpose = static_cast<io::MemoryUse>(use);
-    text.gauge("lockstep_client_memory_bytes", "Memory that clients make this member hold.",
+    text.gauge("lockstep_client_memory_bytes", "Memory that this member holds for clients, by purpose.",
                memory.held(purpose) + http_memory.held(purpose), {{"purpose", std::string(io::to_text(purpose))}});
   }
   // Without --memory-limit there is no bound.
   if (context.config.memory_limit_bytes > 0) {
     // The bound for gRPC is the whole, less what HTTP holds.
-    text.gauge("lockstep_client_memory_max_bytes", "The most that it may be, before clients have to wait.",
+    text.gauge("lockstep_client_memory_max_bytes", "Limit on the memory held for clients. Above it, requests have to wait.",
                memory.bound() + std::min(http_memory.held(), http_memory.bound()));
   }
-  text.counter("lockstep_client_memory_waits_total", "How often a client had to wait, or was refused, for that.",
+  text.counter("lockstep_client_memory_waits_total", "Times that a client was delayed or rejected because of the memory limit.",
                memory.given_way_count() + http_memory.given_way_count());
 }
 

@@ -14,7 +14,7 @@ struct Absent {
   Kind kind;
   std::string_view name;
 };
-constexpr std::string_view kNoGo = "Of Go's runtime: there is none in this process.";
+constexpr std::string_view kNoGo = "Placeholder for dashboards: lockstepd has no Go runtime.";
 constexpr Absent kOfGo[] = {
     {Kind::gauge, "go_goroutines"},
     {Kind::gauge, "go_gc_gogc_percent"},
@@ -41,13 +41,13 @@ constexpr Absent kOfGo[] = {
     {Kind::gauge, "go_memstats_stack_sys_bytes"},
     {Kind::gauge, "go_memstats_sys_bytes"},
 };
-constexpr std::string_view kNoOldStore = "Of the store of etcd 2: there is none.";
+constexpr std::string_view kNoOldStore = "Placeholder for dashboards: lockstepd has no etcd v2 store.";
 constexpr Absent kOfOldStore[] = {
     {Kind::counter, "etcd_debugging_store_expires_total"},
     {Kind::counter, "etcd_debugging_store_watch_requests_total"},
     {Kind::gauge, "etcd_debugging_store_watchers"},
 };
-constexpr std::string_view kNoProxy = "Of a gRPC proxy: this is none.";
+constexpr std::string_view kNoProxy = "Placeholder for dashboards: lockstepd is not a gRPC proxy.";
 constexpr Absent kOfProxy[] = {
     {Kind::gauge, "etcd_grpc_proxy_cache_hits_total"},          {Kind::gauge, "etcd_grpc_proxy_cache_keys_total"},
     {Kind::gauge, "etcd_grpc_proxy_cache_misses_total"},        {Kind::counter, "etcd_grpc_proxy_events_coalescing_total"},
@@ -57,27 +57,27 @@ constexpr Absent kOfProxy[] = {
 }  // namespace
 
 void add_process_families(MetricsText& text, const ProcessStats& process) {
-  text.add(Kind::counter, "process_cpu_seconds_total", "CPU time of the process.", process.cpu_seconds);
-  text.gauge("process_open_fds", "Descriptors in use.", process.descriptors);
-  text.gauge("process_max_fds", "Descriptors that there may be.", process.descriptors_max);
-  text.gauge("os_fd_used", "Descriptors in use.", process.descriptors);
-  text.gauge("os_fd_limit", "Descriptors that there may be.", process.descriptors_max);
-  text.gauge("process_resident_memory_bytes", "Memory that the process has.", process.resident_bytes);
-  text.gauge("process_virtual_memory_bytes", "Addresses that it has.", process.virtual_bytes);
-  text.gauge("process_virtual_memory_max_bytes", "Addresses that it may have.", process.virtual_bytes_max);
-  text.add(Kind::gauge, "process_start_time_seconds", "When it began, in seconds since 1970.", process.began);
-  text.counter("process_network_receive_bytes_total", "Bytes that have come over IP, to all processes of this network.",
+  text.add(Kind::counter, "process_cpu_seconds_total", "CPU time used by the process, in seconds.", process.cpu_seconds);
+  text.gauge("process_open_fds", "Open file descriptors.", process.descriptors);
+  text.gauge("process_max_fds", "Limit on open file descriptors.", process.descriptors_max);
+  text.gauge("os_fd_used", "Open file descriptors.", process.descriptors);
+  text.gauge("os_fd_limit", "Limit on open file descriptors.", process.descriptors_max);
+  text.gauge("process_resident_memory_bytes", "Resident memory of the process, in bytes.", process.resident_bytes);
+  text.gauge("process_virtual_memory_bytes", "Virtual memory of the process, in bytes.", process.virtual_bytes);
+  text.gauge("process_virtual_memory_max_bytes", "Limit on the virtual memory of the process, in bytes.", process.virtual_bytes_max);
+  text.add(Kind::gauge, "process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch.", process.began);
+  text.counter("process_network_receive_bytes_total", "IP bytes received by all processes in this network namespace.",
                process.received_bytes);
-  text.counter("process_network_transmit_bytes_total", "Bytes that they have sent.", process.sent_bytes);
-  text.gauge("go_threads", "Threads of the process.", process.threads);
-  text.gauge("go_sched_gomaxprocs_threads", "Processors that they may run on.", process.processors);
+  text.counter("process_network_transmit_bytes_total", "IP bytes sent by all processes in this network namespace.", process.sent_bytes);
+  text.gauge("go_threads", "OS threads of the process.", process.threads);
+  text.gauge("go_sched_gomaxprocs_threads", "CPUs that the process may run on.", process.processors);
   if (process.tape_bytes_max > 0) {
-    text.gauge("lockstep_flight_recorder_size_bytes", "The bound of the flight recorder's tape.", process.tape_bytes_max);
-    text.gauge("lockstep_flight_recorder_free_bytes", "What is left of it; 0: the member is not recorded.", process.tape_free_bytes);
+    text.gauge("lockstep_flight_recorder_size_bytes", "Size limit of the flight recording.", process.tape_bytes_max);
+    text.gauge("lockstep_flight_recorder_free_bytes", "Space left for the flight recording. 0 if the member is not recording.", process.tape_free_bytes);
   }
   if (process.disk_bytes == 0) return;
-  text.gauge("lockstep_disk_size_bytes", "The disk of the data directory, or that of the log if that has less room.", process.disk_bytes);
-  text.gauge("lockstep_disk_free_bytes", "What is free there.", process.disk_free_bytes);
+  text.gauge("lockstep_disk_size_bytes", "Size of the data directory's disk, or of the WAL's disk if that has less free space.", process.disk_bytes);
+  text.gauge("lockstep_disk_free_bytes", "Free space on the data directory's disk or the WAL's disk, whichever has less.", process.disk_free_bytes);
 }
 
 void add_absent_families(MetricsText& text, const ServiceContext& context) {
@@ -92,7 +92,7 @@ void add_absent_families(MetricsText& text, const ServiceContext& context) {
   text.end_summary("go_gc_duration_seconds", 0, 0);
   // Go says the largest number where there is no limit.
   const std::uint64_t limit = context.config.memory_limit_bytes;
-  text.gauge("go_gc_gomemlimit_bytes", "What --memory-limit says.",
+  text.gauge("go_gc_gomemlimit_bytes", "The value of --memory-limit.",
              limit == 0 ? std::numeric_limits<std::int64_t>::max() : static_cast<std::int64_t>(limit));
 }
 

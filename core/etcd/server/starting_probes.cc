@@ -35,7 +35,7 @@ void StartingProbes::handle(rpc::HttpCall& call) {
   response.body = "ok\n";
   if (request.path == "/metrics") {
     MetricsText text;
-    text.gauge("etcd_server_has_leader", "Whether a leader is known.", 0);
+    text.gauge("etcd_server_has_leader", "1 if this member knows a leader, otherwise 0.", 0);
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = text.take();
   }
