@@ -43,7 +43,7 @@ base::Status validate_request_size(const ServerConfig& config) {
   const std::uint64_t request_bytes_max = message_bytes_max - std::min(message_bytes_max, kMessageOverheadBytes);
   if (config.max_request_bytes == 0) return invalid("--max-request-bytes must be >0 (set to 0)");
   if (config.max_request_bytes <= request_bytes_max) return {};
-  return invalid("--max-request-bytes " + std::to_string(config.max_request_bytes) + " is more than members can send each other: at most " +
+  return invalid("--max-request-bytes " + std::to_string(config.max_request_bytes) + " exceeds the message size limit between members; set it to at most " +
                  std::to_string(request_bytes_max));
 }
 
@@ -74,7 +74,7 @@ base::Result<io::Address> peer_address(const std::string& url) {
   const base::Result<base::Url> parsed = base::parse_url(url);
   if (!parsed) return base::fail(parsed.error());
   if (parsed->scheme != "http" && parsed->scheme != "https") {
-    return base::fail(base::Code::invalid, "members are reached by http and https only in this version, not by " + url);
+    return base::fail(base::Code::invalid, "a peer URL must use http or https: " + url);
   }
   return io::Address{parsed->host, parsed->port, parsed->scheme == "https" ? io::Security::members : io::Security::none};
 }

@@ -63,7 +63,7 @@ TEST_CASE("contradictions are refused before anything is touched") {
        "couldn't find local name \"x\" in the initial cluster configuration"},
       {"no request", [](ServerConfig& c) { c.max_request_bytes = 0; }, "--max-request-bytes must be >0 (set to 0)"},
       {"a request that no other member would get", [](ServerConfig& c) { c.max_request_bytes = 300'000'000; },
-       "--max-request-bytes 300000000 is more than members can send each other: at most 268369920"},
+       "--max-request-bytes 300000000 exceeds the message size limit between members; set it to at most 268369920"},
       {"others, and nothing for them to call",
        [](ServerConfig& c) {
          c.initial_cluster.push_back({"second", {"http://second:2380"}});

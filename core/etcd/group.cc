@@ -26,7 +26,7 @@ raft::Configuration initial_configuration(const InitialIds& ids) {
 base::Result<membershippb::Member> context_of(const raft::Member& member) {
   membershippb::Member context;
   if (!context.ParseFromString(member.context) || context.id() != member.id.value()) {
-    return base::fail(base::Code::invalid, "the configuration of the group says nothing readable of member " + base::to_text(member.id));
+    return base::fail(base::Code::invalid, "the cluster configuration has an unreadable record for member " + base::to_text(member.id));
   }
   return context;
 }

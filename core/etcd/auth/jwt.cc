@@ -122,7 +122,7 @@ base::Result<std::shared_ptr<const TokenProvider>> make_jwt_provider(const JwtOp
   if (method == nullptr) {
     return base::fail(base::Code::invalid,
                       std::string(kInvalidAuthOptions) + ": sign-method `" + options.method +
-                          "` is none of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512");
+                          "` is not supported; use one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512");
   }
   base::Result<JwtKeys> keys = read_jwt_keys(*method, options.private_key, options.public_key);
   if (!keys) return base::fail(keys.error());

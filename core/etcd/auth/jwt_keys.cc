@@ -37,8 +37,8 @@ base::Result<JwtKey> read_private_key(const JwtKeyFile& file) {
   ERR_clear_error();
   if (key != nullptr) return key;
   if (is_locked)
-    return base::fail(bad_key_file(file, "the key has a passphrase, which nobody could type here: take it off with `openssl pkey`"));
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "private key that can be read")));
+    return base::fail(bad_key_file(file, "the key is protected by a passphrase; remove the passphrase with `openssl pkey`"));
+  return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable private key")));
 }
 
 // Of a block of a kind that has one; otherwise null.
@@ -68,7 +68,7 @@ base::Result<JwtKey> read_public_key(const JwtKeyFile& file) {
   }
   ERR_clear_error();
   if (key != nullptr) return key;
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "public key or certificate that can be read")));
+  return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable public key or certificate")));
 }
 
 // Empty: it does.
@@ -116,7 +116,7 @@ base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& p
     if (!key) return base::fail(key.error());
     if (const std::string why = why_it_does_not_fit(method, **key); !why.empty()) return base::fail(bad_key_file(private_file, why));
     if (!is_able_to_sign(method, **key)) {
-      return base::fail(bad_key_file(private_file, "the key cannot sign by " + std::string(method.name) + ": it is too short or damaged"));
+      return base::fail(bad_key_file(private_file, "the key cannot sign with " + std::string(method.name) + ": it is too short or damaged"));
     }
     keys = {std::move(*key), true};
   }

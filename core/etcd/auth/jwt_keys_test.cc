@@ -82,15 +82,15 @@ TEST_CASE("what cannot work is refused at the start") {
   CHECK_EQ(refusal_of("ES256", ec), "ec.pem: the key is not an EC key of the curve prime256v1, which ES256 needs");
   CHECK_EQ(refusal_of("ES256", rsa), "rsa.pem: the key is not an EC key of the curve prime256v1, which ES256 needs");
   CHECK_EQ(refusal_of("RS256", rsa, ec_public), "ec.pub: the key is not an RSA key, which RS256 needs");
-  CHECK_EQ(refusal_of("RS256", certificate), "server.crt: has no private key that can be read, but a block `CERTIFICATE`");
-  CHECK_EQ(refusal_of("RS256", {}, rsa), "rsa.pem: has no public key or certificate that can be read, but a block `RSA PRIVATE KEY`");
+  CHECK_EQ(refusal_of("RS256", certificate), "server.crt: has no readable private key, but a block `CERTIFICATE`");
+  CHECK_EQ(refusal_of("RS256", {}, rsa), "rsa.pem: has no readable public key or certificate, but a block `RSA PRIVATE KEY`");
   CHECK_EQ(refusal_of("RS256", {"x", "secret"}), "x: has no PEM block: convert it from DER with `openssl`, or name another file");
-  CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}), "x: has no private key that can be read, but a block `RSA PRIVATE KEY`");
+  CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}), "x: has no readable private key, but a block `RSA PRIVATE KEY`");
   // Of another pair.
   CHECK_EQ(refusal_of("RS256", {"k", std::string(samples::kOtherRsaKey)}, certificate), "auth: public and private keys don't match");
-  CHECK_EQ(refusal_of("PS512", {"k", std::string(samples::kOtherRsaKey)}), "k: the key cannot sign by PS512: it is too short or damaged");
+  CHECK_EQ(refusal_of("PS512", {"k", std::string(samples::kOtherRsaKey)}), "k: the key cannot sign with PS512: it is too short or damaged");
   CHECK_EQ(refusal_of("RS256", {"k", std::string(samples::kLockedKey)}),
-           "k: the key has a passphrase, which nobody could type here: take it off with `openssl pkey`");
+           "k: the key is protected by a passphrase; remove the passphrase with `openssl pkey`");
 }
 
 TEST_CASE("a secret is the whole file, as it stands") {
@@ -109,7 +109,7 @@ TEST_CASE("no other method is known") {
   for (const std::string_view name : {"", "none", "RS999", "rs256", "HS1"}) {
     const auto provider = make_jwt_provider({std::string(name), {"secret", "x"}, {}, std::chrono::minutes(5)});
     REQUIRE_FALSE(provider.has_value());
-    CHECK(provider.error().detail.starts_with("auth: invalid auth options: sign-method `" + std::string(name) + "` is none of RS256, "));
+    CHECK(provider.error().detail.starts_with("auth: invalid auth options: sign-method `" + std::string(name) + "` is not supported; use one of RS256, "));
   }
 }
 

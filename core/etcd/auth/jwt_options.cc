@@ -30,7 +30,7 @@ base::Result<TokenOptions> parse_token_options(std::string_view text) {
       return bad_token_options("`" + std::string(part) + "` does not have the form name=value");
     }
     const std::string name(part.substr(0, equals));
-    if (!options.values.emplace(name, part.substr(equals + 1)).second) return bad_token_options(name + " stands there twice");
+    if (!options.values.emplace(name, part.substr(equals + 1)).second) return bad_token_options(name + " is given twice");
   }
   return options;
 }

@@ -25,7 +25,7 @@ TEST_CASE("what has another form is refused in etcd's words, and with the cause"
       {"jwt,,ttl=1s", "auth: invalid auth options: `` does not have the form name=value"},
       {"jwt,ttl", "auth: invalid auth options: `ttl` does not have the form name=value"},
       {"jwt,priv-key=a=b", "auth: invalid auth options: `priv-key=a=b` does not have the form name=value"},
-      {"jwt,ttl=1s,ttl=1s", "auth: invalid auth options: ttl stands there twice"},
+      {"jwt,ttl=1s,ttl=1s", "auth: invalid auth options: ttl is given twice"},
   };
   for (const Case& c : cases) {
     const auto options = parse_token_options(c.text);

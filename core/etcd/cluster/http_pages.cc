@@ -59,7 +59,7 @@ void VersionPage::handle(rpc::HttpCall& call) {
 
 void MembersPage::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
-  if (context_ == nullptr) return call.respond(rpc::http_error(503, "this member has not opened its files yet"));
+  if (context_ == nullptr) return call.respond(rpc::http_error(503, "this member is still opening its data directory"));
   const std::string cluster = base::to_text(context_->machine.header().cluster);
   respond_json(call, members_page(members_of(context_->machine, context_->replica.settled_configuration())), {{"X-Etcd-Cluster-Id", cluster}});
 }

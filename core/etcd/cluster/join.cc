@@ -97,7 +97,7 @@ base::Result<Joined> join(const ServerConfig& config, const etcdserverpb::Member
   const bool has_twins = std::adjacent_find(members.begin(), members.end(), [](const raft::Member& a, const raft::Member& b) {
                            return a.id == b.id;
                          }) != members.end();
-  if (has_twins || joined.identity.member == base::MemberId::none || joined.configuration.voter_count() == 0) return base::fail(mismatch(cluster, "the list makes no sense"));
+  if (has_twins || joined.identity.member == base::MemberId::none || joined.configuration.voter_count() == 0) return base::fail(mismatch(cluster, "the member list has a duplicate ID, has no voter, or lacks this member"));
   return joined;
 }
 
@@ -108,7 +108,7 @@ base::Result<Joined> join(const ServerConfig& config, const std::vector<etcdserv
     const etcdserverpb::Member* const self = at_urls_of(config, list, addresses);
     base::Result<Joined> joined = join(config, list, addresses);
     if (self != nullptr && removed.count(base::MemberId(self->id())) > 0) {
-      joined = base::fail(mismatch(list, "it lists a member at this one's URLs that was removed"));
+      joined = base::fail(mismatch(list, "the member listed at this member's peer URLs has been removed"));
     } else if (!joined && has_run(config, list, addresses)) {
       return joined;
     }

@@ -55,7 +55,7 @@ TEST_CASE("whoever joins goes by those who know most") {
       {"somebody has seen it run", {fresh, started}, {}, 0, "member 4 has already been bootstrapped"},
       {"another was there before", {earlier, fresh}, {3}, 4, ""},
       {"another was there before, and ran", {earlier_started, fresh}, {3}, 4, ""},
-      {"only of the other is anything known", {earlier, earlier}, {3}, 0, "a member at this one's URLs that was removed"},
+      {"only of the other is anything known", {earlier, earlier}, {3}, 0, "the member listed at this member's peer URLs has been removed"},
       {"a member without an id", {list({"0=m1!", "2=m2!", "4=m3"})}, {}, 0, "a member has no id"},
       {"nobody answers", {}, {}, 0, "could not retrieve cluster information"},
   };

@@ -21,7 +21,7 @@ std::string raise_level_command(Level level) {
 }
 
 void log_raised_level(io::Observer& observer, Level level) {
-  observer.log(io::Level::info, "raised the feature level: members of earlier versions cannot take part any more",
+  observer.log(io::Level::info, "raised the feature level: members that run an earlier version can no longer join or run in this cluster",
                {{"feature-level", std::int64_t{to_number(level)}}});
 }
 

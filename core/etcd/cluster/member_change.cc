@@ -148,7 +148,7 @@ std::optional<ErrorId> risk(const MemberChange& change, const GroupFacts& facts)
     case ChangeKind::update:
     case ChangeKind::promote: return std::nullopt;  // of a promotion only the leader knows
   }
-  ASSERT(false && "a change outside the enumeration");
+  ASSERT(false && "unknown kind of membership change");
   return std::nullopt;
 }
 
@@ -183,7 +183,7 @@ std::optional<ErrorId> objection(const MemberChange& change, const GroupFacts& f
       if (!member->is_learner) return ErrorId::member_not_learner;
       return std::nullopt;
   }
-  ASSERT(false && "a change outside the enumeration");
+  ASSERT(false && "unknown kind of membership change");
   return std::nullopt;
 }
 
@@ -211,7 +211,7 @@ bool is_done(const MemberChange& change, const raft::Configuration& configuratio
     case ChangeKind::update: return member != nullptr && context_urls(*member) == change.peer_urls;
     case ChangeKind::promote: return member != nullptr && !member->is_learner;
   }
-  ASSERT(false && "a change outside the enumeration");
+  ASSERT(false && "unknown kind of membership change");
   return false;
 }
 

@@ -31,7 +31,7 @@ std::optional<ErrorId> check_operation(const RequestOp& operation, std::uint64_t
     case RequestOp::kRequestTxn: return check_tree(operation.request_txn(), budget);
     case RequestOp::REQUEST_NOT_SET: return ErrorId::key_not_found;
   }
-  ASSERT(false && "a oneof holds one of its fields");
+  ASSERT(false && "unknown case of a oneof");
   return std::nullopt;
 }
 

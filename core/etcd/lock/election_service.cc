@@ -120,7 +120,7 @@ void ElectionQuestion::answer(rpc::UnaryCall& call, std::string_view message) {
   const bool is_read = what_ == What::leader ? parse(range, message) : parse(txn, message);
   if (!is_read) return refuse(call, to_status(ErrorId::unmarshal_failed).message);
   switch (what_) {
-    case What::lease: ASSERT(false && "another question follows it"); break;
+    case What::lease: ASSERT(false && "a lease request is never the last step"); break;
     case What::proclaim: {
       if (!txn.succeeded()) return refuse(call, kNotLeader);
       v3electionpb::ProclaimResponse response;

@@ -33,7 +33,7 @@ std::string end_of(std::string_view prefix) {
   return end;
 }
 
-rpc::Status broken_answer() { return {rpc::StatusCode::unknown, "an answer within the member could not be read"}; }
+rpc::Status broken_answer() { return {rpc::StatusCode::unknown, "cannot parse the response to an internal request"}; }
 
 }  // namespace
 
@@ -107,7 +107,7 @@ void QueueRecipe::on_local_answer(const rpc::Status& status, std::string_view me
     case Stage::leaving:
     case Stage::over: break;
   }
-  ASSERT(false && "nothing was asked");
+  ASSERT(false && "no request is pending");
 }
 
 void QueueRecipe::on_granted(std::string_view message) {

@@ -53,8 +53,8 @@ void DamageNotice::on_timer() {
 
 void DamageNotice::end(bool is_told) {
   stop();
-  world_.observer.log(io::Level::error, is_told ? "another member has raised the alarm CORRUPT for this one"
-                                                : "no other member could raise the alarm CORRUPT for this one");
+  world_.observer.log(io::Level::error, is_told ? "another member has raised the CORRUPT alarm for this member"
+                                                : "no other member could raise the CORRUPT alarm for this member");
   listener_.on_damage_told();
 }
 

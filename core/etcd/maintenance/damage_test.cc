@@ -46,7 +46,7 @@ TEST_CASE("a bit of a row rots in a running member: it ends, and the others rais
     rot_value(cluster, victim, "a value that is easily found");
     REQUIRE(cluster.sim.run_until([&] { return cluster[victim].failure.has_value(); }, 20s));
     CHECK_EQ(cluster[victim].failure->code, base::Code::damaged);
-    CHECK(cluster[victim].has_logged("another member has raised the alarm CORRUPT for this one"));
+    CHECK(cluster[victim].has_logged("another member has raised the CORRUPT alarm for this member"));
     cluster[victim].crash(io::sim::CrashKind::process_kill);
     const etcdserverpb::AlarmResponse alarms = alarms_at(cluster, other);
     REQUIRE_EQ(alarms.alarms_size(), 1);
@@ -73,7 +73,7 @@ TEST_CASE("a bit of a row rots while a member is away: it does not start, and th
   cluster[victim].start();
   REQUIRE(cluster.sim.run_until([&] { return cluster[victim].failure.has_value(); }, 20s));
   CHECK_EQ(cluster[victim].failure->code, base::Code::damaged);
-  CHECK(cluster[victim].has_logged("another member has raised the alarm CORRUPT for this one"));
+  CHECK(cluster[victim].has_logged("another member has raised the CORRUPT alarm for this member"));
   const etcdserverpb::AlarmResponse alarms = alarms_at(cluster, other);
   REQUIRE_EQ(alarms.alarms_size(), 1);
   CHECK_EQ(alarms.alarms(0).memberid(), id);
@@ -90,7 +90,7 @@ TEST_CASE("a member that reaches nobody ends all the same, and so does one that 
     rot_value(cluster, 0, "a value that is easily found");
     REQUIRE(cluster.sim.run_until([&] { return cluster[0].failure.has_value(); }, 30s));
     CHECK_EQ(cluster[0].failure->code, base::Code::damaged);
-    CHECK_EQ(cluster[0].has_logged("no other member could raise the alarm"), size > 1);
+    CHECK_EQ(cluster[0].has_logged("no other member could raise the CORRUPT alarm"), size > 1);
     cluster[0].stop();
     REQUIRE(cluster.sim.run_until([&] { return cluster[0].stopped; }, 30s));
   }

@@ -24,13 +24,13 @@ HashVerdict judge_hashes(base::MemberId self, const mvcc::KvHash& before, const 
                          const std::vector<PeerHash>& others) {
   const std::int64_t compacted = compact_revision_of(before);
   if (before.revision == after.revision && compacted == compact_revision_of(after) && before.hash != after.hash) {
-    return {{self}, "this member had two hashes at one revision"};
+    return {{self}, "this member computed two different hashes at the same revision"};
   }
   for (const PeerHash& other : others) {
-    if (other.revision > revision) return {{other.member}, "its revision is above that of the leader"};
-    if (other.compact_revision > compact_revision_of(after)) return {{other.member}, "its compacted revision is above that of the leader"};
+    if (other.revision > revision) return {{other.member}, "the member's revision is higher than the leader's"};
+    if (other.compact_revision > compact_revision_of(after)) return {{other.member}, "the member's compact revision is higher than the leader's"};
     if (other.compact_revision == compacted && other.hash != before.hash) {
-      return {{other.member}, "its hash is another one than the leader's, at the same revision and compacted revision"};
+      return {{other.member}, "the member's hash differs from the leader's at the same revision and compact revision"};
     }
   }
   return {};

@@ -146,13 +146,13 @@ void SnapshotOperation::on_timer() {
   const std::chrono::seconds patience(context_.config.tuning.limits.backup_untaken_seconds);
   if (now - waits_since_ < patience) return context_.world.clock.arm(*this, now + kLookInterval);
   context_.world.observer.reached(base::Mark::backup_untaken);
-  on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: the snapshot was given up: its client has taken nothing for a minute"});
+  on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: snapshot aborted: the client has not read any data for a minute"});
 }
 
 // --- the end -----------------------------------------------------------------------------------------
 
 void SnapshotOperation::on_unreadable(const rpc::Status& why) {
-  context_.world.observer.log(io::Level::warn, "a database snapshot was given up",
+  context_.world.observer.log(io::Level::warn, "aborted sending database snapshot to client",
                               {{"sent-bytes", static_cast<std::int64_t>(sent_)}, {"error", std::string_view(why.message)}});
   finish(why);
 }

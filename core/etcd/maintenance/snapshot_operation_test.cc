@@ -122,13 +122,13 @@ TEST_CASE("a client that takes nothing is left alone after a minute") {
   saving.begin(test);
   test.channel->pause_receiving(saving, true);
   test.sim.run_for(50s);
-  CHECK_FALSE(test.has_logged("a database snapshot was given up"));
+  CHECK_FALSE(test.has_logged("aborted sending database snapshot to client"));
   test.sim.run_for(20s);
-  CHECK(test.has_logged("a database snapshot was given up"));
+  CHECK(test.has_logged("aborted sending database snapshot to client"));
   test.channel->pause_receiving(saving, false);
   const rpc::Status status = saving.end(test);
   CHECK(status.code == rpc::StatusCode::deadline_exceeded);
-  CHECK(status.message == "etcdserver: the snapshot was given up: its client has taken nothing for a minute");
+  CHECK(status.message == "etcdserver: snapshot aborted: the client has not read any data for a minute");
   test.stop();
 }
 

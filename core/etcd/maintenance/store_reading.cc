@@ -54,9 +54,9 @@ void StoreReading::refuse(const base::Error& error) {
   switch (error.code) {
     case base::Code::unavailable:  // the store closes, or another one is about to take its place
       if (context_.is_stopped) return on_unreadable(to_status(ErrorId::stopped));
-      return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member gets another store from its leader; try again"});
-    case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("the store cannot be read on")});
-    case base::Code::invalid: return on_unreadable({rpc::StatusCode::failed_precondition, text("no backup can be made of the store")});
+      return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member is installing a snapshot from the leader; try again"});
+    case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("cannot continue reading the store")});
+    case base::Code::invalid: return on_unreadable({rpc::StatusCode::failed_precondition, text("cannot back up the store")});
     case base::Code::io:
     case base::Code::no_space:
     case base::Code::not_found:

@@ -38,7 +38,7 @@ void Quota::decide() {
   } else if (is_default && used >= bytes_ && !is_alarm_active()) {
     bytes_ = -1;
     world.observer.log(io::Level::warn,
-                       "the store is larger than the default quota, which is not in force therefore: set --quota-backend-bytes",
+                       "the store is already larger than the default quota, so no quota is enforced; set --quota-backend-bytes",
                        {in_force, {"size-in-use-bytes", used}});
   } else {
     if (bytes_ > kRecommendedMax) {
@@ -83,10 +83,10 @@ bool Quota::raise_alarm(QuotaWait& wait) {
 
 void Quota::on_applied(std::string /*response*/) {
   const std::int64_t used = store_size_in_use(context_.machine.backend());
-  context_.world.observer.log(io::Level::warn, "the store has reached its quota: the alarm NOSPACE is active, and no member takes new data",
+  context_.world.observer.log(io::Level::warn, "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
                               {{"quota-size-bytes", bytes_},
                                {"size-in-use-bytes", used},
-                               {"what-helps", "etcdctl compact, then etcdctl alarm disarm; or a higher --quota-backend-bytes"}});
+                               {"what-helps", "run etcdctl compact, then etcdctl alarm disarm; or raise --quota-backend-bytes"}});
   settle();
 }
 

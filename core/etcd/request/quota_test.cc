@@ -175,7 +175,7 @@ TEST_CASE("a store that is above the default before there was a quota goes on") 
   SUBCASE("when nobody has asked for one") {
     test.server.config.quota_backend_bytes = 0;
     test.server.start();
-    CHECK(test.server.has_logged("the store is larger than the default quota"));
+    CHECK(test.server.has_logged("the store is already larger than the default quota"));
     CHECK_EQ(test.status().dbsizequota(), -1);
     CHECK(test.server.put("key", "more").ok());
     CHECK_EQ(test.disarm(), 0);

@@ -66,7 +66,7 @@ ErrorId refusal_of(const base::Error& error) {
     case base::Code::damaged:
     case base::Code::invalid: break;
   }
-  ASSERT(false && "a replica refuses for none of these reasons");
+  ASSERT(false && "unexpected error code from the replica");
   return ErrorId::stopped;
 }
 

@@ -46,10 +46,10 @@ void ClientMemory::on_timer() {
   const bool has_given_way = std::exchange(given_way_count_, given_way_count) != given_way_count;
   if (has_given_way || (is_told_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
     gave_way_ = now;
-    if (!is_told_) tell("the memory limit binds: clients have to wait, or are refused; see --memory-limit");
+    if (!is_told_) tell("memory limit reached: client requests are delayed or rejected; see --memory-limit");
     is_told_ = true;
   } else if (is_told_ && now >= gave_way_ + kQuietTime) {
-    tell("the memory limit binds no longer");
+    tell("client memory is below the limit again");
     is_told_ = false;
   }
 }

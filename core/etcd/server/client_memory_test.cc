@@ -66,8 +66,8 @@ TEST_CASE("many read everything at once, and more than there is memory for: all 
     CHECK_GT(call.message.size(), 3'000'000);
   }
   test.sim.run_for(1min);
-  CHECK(test.has_logged("the memory limit binds: "));
-  CHECK(test.has_logged("the memory limit binds no longer"));
+  CHECK(test.has_logged("memory limit reached: "));
+  CHECK(test.has_logged("client memory is below the limit again"));
   small.channels.clear();
   test.stop();
 }
@@ -94,7 +94,7 @@ TEST_CASE("watchers that nobody reads leave room for others, and hear of everyth
     for (const etcdserverpb::WatchResponse& response : watch.responses) events += response.events_size();
     CHECK_EQ(events, kPuts);
   }
-  CHECK(test.has_logged("the memory limit binds: "));
+  CHECK(test.has_logged("memory limit reached: "));
   slow.clear();
   small.channels.clear();
 }

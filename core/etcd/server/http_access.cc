@@ -41,8 +41,8 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
     if (!allows(config.host_whitelist, host)) {
       tell(host);
       return {{},
-              rpc::http_error(421, "this member serves no host \"" + std::string(host) +
-                                       "\": add it to --host-whitelist of the server, or use https, where any host is served")};
+              rpc::http_error(421, "this member does not serve host \"" + std::string(host) +
+                                       "\": add it to the server's --host-whitelist, or use https, which accepts any host")};
     }
   } else if (config.auth.has_users_of_certificates && config.has_json_gateway && is_for_gateway(request.path) &&
              !call.verified_identity().empty() && context_.machine.users().is_enabled()) {

@@ -215,7 +215,7 @@ TEST_CASE("a snapshot and a hash of a store that is replaced end in words, and t
       test.wait(*call);
       if (call->status->code == rpc::StatusCode::ok) continue;  // it was faster
       CHECK(call->status->code == rpc::StatusCode::unavailable);
-      CHECK_EQ(call->status->message, "etcdserver: this member gets another store from its leader; try again");
+      CHECK_EQ(call->status->message, "etcdserver: this member is installing a snapshot from the leader; try again");
     }
     if (job == 200ms) CHECK(snapshot.status->code == rpc::StatusCode::unavailable);
     Call again;

@@ -65,7 +65,7 @@ TEST_CASE("large responses to reads wait for memory, and those to writes are dro
   TestServer test;
   start_with_large_values(test, 1);
   CHECK_EQ(call_eight_times(test, "/etcdserverpb.KV/Txn", repeated_reads(5, false).SerializeAsString(), ErrorId::timeout), 8);
-  CHECK(test.sim.run_until([&] { return test.has_logged("the memory limit binds"); }, 5s));
+  CHECK(test.sim.run_until([&] { return test.has_logged("memory limit reached"); }, 5s));
   const int sent = call_eight_times(test, "/etcdserverpb.KV/Txn", repeated_reads(5, true).SerializeAsString(), ErrorId::response_dropped);
   CHECK(sent > 0);
   CHECK(sent < 8);
@@ -89,7 +89,7 @@ TEST_CASE("long lists of the keys of a lease wait for memory") {
   request.set_id(7);
   request.set_keys(true);
   CHECK_EQ(call_eight_times(test, "/etcdserverpb.Lease/LeaseTimeToLive", request.SerializeAsString(), ErrorId::timeout), 8);
-  CHECK(test.sim.run_until([&] { return test.has_logged("the memory limit binds"); }, 5s));
+  CHECK(test.sim.run_until([&] { return test.has_logged("memory limit reached"); }, 5s));
 }
 
 TEST_CASE("a watcher that catches up with prev_kv gets large previous values in several responses") {

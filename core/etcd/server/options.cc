@@ -21,7 +21,7 @@ rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& 
   options.times_calls = config.times_calls;
   options.watch = watch;
   options.no_memory_text = std::string(wire_error(ErrorId::request_too_many_requests).text) +
-                           ": clients hold all memory that they may have; try again, or raise --memory-limit of the server";
+                           ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
   options.keepalive_min_time = config.grpc_keepalive_min_time;
   options.keepalive_interval = config.grpc_keepalive_interval;
   options.keepalive_timeout = config.grpc_keepalive_timeout;

@@ -40,7 +40,7 @@ void PeerService::LevelHandler::handle(rpc::UnaryCall& call, std::string_view /*
 
 void PeerService::Door::handle(rpc::UnaryCall& call, std::string_view request) {
   if (service_.context_ != nullptr) return (service_.*answer_)(call, request);
-  call.fail({rpc::StatusCode::unavailable, "this member has not opened its files yet"});
+  call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
 }
 
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {
@@ -50,19 +50,19 @@ void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*
 void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerDamagedPath);
   lockstep::records::DamagedMember damaged;
-  if (!bytes || !parse(damaged, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
+  if (!bytes || !parse(damaged, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   const base::MemberId member(damaged.member_id());
   const bool is_ours =
       damaged.cluster_id() == context_->replica.identity().cluster.value() && context_->replica.configuration().find(member) != nullptr;
   if (!is_ours) return call.fail(to_status(ErrorId::member_not_found));
   if (has_corrupt_alarm(context_->machine, member)) return call.respond(peer::seal({}, kPeerDamagedPath));
   alarm_->raise(member);
-  call.fail({rpc::StatusCode::unavailable, "the alarm is on its way"});
+  call.fail({rpc::StatusCode::unavailable, "the alarm is not committed yet"});
 }
 
 void PeerService::hash_keys(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerHashPath);
-  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
+  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   etcdserverpb::HashKVRequest question;
   if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
   hashes_.take(*context_, *slices_, hashes_).start(call, question, HashRequester::member);
@@ -82,7 +82,7 @@ void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*
 void PeerService::change_member(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerChangeMemberPath);
   // Of no effect, but who asked cannot tell whether it was this or the answer that changed.
-  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
+  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   std::optional<MemberChange> change = decode_change(*bytes);
   if (!change) return call.fail(to_status(ErrorId::unmarshal_failed));
   operations_.take(*cluster_, operations_).start(call, std::move(*change), AskedBy::member);
@@ -98,7 +98,7 @@ void PeerService::look_up_lease(rpc::UnaryCall& call, std::string_view request) 
 
 void PeerService::ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, path);
-  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the question changed on its way"});
+  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   etcdserverpb::LeaseTimeToLiveRequest question;
   if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
   lease_calls_.take(*leases_, lease_calls_).start(call, kind, LeaseCall::By::member, question);

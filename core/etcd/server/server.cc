@@ -249,13 +249,13 @@ base::Status Server::Impl::check_opened() {
   const std::optional<Version> version = parse_version(cluster_version);
   if (version && *version > *parse_version(kClusterVersion)) {
     return base::fail(base::Code::invalid, "cluster cannot be downgraded: its version is " + cluster_version +
-                                               ", and this server takes part in versions up to " + std::string(kClusterVersion));
+                                               ", and this server supports versions up to " + std::string(kClusterVersion));
   }
   const raft::Configuration& group = member_.replica().configuration();
   const std::size_t learners = group.members.size() - group.voter_count();
   if (!group.is_joint() && learners > config_.max_learners) {
     return base::fail(base::Code::invalid,
-                      std::string(wire_error(ErrorId::too_many_learners).text) + ": start it with a higher --max-learners");
+                      std::string(wire_error(ErrorId::too_many_learners).text) + ": start this member with a higher --max-learners");
   }
   return {};
 }
@@ -365,7 +365,7 @@ void Server::Impl::on_end_of_turn() {
 }
 
 void Server::Impl::tell_failure() {
-  world_.observer.log(io::Level::error, "the member cannot go on", {{"error", std::string_view(failed_->detail)}});
+  world_.observer.log(io::Level::error, "the member is stopping after a fatal error", {{"error", std::string_view(failed_->detail)}});
   listener_.on_failed(*failed_);
 }
 

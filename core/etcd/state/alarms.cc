@@ -18,7 +18,7 @@ void Alarms::on_row(const sqlite::RowView& row) {
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
   const Alarm alarm{record.alarm(), base::MemberId(record.memberid())};
   if (!is_record || row.id == 0 || alarm.first == etcdserverpb::NONE || !alarms_.emplace(alarm, Stored{row.id, hash(row)}).second) {
-    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `alarm` is no alarm");
+    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `alarm` is not a valid alarm");
     return;
   }
   rows_.insert(row.id);

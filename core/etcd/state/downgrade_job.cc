@@ -12,7 +12,7 @@ void DowngradeJob::on_row(const sqlite::RowView& row) {
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size())) && record.enabled();
   target_ = is_record ? parse_version(record.ver()) : std::nullopt;
   hash_ = hash(row);
-  if (!target_) status_ = base::fail(base::Code::damaged, "the downgrade in the bucket `members` is none");
+  if (!target_) status_ = base::fail(base::Code::damaged, "the downgrade record in the bucket `members` is not valid");
 }
 
 void DowngradeJob::set(const membershippb::DowngradeInfoSetRequest& request) {

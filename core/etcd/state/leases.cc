@@ -25,7 +25,7 @@ void Leases::on_lease_row(const sqlite::RowView& row) {
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
   const LeaseId id{record.id()};
   if (!is_record || row.id == 0 || id == LeaseId::none || find(id) != nullptr) {
-    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `lease` is no lease");
+    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `lease` is not a valid lease");
     return;
   }
   leases_.emplace(id, Lease{record.ttl(), record.remainingttl(), {}, row.id, hash(row)});
@@ -38,7 +38,7 @@ base::Status Leases::load() {
   is_loaded_ = true;
   for (const auto& [key, id] : attached_) {
     const auto lease = leases_.find(id);
-    if (lease == leases_.end()) return base::fail(base::Code::damaged, "a key hangs on a lease that is not in the store");
+    if (lease == leases_.end()) return base::fail(base::Code::damaged, "a key is attached to a lease that is not in the store");
     lease->second.keys.insert(key);
   }
   return status_;

@@ -14,7 +14,7 @@ void Members::on_row(const sqlite::RowView& row) {
   if (row.id == 0) {
     const bool is_set = cluster_version_.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
     if (!is_set || !parse_version(cluster_version_.ver())) {
-      status_ = base::fail(base::Code::damaged, "row 0 of the bucket `members` is no cluster version");
+      status_ = base::fail(base::Code::damaged, "row 0 of the bucket `members` is not a valid cluster version");
     }
     cluster_version_hash_ = hash(row);
     return;
@@ -23,7 +23,7 @@ void Members::on_row(const sqlite::RowView& row) {
   membershippb::Member member;
   const bool parsed = member.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
   if (!parsed || member.id() == 0 || rows_.count(base::MemberId(member.id())) != 0) {
-    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `members` is no member");
+    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `members` is not a valid member");
     return;
   }
   const base::MemberId id(member.id());
@@ -39,13 +39,13 @@ void Members::on_row(const sqlite::RowView& row) {
 void Members::on_level_row(const sqlite::RowView& row) {
   lockstep::FeatureLevel record;
   if (!record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size())) || record.level() <= to_number(Level::first)) {
-    status_ = base::fail(base::Code::damaged, "the feature level in the bucket `members` is none");
+    status_ = base::fail(base::Code::damaged, "the feature level in the bucket `members` is not valid");
     return;
   }
   level_ = Level{record.level()};
   level_hash_ = hash(row);
   if (level_ <= kNewestLevel) return;
-  status_ = base::fail(base::Code::invalid, "the cluster has feature level " + std::to_string(record.level()) + ", and this version knows none above " +
+  status_ = base::fail(base::Code::invalid, "the cluster has feature level " + std::to_string(record.level()) + ", but this version supports levels only up to " +
                                                 std::to_string(to_number(kNewestLevel)) + "; run the version that ran here before, or a later one");
 }
 

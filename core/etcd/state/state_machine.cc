@@ -113,14 +113,14 @@ class Sink final : public replica::SnapshotSink {
 
 base::Result<std::unique_ptr<replica::SnapshotSource>> StateMachine::take_snapshot() {
   // Who was just sent one may lead before it is installed.
-  if (stores_.is_switching()) return base::fail(base::Code::overloaded, "another store is being installed");
+  if (stores_.is_switching()) return base::fail(base::Code::overloaded, "a snapshot is being installed");
   base::Result<std::unique_ptr<sqlite::Snapshot>> snapshot = open_store().backend().take_snapshot();
   if (!snapshot) return base::fail(snapshot.error());
   return std::make_unique<Source>(std::move(*snapshot));
 }
 
 base::Result<std::unique_ptr<sqlite::RowSnapshot>> StateMachine::take_rows(unsigned times) {
-  if (stores_.is_switching()) return base::fail(base::Code::unavailable, "another store is being installed");
+  if (stores_.is_switching()) return base::fail(base::Code::unavailable, "a snapshot is being installed");
   return backend().take_rows(times);
 }
 

@@ -86,12 +86,12 @@ void StoreSwitch::on_new_open(const base::Status& status) {
 // What no snapshot of this group can be, unless some member is wrong about the group's past.
 base::Status StoreSwitch::check_successor() const {
   if (next_->backend().applied() != installing_.applied) {
-    return base::fail(base::Code::damaged, "the store that was received stands at log index " + base::to_text(next_->backend().applied()) +
+    return base::fail(base::Code::damaged, "the received snapshot is at log index " + base::to_text(next_->backend().applied()) +
                                                " instead of " + base::to_text(installing_.applied));
   }
   const bool goes_back = next_->store().current() < open_->store().current() || next_->store().compacted() < open_->store().compacted();
   if (!goes_back) return {};
-  return base::fail(base::Code::damaged, "the store that was received is of a later log index and yet behind this one's revisions");
+  return base::fail(base::Code::damaged, "the received snapshot has a later log index than the local store, but an earlier revision");
 }
 
 }  // namespace etcd

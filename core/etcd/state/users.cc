@@ -57,7 +57,7 @@ base::Status Users::loaded() const {
   const auto is_nameless = [](const auto& role) { return role.second.row.id == 0; };
   const bool is_whole = !is_damaged_ && std::none_of(roles_.begin(), roles_.end(), is_nameless) && (rows_.empty() || settings_.id != 0);
   if (is_whole) return {};
-  return base::fail(base::Code::damaged, "the bucket `auth` holds what are no users, roles and permissions");
+  return base::fail(base::Code::damaged, "the bucket `auth` holds an invalid user, role or permission");
 }
 
 // --- who there is ---------------------------------------------------------------------------------------

@@ -61,7 +61,7 @@ bool RequestObserver::has_line() {
     second_ = now;
     lines_ = 0;
     if (left_out_ > 0) {
-      context_.world.observer.log(io::Level::warn, "requests were not logged, there were too many",
+      context_.world.observer.log(io::Level::warn, "some requests were not logged because of the log rate limit",
                                   {{"count", static_cast<std::int64_t>(std::exchange(left_out_, 0))}});
     }
   }

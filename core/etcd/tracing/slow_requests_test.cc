@@ -114,7 +114,7 @@ TEST_CASE("a second has a bounded number of lines, and the next one says how man
   CHECK(first < kCount);
   server.sim.run_for(2s);
   REQUIRE(server.put("k", "v").ok());
-  CHECK(count_of(server, "requests were not logged, there were too many") == 1);
+  CHECK(count_of(server, "some requests were not logged because of the log rate limit") == 1);
 }
 
 }  // namespace etcd

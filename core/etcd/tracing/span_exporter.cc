@@ -85,7 +85,7 @@ void SpanExporter::on_message(std::string_view message) {
   if (parse(answer, message) && answer.partial_success().rejected_spans() > 0) {
     dropped_ += static_cast<std::uint64_t>(answer.partial_success().rejected_spans());
     world_.observer.log(
-        io::Level::warn, "the collector of traces rejected spans",
+        io::Level::warn, "the trace collector rejected spans",
         {{"count", answer.partial_success().rejected_spans()}, {"error", std::string_view(answer.partial_success().error_message())}});
   }
 }
