@@ -1,4 +1,4 @@
-// The holes in etcd that became security advisories, each as the rule that keeps it shut here (behaviour reference §6.6).
+// One regression test for each of etcd's security advisories (behaviour reference §6.6).
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -36,7 +36,7 @@ std::string txn(TestAuth& test, const std::string& token, const etcdserverpb::Tx
   return said(test.call<etcdserverpb::TxnResponse>(token, "/etcdserverpb.KV/Txn", request));
 }
 
-// Of a kind that is looked at by who asks, and not refused for what it lacks.
+// A request that is complete enough to reach the permission check.
 std::unique_ptr<Message> example_of(const MethodDescriptor& method) {
   std::unique_ptr<Message> request(google::protobuf::MessageFactory::generated_factory()->GetPrototype(method.input_type())->New());
   for (const char* const name : {"key", "name"}) {
@@ -52,7 +52,7 @@ std::unique_ptr<Message> example_of(const MethodDescriptor& method) {
   return request;
 }
 
-// The end of the call, or what the first message says in its place.
+// Calls the method anonymously. Returns the final status, or the error in the first message.
 std::string answer_to_nobody(TestAuth& test, const MethodDescriptor& method) {
   testing::TestServer::Call call;
   const std::string path = "/" + method.service()->full_name() + "/" + method.name();
@@ -66,14 +66,14 @@ std::string answer_to_nobody(TestAuth& test, const MethodDescriptor& method) {
   }
   REQUIRE(test.server.sim.run_until([&] { return call.status || !call.message.empty(); }, 30s));
   if (call.status) return call.status->message;
-  etcdserverpb::WatchResponse refusal;  // its stream goes on
+  etcdserverpb::WatchResponse refusal;  // the stream stays open
   REQUIRE(refusal.ParseFromString(call.message));
   return refusal.cancel_reason();
 }
 
 }  // namespace
 
-TEST_CASE("CVE-2021-28235: a password stands in no log") {
+TEST_CASE("CVE-2021-28235: no log contains a password") {
   TestAuth test;
   test.server.start();
   const std::string password = "Kv7-horse-battery";
@@ -91,7 +91,7 @@ TEST_CASE("CVE-2021-28235: a password stands in no log") {
   CHECK_FALSE(test.server.has_logged(password));
 }
 
-TEST_CASE("CVE-2026-33413: nobody may call anything but what logs in and what tells whether to") {
+TEST_CASE("CVE-2026-33413: an anonymous client may only log in and find out whether it has to") {
   TestAuth test;
   test.server.start();
   test.enable();
@@ -117,7 +117,7 @@ TEST_CASE("CVE-2026-33413: nobody may call anything but what logs in and what te
   CHECK_GE(refused, 40);
 }
 
-TEST_CASE("CVE-2026-33343: a transaction is looked at in its depths") {
+TEST_CASE("CVE-2026-33343: permissions are checked in nested transactions") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READWRITE, "ann", "a");
@@ -136,7 +136,7 @@ TEST_CASE("CVE-2026-33343: a transaction is looked at in its depths") {
   CHECK_EQ(txn(test, root, operation.request_txn()), "OK");
 }
 
-TEST_CASE("CVE-2026-44283: a put needs within a transaction what it needs outside") {
+TEST_CASE("CVE-2026-44283: a put needs the same permissions inside a transaction as outside") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::WRITE, "ann", "a");
@@ -151,14 +151,14 @@ TEST_CASE("CVE-2026-44283: a put needs within a transaction what it needs outsid
   etcdserverpb::PutRequest& put = *request.add_success()->mutable_request_put();
   put.set_key("a");
   CHECK_EQ(txn(test, ann, request), "OK");
-  put.set_prev_kv(true);  // he may not read it
+  put.set_prev_kv(true);  // the user may not read the key
   CHECK_EQ(txn(test, ann, request), kRefused);
   put.set_prev_kv(false);
-  put.set_lease(7);  // he could end it, and `b` with it
+  put.set_lease(7);  // the user could revoke it, which deletes `b`
   CHECK_EQ(txn(test, ann, request), kRefused);
 }
 
-TEST_CASE("GHSA-xg4h-6gfc-h4m8: who may read one key may not watch all behind it") {
+TEST_CASE("GHSA-xg4h-6gfc-h4m8: permission to read one key does not allow watching all keys after it") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READ, "ann", "a");

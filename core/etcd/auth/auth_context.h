@@ -1,4 +1,4 @@
-// core/etcd/auth/auth_context.h: what the calls of the service Auth work with, and work that is done for one of them by a thread for passwords.
+// core/etcd/auth/auth_context.h: state shared by the handlers of the Auth service, and the base class of their password hashing tasks.
 #pragma once
 
 #include <string>
@@ -22,14 +22,14 @@ class CallWorkerTask : public WorkerTask, private rpc::CallCancelled {
   void finished() final { finished(call_); }
 
  private:
-  // On the loop. Null: the call has ended meanwhile.
+  // Runs on the event loop. `call` is null if the call has ended meanwhile.
   virtual void finished(rpc::UnaryCall* call) = 0;
   void on_cancelled() final { call_ = nullptr; }
 
   rpc::UnaryCall* call_;
 };
 
-// Two draws make it.
+// Makes a 16-byte salt from two random draws.
 inline std::string draw_salt(ServiceContext& context, std::uint64_t number) {
   std::string salt;
   for (const std::uint64_t half : {0U, 1U}) {

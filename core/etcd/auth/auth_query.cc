@@ -11,7 +11,7 @@ Refusal tell(const Users& users, const Access& /*asker*/, const etcdserverpb::Au
   return {};
 }
 
-// Everybody may know of himself.
+// Every user may read its own record.
 Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
              etcdserverpb::AuthUserGetResponse& response) {
   const Refusal refused = asker.as_admin();
@@ -29,7 +29,7 @@ Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUs
   return {};
 }
 
-// And of the roles that he has.
+// Every user may read the roles that it has.
 Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
              etcdserverpb::AuthRoleGetResponse& response) {
   if (const Refusal refused = asker.as_admin()) {

@@ -1,5 +1,6 @@
-// core/etcd/auth/auth_query.h: what the service Auth tells of users and roles (behaviour reference §6.2). Nothing of it is older than the question,
-// and the rules of that instant say who may know it.
+// core/etcd/auth/auth_query.h: the read-only methods of the Auth service (behaviour reference §6.2).
+//
+// They are linearizable, and the caller's permissions are checked against the same state that the response shows.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@
 
 namespace etcd {
 
-// Into `response`, which has no header yet; or why not.
+// Each fills in `response`, except for its header, or returns the error.
 Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
              etcdserverpb::AuthStatusResponse& response);
 Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,

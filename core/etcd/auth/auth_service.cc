@@ -9,7 +9,7 @@ namespace etcd {
 
 namespace {
 
-// etcd hashes an empty password of a new user like any other. An empty new one of a user who is there means: take the hash that I send.
+// In UserAdd, etcd hashes an empty password like any other. In UserChangePassword, an empty password means that the request has the hash.
 bool is_hashed_here(const etcdserverpb::AuthUserAddRequest& request) { return !request.options().no_password(); }
 bool is_hashed_here(const etcdserverpb::AuthUserChangePasswordRequest& request) { return !request.password().empty(); }
 

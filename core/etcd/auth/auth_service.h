@@ -1,4 +1,4 @@
-// core/etcd/auth/auth_service.h: the service etcdserverpb.Auth (behaviour reference §6).
+// core/etcd/auth/auth_service.h: the etcdserverpb.Auth service (behaviour reference §6).
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ class AuthService {
     Pool<Login> logins_;
   };
 
-  // Whoever asks is looked at when it is applied.
+  // The caller's permission is checked when the command is applied.
   template <typename Request>
   class Change final : public TypedHandler<Request> {
    public:

@@ -1,4 +1,4 @@
-// Users, roles and who may do what: behaviour reference §6.
+// Users, roles and permissions: behaviour reference §6.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -24,7 +24,7 @@ const std::string kBadToken = "etcdserver: invalid auth token";
 
 }  // namespace
 
-TEST_CASE("while authentication is off everybody may do everything, and nobody gets a token") {
+TEST_CASE("while authentication is off every request is allowed, and no token is issued") {
   TestAuth test;
   test.server.start();
   CHECK_EQ(said(test.authenticate("root", "root")), "etcdserver: authentication is not enabled");
@@ -36,7 +36,7 @@ TEST_CASE("while authentication is off everybody may do everything, and nobody g
   CHECK_NE(status.body.header().member_id(), 0);
 }
 
-TEST_CASE("authentication is enabled once there is a root with his role") {
+TEST_CASE("authentication can be enabled once the root user has the root role") {
   TestAuth test;
   test.server.start();
   const etcdserverpb::AuthEnableRequest enable;
@@ -56,7 +56,7 @@ TEST_CASE("authentication is enabled once there is a root with his role") {
   CHECK_EQ(test.put({}, "k"), "OK");
 }
 
-TEST_CASE("a password is right or wrong, and a token somebody's or nobody's") {
+TEST_CASE("wrong passwords and unknown tokens are rejected") {
   TestAuth test;
   test.server.start();
   const std::string root = test.enable();
@@ -73,7 +73,7 @@ TEST_CASE("a password is right or wrong, and a token somebody's or nobody's") {
   }
 }
 
-TEST_CASE("a password that is too long is refused before anybody is looked at") {
+TEST_CASE("a password that is too long is rejected before the permission check") {
   TestAuth test;
   test.server.start();
   test.enable();
@@ -81,7 +81,7 @@ TEST_CASE("a password that is too long is refused before anybody is looked at") 
   CHECK_EQ(test.add_user({}, std::string(72, 'x')), kNobody);
 }
 
-TEST_CASE("a user without a password is known by his certificate alone") {
+TEST_CASE("a user without a password authenticates by certificate only") {
   TestAuth test;
   test.server.start();
   etcdserverpb::AuthUserAddRequest request;
@@ -92,7 +92,7 @@ TEST_CASE("a user without a password is known by his certificate alone") {
   CHECK_EQ(said(test.authenticate("machine", "")), "auth: authentication failed, password was given for no password user");
 }
 
-TEST_CASE("tokens end with their time, with the password, with the user, and with a restart") {
+TEST_CASE("a token ends when it expires, the password changes, the user is deleted, or the member restarts") {
   TestAuth test;
   test.server.config.auth.token_ttl = 10s;
   test.server.start();
@@ -129,7 +129,7 @@ TEST_CASE("tokens end with their time, with the password, with the user, and wit
   CHECK_EQ(test.put(test.log_in("root"), "a"), "OK");
 }
 
-TEST_CASE("keys are read and written by who may, in transactions at any depth as well") {
+TEST_CASE("reads and writes need permission, also in nested transactions") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READ, "reader", "a", "c");
@@ -146,9 +146,9 @@ TEST_CASE("keys are read and written by who may, in transactions at any depth as
   CHECK_EQ(test.get(reader, "a", std::string(1, '\0')), kDenied);
   CHECK_EQ(test.put(reader, "a"), kDenied);
   CHECK_EQ(test.put(writer, "a"), "OK");
-  CHECK_EQ(test.put(writer, "a", true), kDenied);  // what was there is read
+  CHECK_EQ(test.put(writer, "a", true), kDenied);  // prev_kv needs read permission
   CHECK_EQ(test.get(writer, "a"), kDenied);
-  CHECK_EQ(test.get(both, "a", "c"), "OK");  // two ranges that touch are one
+  CHECK_EQ(test.get(both, "a", "c"), "OK");  // adjacent ranges are merged
   CHECK_EQ(test.put(root, "zzz"), "OK");
 
   etcdserverpb::TxnRequest inner;
@@ -169,7 +169,7 @@ TEST_CASE("keys are read and written by who may, in transactions at any depth as
   CHECK_EQ(said(test.call<etcdserverpb::TxnResponse>(reader, "/etcdserverpb.KV/Txn", reads)), "OK");
 }
 
-TEST_CASE("who puts a key on a lease may write all keys that hang on it") {
+TEST_CASE("a put with a lease needs write permission for all keys attached to it") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READWRITE, "ann", "a");
@@ -198,7 +198,7 @@ TEST_CASE("who puts a key on a lease may write all keys that hang on it") {
   CHECK_EQ(said(test.call<etcdserverpb::LeaseRevokeResponse>(root, "/etcdserverpb.Lease/LeaseRevoke", revoke)), "OK");
 }
 
-TEST_CASE("a lease runs out whoever granted it") {
+TEST_CASE("a lease expires regardless of which user granted it") {
   TestAuth test;
   test.server.start();
   const std::string root = test.enable();
@@ -213,7 +213,7 @@ TEST_CASE("a lease runs out whoever granted it") {
   CHECK_EQ(test.call<etcdserverpb::RangeResponse>(root, "/etcdserverpb.KV/Range", range).body.kvs_size(), 0);
 }
 
-TEST_CASE("what concerns the cluster is for root, and a little of it for any user") {
+TEST_CASE("cluster operations need root, except for a few that any user may call") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READWRITE, "ann", "a");
@@ -236,7 +236,7 @@ TEST_CASE("what concerns the cluster is for root, and a little of it for any use
     const std::string& path = one.first;
     const bool is_for_users = one.second;
     CAPTURE(path);
-    const etcdserverpb::AuthEnableRequest empty;  // every request may be
+    const etcdserverpb::AuthEnableRequest empty;  // an empty message is valid for every method
     CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>({}, path, empty)), kNobody);
     CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>("garbage", path, empty)), kBadToken);
     CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>(ann, path, empty)), is_for_users ? "OK" : kDenied);
@@ -244,7 +244,7 @@ TEST_CASE("what concerns the cluster is for root, and a little of it for any use
   }
 }
 
-TEST_CASE("a role goes with its permissions, and from all who had it") {
+TEST_CASE("deleting a role removes its permissions, and revokes it from all users") {
   TestAuth test;
   test.server.config.tuning.slice_steps_max = 3;  // over several turns
   test.server.start();
@@ -271,7 +271,7 @@ TEST_CASE("a role goes with its permissions, and from all who had it") {
   CHECK_EQ(left.body.roles_size(), 0);
 }
 
-TEST_CASE("what is no change of the members is refused before anybody is looked at") {
+TEST_CASE("an invalid membership change is rejected before the permission check") {
   TestAuth test;
   test.server.start();
   test.enable();
@@ -282,7 +282,7 @@ TEST_CASE("what is no change of the members is refused before anybody is looked 
   CHECK_EQ(add(), kNobody);
 }
 
-TEST_CASE("a user may know himself and his roles") {
+TEST_CASE("a user may read its own record and its roles") {
   TestAuth test;
   test.server.start();
   test.add_user_who_may(Permission::READWRITE, "ann", "a", "c");
@@ -305,11 +305,11 @@ TEST_CASE("a user may know himself and his roles") {
   CHECK_EQ(said(test.call<etcdserverpb::AuthRoleGetResponse>(ann, "/etcdserverpb.Auth/RoleGet", role)), kDenied);
 }
 
-TEST_CASE("a token that this member has not heard of yet is waited for") {
+TEST_CASE("a member waits for a token whose login it has not applied yet") {
   testing::TestCluster cluster(3);
   for (std::size_t i = 0; i < 3; ++i) cluster[i].config.auth.bcrypt_cost = 4;
   cluster.start();
-  cluster.sim.run_for(5s);  // all understand users by then
+  cluster.sim.run_for(5s);  // until the feature level allows users
   const auto change = [&](const std::string& method, const auto& request) {
     return said(cluster.call<etcdserverpb::AuthEnableResponse>(0, "/etcdserverpb.Auth/" + method, request));
   };

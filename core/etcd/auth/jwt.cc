@@ -11,11 +11,11 @@ namespace etcd {
 
 namespace {
 
-constexpr std::size_t kTokenBytesMax = 16U << 10U;  // with all metadata a request has 64 KB
+constexpr std::size_t kTokenBytesMax = 16U << 10U;  // all metadata of a request is limited to 64 KB
 constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kSecondsMax = INT64_MAX / kSecond;
 
-// Discarded: it is none.
+// Returns a discarded value if the part is not valid.
 nlohmann::json object_of(std::string_view part) {
   const std::optional<std::string> text = from_url_base64(part);
   if (!text) return nlohmann::json(nlohmann::json::value_t::discarded);
@@ -23,7 +23,7 @@ nlohmann::json object_of(std::string_view part) {
   return object.is_object() ? std::move(object) : nlohmann::json(nlohmann::json::value_t::discarded);
 }
 
-// A time in seconds, or `missing` where there is none or 0, which means the same. Nothing: it is no number.
+// Reads a time in seconds. Returns `missing` if the claim is absent or 0, and nullopt if it is not a number.
 std::optional<base::WallTime> time_in(const nlohmann::json& claims, const char* name, base::WallTime missing) {
   const auto found = claims.find(name);
   if (found == claims.end() || *found == 0) return missing;
@@ -66,7 +66,7 @@ class JwtProvider final : public TokenProvider {
     return std::nullopt;
   }
 
-  // What it claims is looked at when the signature was right, and not before.
+  // The claims are parsed only after the signature is verified.
   std::optional<TokenClaims> read(std::string_view token, base::WallTime now) const override {
     if (token.size() > kTokenBytesMax || std::count(token.begin(), token.end(), '.') != 2) return std::nullopt;
     const std::size_t header_size = token.find('.');
@@ -120,13 +120,14 @@ std::optional<std::string> from_url_base64(std::string_view url_text) {
 base::Result<std::shared_ptr<const TokenProvider>> make_jwt_provider(const JwtOptions& options) {
   const JwtMethod* const method = find_jwt_method(options.method);
   if (method == nullptr) {
-    return base::fail(base::Code::invalid,
-                      std::string(kInvalidAuthOptions) + ": sign-method `" + options.method +
-                          "` is not supported; use one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512");
+    return base::fail(
+        base::Code::invalid,
+        std::string(kInvalidAuthOptions) + ": sign-method `" + options.method +
+            "` is not supported; use one of RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA, HS256, HS384, HS512");
   }
   base::Result<JwtKeys> keys = read_jwt_keys(*method, options.private_key, options.public_key);
   if (!keys) return base::fail(keys.error());
-  constexpr base::Duration kTtlMax = std::chrono::hours(100 * 365 * 24);  // a time can still be that far ahead
+  constexpr base::Duration kTtlMax = std::chrono::hours(100 * 365 * 24);  // keeps the expiry time from overflowing
   return std::make_shared<JwtProvider>(*method, std::move(*keys), std::clamp(options.ttl, -kTtlMax, kTtlMax));
 }
 

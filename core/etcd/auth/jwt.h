@@ -1,6 +1,6 @@
-// core/etcd/auth/jwt.h: signed tokens (RFC 7519), such as etcd gives and takes with `--auth-token jwt,...` (behaviour reference §6.4).
+// core/etcd/auth/jwt.h: JSON Web Tokens (RFC 7519), compatible with etcd's `--auth-token jwt,...` (behaviour reference §6.4).
 //
-// Whatever a token says of itself, it is tested by the method that the member was told.
+// A token is always verified with the configured sign-method, whatever algorithm its header names.
 #pragma once
 
 #include <memory>
@@ -14,11 +14,11 @@
 
 namespace etcd {
 
-// The parts of a token: base64 with the alphabet for URLs, and never padded (RFC 7515 §2). Nothing: the text is malformed.
+// Unpadded base64url, as used for the parts of a token (RFC 7515 §2). Decoding returns nullopt for malformed text.
 std::string url_base64(std::string_view bytes);
 std::optional<std::string> from_url_base64(std::string_view url_text);
 
-// Refused in etcd's words where it has some. With HS256, HS384, HS512, RS256, RS384, RS512 and EdDSA equal tokens are equal texts.
+// Errors use etcd's text where etcd has one. HS256, HS384, HS512, RS256, RS384, RS512 and EdDSA give the same token for the same claims.
 base::Result<std::shared_ptr<const TokenProvider>> make_jwt_provider(const JwtOptions& options);
 
 }  // namespace etcd

@@ -36,12 +36,11 @@ base::Result<JwtKey> read_private_key(const JwtKeyFile& file) {
   JwtKey key(PEM_read_bio_PrivateKey(in.get(), nullptr, &refuse_passphrase, &is_locked));
   ERR_clear_error();
   if (key != nullptr) return key;
-  if (is_locked)
-    return base::fail(bad_key_file(file, "the key is protected by a passphrase; remove the passphrase with `openssl pkey`"));
+  if (is_locked) return base::fail(bad_key_file(file, "the key is protected by a passphrase; remove the passphrase with `openssl pkey`"));
   return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable private key")));
 }
 
-// Of a block of a kind that has one; otherwise null.
+// Returns null unless a PEM block of this kind contains a public key.
 JwtKey public_key_in(std::string_view kind, const unsigned char* bytes, long size) {
   if (kind == PEM_STRING_PUBLIC) return JwtKey(d2i_PUBKEY(nullptr, &bytes, size));
   if (kind == PEM_STRING_RSA_PUBLIC) return JwtKey(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &bytes, size));
@@ -71,7 +70,7 @@ base::Result<JwtKey> read_public_key(const JwtKeyFile& file) {
   return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable public key or certificate")));
 }
 
-// Empty: it does.
+// Returns an empty string if the key fits the method.
 std::string why_it_does_not_fit(const JwtMethod& method, const EVP_PKEY& key) {
   const int kind = EVP_PKEY_get_base_id(&key);
   const std::string name(method.name);
@@ -116,7 +115,8 @@ base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& p
     if (!key) return base::fail(key.error());
     if (const std::string why = why_it_does_not_fit(method, **key); !why.empty()) return base::fail(bad_key_file(private_file, why));
     if (!is_able_to_sign(method, **key)) {
-      return base::fail(bad_key_file(private_file, "the key cannot sign with " + std::string(method.name) + ": it is too short or damaged"));
+      return base::fail(
+          bad_key_file(private_file, "the key cannot sign with " + std::string(method.name) + ": it is too short or damaged"));
     }
     keys = {std::move(*key), true};
   }

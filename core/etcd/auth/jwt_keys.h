@@ -1,4 +1,4 @@
-// core/etcd/auth/jwt_keys.h: the keys of signed tokens, from files as people save them.
+// core/etcd/auth/jwt_keys.h: loads JWT signing and verification keys from the contents of key files.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 namespace etcd {
 
 struct JwtKeyFile {
-  std::string name;   // for messages; empty: there is none
-  std::string bytes;  // all of it
+  std::string name;   // for error messages; empty if no file was given
+  std::string bytes;  // the whole file
 };
 
 struct JwtKeys {
@@ -18,8 +18,8 @@ struct JwtKeys {
   bool can_sign = false;
 };
 
-// The first key of each file that is of its kind: a private one in PKCS#1, PKCS#8 or SEC1, and a public one or a certificate, all as PEM. For
-// HS256 and its kin the private file is the secret as it stands, with its last line end. Refuses in one line what the method cannot work with.
+// Uses the first suitable PEM block of each file: a private key in PKCS#1, PKCS#8 or SEC1, and a public key or a certificate. For the HMAC
+// methods the whole private file is the secret, including a trailing newline. Returns a one-line error if a key does not fit the method.
 base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& private_file, const JwtKeyFile& public_file);
 
 }  // namespace etcd

@@ -8,7 +8,7 @@
 namespace etcd {
 namespace {
 
-// As tools and people save it.
+// The text as saved with Windows line ends.
 std::string with_crlf(std::string_view text) {
   std::string saved;
   for (const char c : text) saved += c == '\n' ? std::string("\r\n") : std::string(1, c);
@@ -32,7 +32,7 @@ std::string refusal_of(std::string_view method, const JwtKeyFile& private_file, 
 
 }  // namespace
 
-TEST_CASE("key files are read as people save them") {
+TEST_CASE("key files are accepted in the usual variations") {
   const std::string rsa(samples::kRsaKey), certificate(samples::kRsaCertificate);
   const std::string saved[] = {rsa,
                                rsa.substr(0, rsa.size() - 1),
@@ -65,7 +65,7 @@ TEST_CASE("key files are read as people save them") {
   CHECK_EQ(refusal_of("ES256", {"key", parameters + std::string(samples::kEc256Key)}), "");
 }
 
-TEST_CASE("what cannot work is refused at the start") {
+TEST_CASE("unusable keys are rejected at startup") {
   const JwtKeyFile rsa{"rsa.pem", std::string(samples::kRsaKey)}, ec{"ec.pem", std::string(samples::kEc521Key)},
       ed{"ed.pem", std::string(samples::kEd25519Key)}, certificate{"server.crt", std::string(samples::kRsaCertificate)},
       ec_public{"ec.pub", std::string(samples::kEc521PublicKey)};
@@ -86,14 +86,14 @@ TEST_CASE("what cannot work is refused at the start") {
   CHECK_EQ(refusal_of("RS256", {}, rsa), "rsa.pem: has no readable public key or certificate, but a block `RSA PRIVATE KEY`");
   CHECK_EQ(refusal_of("RS256", {"x", "secret"}), "x: has no PEM block: convert it from DER with `openssl`, or name another file");
   CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}), "x: has no readable private key, but a block `RSA PRIVATE KEY`");
-  // Of another pair.
+  // A key of another pair.
   CHECK_EQ(refusal_of("RS256", {"k", std::string(samples::kOtherRsaKey)}, certificate), "auth: public and private keys don't match");
   CHECK_EQ(refusal_of("PS512", {"k", std::string(samples::kOtherRsaKey)}), "k: the key cannot sign with PS512: it is too short or damaged");
   CHECK_EQ(refusal_of("RS256", {"k", std::string(samples::kLockedKey)}),
            "k: the key is protected by a passphrase; remove the passphrase with `openssl pkey`");
 }
 
-TEST_CASE("a secret is the whole file, as it stands") {
+TEST_CASE("an HMAC secret is the whole file, unchanged") {
   const auto token_with = [](std::string secret) {
     const auto provider = make_jwt_provider({"HS256", {"secret", std::move(secret)}, {}, std::chrono::minutes(5)});
     std::string token;
@@ -109,7 +109,8 @@ TEST_CASE("no other method is known") {
   for (const std::string_view name : {"", "none", "RS999", "rs256", "HS1"}) {
     const auto provider = make_jwt_provider({std::string(name), {"secret", "x"}, {}, std::chrono::minutes(5)});
     REQUIRE_FALSE(provider.has_value());
-    CHECK(provider.error().detail.starts_with("auth: invalid auth options: sign-method `" + std::string(name) + "` is not supported; use one of RS256, "));
+    CHECK(provider.error().detail.starts_with("auth: invalid auth options: sign-method `" + std::string(name) +
+                                              "` is not supported; use one of RS256, "));
   }
 }
 

@@ -1,4 +1,4 @@
-// core/etcd/auth/jwt_options.h: what --auth-token says (behaviour reference §6.4).
+// core/etcd/auth/jwt_options.h: parses the value of --auth-token (behaviour reference §6.4).
 #pragma once
 
 #include <functional>
@@ -14,16 +14,16 @@ namespace etcd {
 
 inline constexpr std::string_view kInvalidAuthOptions = "auth: invalid auth options";
 
-// `jwt,sign-method=RS256,ttl=5m`: a kind, and what it is told.
+// `jwt,sign-method=RS256,ttl=5m`: a token kind and its options.
 struct TokenOptions {
   std::string kind;
   std::map<std::string, std::string, std::less<>> values;
-  // Empty: nothing was said.
+  // Returns an empty string if the option is not set.
   std::string get(std::string_view name) const;
 };
 base::Result<TokenOptions> parse_token_options(std::string_view text);
 
-// The same with the files that were named.
+// The JWT options, with the contents of the key files.
 struct JwtOptions {
   std::string method;  // RS256 and the like
   JwtKeyFile private_key, public_key;

@@ -4,7 +4,7 @@
 
 namespace etcd {
 
-TEST_CASE("--auth-token names a kind, and what it is told") {
+TEST_CASE("--auth-token has a kind and options") {
   const auto options = parse_token_options("jwt,sign-method=RS256,priv-key=/a b/c.pem,ttl=");
   REQUIRE(options.has_value());
   CHECK_EQ(options->kind, "jwt");
@@ -16,7 +16,7 @@ TEST_CASE("--auth-token names a kind, and what it is told") {
   CHECK_EQ(parse_token_options("simple")->kind, "simple");
 }
 
-TEST_CASE("what has another form is refused in etcd's words, and with the cause") {
+TEST_CASE("malformed options are rejected with etcd's error and the cause") {
   struct Case {
     std::string_view text, says;
   };

@@ -1,6 +1,6 @@
-// core/etcd/auth/jwt_samples.h: keys made for tests, and tokens that an etcd 3.7.1 has signed with them, of the user root at revision 3.
+// core/etcd/auth/jwt_samples.h: test keys, and tokens that etcd 3.7.1 signed with them for the user root at auth revision 3.
 //
-// Each was started with `--auth-token jwt,sign-method=METHOD,priv-key=FILE,ttl=1000000h`, so they expire in 2141.
+// etcd ran with `--auth-token jwt,sign-method=METHOD,priv-key=FILE,ttl=1000000h`, so the tokens expire in 2141.
 #pragma once
 
 #include <string_view>

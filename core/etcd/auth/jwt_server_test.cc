@@ -1,4 +1,4 @@
-// Signed tokens at a simulated member: behaviour reference §6.4.
+// JWTs at a simulated member: behaviour reference §6.4.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 using testing::said;
 using testing::TestAuth;
 
-TEST_CASE("a signed token outlives its member, but neither its time nor a change of users") {
+TEST_CASE("a JWT survives a restart, but not its TTL or a change of users") {
   const auto run = [] {
     TestAuth test;
     test.server.config.auth.tokens = *make_jwt_provider({"HS256", {"secret", std::string(samples::kSecret)}, {}, 60s});
@@ -35,10 +35,10 @@ TEST_CASE("a signed token outlives its member, but neither its time nor a change
     CHECK_EQ(test.put(next, "k"), "etcdserver: invalid auth token");
     return root + next;
   };
-  CHECK_EQ(run(), run());  // nothing in them is left to chance
+  CHECK_EQ(run(), run());  // the tokens are deterministic
 }
 
-TEST_CASE("a signed token from before a change of users still shows leases that have no keys, and to root all") {
+TEST_CASE("a JWT from before a change of users still lists leases without keys, and all leases for root") {
   TestAuth test;
   test.server.config.auth.tokens = *make_jwt_provider({"HS256", {"secret", std::string(samples::kSecret)}, {}, 60s});
   test.server.start();
@@ -63,7 +63,7 @@ TEST_CASE("a signed token from before a change of users still shows leases that 
   CHECK_EQ(answers_to(root), "OK, OK");
 }
 
-// Of whoever brings "a member" it says what members say of themselves in the log.
+// Gives the token "a member" the credential that marks a member's own commands in the log.
 class TokensForMembers final : public TokenProvider {
  public:
   std::optional<ErrorId> issue(const Credential& credential, base::WallTime now, std::string& token) const override {
@@ -78,7 +78,7 @@ class TokensForMembers final : public TokenProvider {
   const std::shared_ptr<const TokenProvider> signed_ = *make_jwt_provider({"HS256", {"secret", std::string(samples::kSecret)}, {}, 60s});
 };
 
-TEST_CASE("no client speaks for a member, whatever his token says") {
+TEST_CASE("no token lets a client act as a member") {
   TestAuth test;
   test.server.config.auth.tokens = std::make_shared<TokensForMembers>();
   test.server.start();
@@ -87,7 +87,7 @@ TEST_CASE("no client speaks for a member, whatever his token says") {
   CHECK_EQ(test.put("a member", "k"), "etcdserver: invalid auth token");
 }
 
-TEST_CASE("a member without tokens lets nobody log in") {
+TEST_CASE("a member with tokens disabled rejects every login") {
   TestAuth test;
   test.server.config.auth.tokens = std::make_shared<NoTokens>();
   test.server.start();

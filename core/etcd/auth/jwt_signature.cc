@@ -36,7 +36,7 @@ struct FreeOfOpenSsl {
 template <typename T>
 using Owned = std::unique_ptr<T, FreeOfOpenSsl>;
 
-// Connections look at the errors that OpenSSL has noted on their thread, and would take ours for theirs.
+// Clears OpenSSL's per-thread error queue, because TLS connections on this thread would take our errors for their own.
 struct OwnErrors {
   OwnErrors() = default;
   OwnErrors(const OwnErrors&) = delete;
@@ -47,7 +47,7 @@ struct OwnErrors {
 const unsigned char* bytes_of(std::string_view text) { return reinterpret_cast<const unsigned char*>(text.data()); }
 unsigned char* bytes_of(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
-// etcd takes a salt of any length, and makes one as long as the hash.
+// etcd accepts a salt of any length, and signs with one as long as the hash.
 bool set_padding(const JwtMethod& method, EVP_PKEY_CTX* parameters, int salt_length) {
   if (method.family != JwtFamily::rsa_pss) return true;
   return EVP_PKEY_CTX_set_rsa_padding(parameters, RSA_PKCS1_PSS_PADDING) == 1 &&
@@ -68,7 +68,7 @@ std::optional<std::string> sign(const JwtMethod& method, EVP_PKEY& key, std::str
   return signature;
 }
 
-// A token has the two numbers one behind the other, OpenSSL has them wrapped.
+// Converts an ECDSA signature from OpenSSL's DER form to the JWT form, which concatenates the two numbers.
 std::optional<std::string> unwrap(const JwtMethod& method, std::string_view wrapped) {
   const unsigned char* begin = bytes_of(wrapped);
   const Owned<ECDSA_SIG> numbers(d2i_ECDSA_SIG(nullptr, &begin, static_cast<long>(wrapped.size())));
@@ -88,7 +88,7 @@ std::optional<std::string> wrap(const JwtMethod& method, std::string_view signat
   Owned<BIGNUM> s(BN_bin2bn(bytes_of(signature) + size, size, nullptr));
   const Owned<ECDSA_SIG> numbers(ECDSA_SIG_new());
   if (r == nullptr || s == nullptr || ECDSA_SIG_set0(numbers.get(), r.get(), s.get()) != 1) return std::nullopt;
-  static_cast<void>(r.release());  // it owns them
+  static_cast<void>(r.release());  // the signature owns both numbers
   static_cast<void>(s.release());
   const int wrapped_size = i2d_ECDSA_SIG(numbers.get(), nullptr);
   if (wrapped_size <= 0) return std::nullopt;

@@ -1,4 +1,4 @@
-// core/etcd/auth/jwt_signature.h: the ways in which tokens are signed (RFC 7518 §3, RFC 8037 §3.1).
+// core/etcd/auth/jwt_signature.h: the JWT signature algorithms (RFC 7518 §3, RFC 8037 §3.1).
 #pragma once
 
 #include <openssl/evp.h>
@@ -15,14 +15,14 @@ namespace etcd {
 enum class JwtFamily : std::uint8_t { secret, rsa, rsa_pss, curve, edwards };
 
 struct JwtMethod {
-  std::string_view name;  // as tokens and --auth-token have it
+  std::string_view name;  // as written in tokens and in --auth-token
   JwtFamily family;
-  const EVP_MD* (*digest)();  // null: the family has its own
+  const EVP_MD* (*digest)();  // null if the algorithm has a built-in digest
   std::string_view curve;     // OpenSSL's name
-  std::size_t number_bytes;   // of a curve: a signature is two numbers
+  std::size_t number_bytes;   // ECDSA: the size of each of a signature's two numbers
 };
 
-// Null: there is none of this name, or it is `none`.
+// Returns null for an unknown name, and for `none`.
 const JwtMethod* find_jwt_method(std::string_view name);
 
 struct FreeJwtKey {
@@ -30,9 +30,9 @@ struct FreeJwtKey {
 };
 using JwtKey = std::unique_ptr<EVP_PKEY, FreeJwtKey>;
 
-// Several threads may use a key at once. Requires of both: the key is of the method's kind.
+// Both functions are thread-safe, and require a key that fits the method.
 //
-// Nothing: the key is too short for the method, or has no private part.
+// Signing returns nullopt if the key is too short for the method, or has no private part.
 std::optional<std::string> jwt_signature(const JwtMethod& method, EVP_PKEY& key, std::string_view text);
 bool is_jwt_signature(const JwtMethod& method, EVP_PKEY& key, std::string_view text, std::string_view signature);
 

@@ -24,7 +24,7 @@ std::shared_ptr<const TokenProvider> provider_of(std::string_view method, std::s
 
 base::WallTime later(base::WallTime time, base::Duration by) { return {time.nanoseconds + by.count()}; }
 
-// With the signature that its text needs.
+// A token with this header and these claims, correctly signed.
 std::string signed_token(std::string_view header, std::string_view claims) {
   const JwtMethod& method = *find_jwt_method("HS256");
   const auto keys = read_jwt_keys(method, {"secret", std::string(samples::kSecret)}, {});
@@ -36,7 +36,7 @@ constexpr std::string_view kHeader = R"({"alg":"HS256","typ":"JWT"})";
 
 }  // namespace
 
-TEST_CASE("tokens that etcd has signed are taken, by every method") {
+TEST_CASE("tokens signed by etcd are accepted, for every method") {
   for (const samples::Token& token : samples::kTokens) {
     CAPTURE(token.method);
     const auto provider = provider_of(token.method, token.key);
@@ -47,7 +47,7 @@ TEST_CASE("tokens that etcd has signed are taken, by every method") {
   }
 }
 
-TEST_CASE("where chance has no part in a signature, ours are etcd's to the letter") {
+TEST_CASE("deterministic methods give exactly etcd's tokens") {
   for (const samples::Token& token : samples::kTokens) {
     if (token.method.starts_with("PS") || token.method.starts_with("ES")) continue;
     CAPTURE(token.method);
@@ -59,7 +59,7 @@ TEST_CASE("where chance has no part in a signature, ours are etcd's to the lette
   }
 }
 
-TEST_CASE("a token of ours says who asked, until its time is over") {
+TEST_CASE("our tokens identify the user until they expire") {
   for (const samples::Token& sample : samples::kTokens) {
     CAPTURE(sample.method);
     const auto provider = provider_of(sample.method, sample.key);
@@ -78,17 +78,17 @@ TEST_CASE("a token of ours says who asked, until its time is over") {
       CHECK_FALSE(provider->read(damaged, kYear2027).has_value());
       CHECK_FALSE(provider->read(token.substr(0, i), kYear2027).has_value());
     }
-    CHECK_EQ(ERR_peek_error(), 0);  // connections on this thread would take it for theirs
+    CHECK_EQ(ERR_peek_error(), 0);  // TLS connections on this thread would see the error
   }
 }
 
-TEST_CASE("the method is the member's to say, whatever the token says") {
+TEST_CASE("the configured method is used, whatever the token's header names") {
   const auto rsa = provider_of("RS256", samples::kRsaKey);
   for (const samples::Token& token : samples::kTokens) {
     CAPTURE(token.method);
     CHECK_EQ(rsa->read(token.text, kYear2027).has_value(), token.method == "RS256");
   }
-  // Signed with the public key as a secret, which everybody has.
+  // Signed with the public key as the HMAC secret, which anyone can do.
   const auto secret = provider_of("HS256", samples::kRsaPublicKey);
   std::string forged;
   REQUIRE_FALSE(secret->issue({"root", 3}, kYear2027, forged).has_value());
@@ -105,7 +105,7 @@ TEST_CASE("the method is the member's to say, whatever the token says") {
   }
 }
 
-TEST_CASE("what a signed token claims has to make sense") {
+TEST_CASE("invalid claims are rejected") {
   const auto provider = provider_of("HS256", samples::kSecret);
   struct Case {
     std::string claims;
@@ -113,7 +113,7 @@ TEST_CASE("what a signed token claims has to make sense") {
   };
   const Case cases[] = {
       {R"({"username":"a","revision":7})", true},
-      {R"({"username":"a","revision":7.0,"exp":1.8e9,"more":[1,{"x":null}]})", false},  // over just then
+      {R"({"username":"a","revision":7.0,"exp":1.8e9,"more":[1,{"x":null}]})", false},  // expires at exactly that time
       {R"({"username":"a","revision":7.0,"exp":1.9e9,"more":[1,{"x":null}]})", true},
       {R"({"username":"a","revision":7,"exp":0,"nbf":0})", true},
       {R"({"username":"a","revision":7,"exp":99999999999999999999})", true},
@@ -144,7 +144,7 @@ TEST_CASE("what a signed token claims has to make sense") {
   }
 }
 
-TEST_CASE("what is no token is none, however large or deep") {
+TEST_CASE("malformed tokens are rejected, however large or deeply nested") {
   const auto provider = provider_of("HS256", samples::kSecret);
   const std::string good = signed_token(kHeader, R"({"username":"a","revision":7})");
   CHECK(provider->read(good, kYear2027).has_value());
@@ -175,7 +175,7 @@ TEST_CASE("what is no token is none, however large or deep") {
             .has_value());
 }
 
-TEST_CASE("who has the public key alone knows tokens, and gives none") {
+TEST_CASE("with only the public key a member verifies tokens, and issues none") {
   const auto provider = make_jwt_provider({"RS256", {}, {"key", std::string(samples::kRsaCertificate)}, 5min});
   REQUIRE(provider.has_value());
   std::string token;
@@ -183,7 +183,7 @@ TEST_CASE("who has the public key alone knows tokens, and gives none") {
   CHECK((*provider)->read(samples::kTokens[3].text, kYear2027).has_value());
 }
 
-TEST_CASE("a member that was told to have no tokens has none") {
+TEST_CASE("a member with tokens disabled neither issues nor accepts any") {
   const NoTokens none;
   std::string token;
   CHECK(none.issue({"root", 3}, kYear2027, token) == ErrorId::auth_failed);

@@ -13,7 +13,7 @@
 
 namespace etcd {
 
-// The login waits for it, also when the call has ended.
+// The login waits for this task even if the call has ended.
 class Login::Check final : public CallWorkerTask {
  public:
   Check(rpc::UnaryCall& call, Login& login, Credential who, std::string hash)
@@ -48,7 +48,7 @@ class Login::Check final : public CallWorkerTask {
  public:
   const Credential credential;
   std::optional<ErrorId> refused;
-  std::string token;  // a signed one
+  std::string token;  // a JWT
 };
 
 void Login::start(rpc::UnaryCall& call, etcdserverpb::AuthenticateRequest& request, std::uint64_t number) {
@@ -98,7 +98,7 @@ void Login::on_applied(rpc::UnaryCall& call, const std::string& answer) {
   respond(call, answer);
 }
 
-// Sixteen letters, which nobody can guess.
+// Returns sixteen unpredictable letters.
 std::string Login::draw_prefix() {
   constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
   constexpr std::uint64_t kLetterCount = 16;

@@ -1,9 +1,9 @@
-// core/etcd/auth/login.h: Authenticate: a token for whoever knows the password (behaviour reference §6.4).
+// core/etcd/auth/login.h: Auth/Authenticate, which checks a password and returns a token (behaviour reference §6.4).
 //
 //   idle -> waiting for the read index -> checking the password -> proposed, for a simple token -> idle
-//                                         ^ once more when users or roles have changed meanwhile
+//                                         ^ again if users or roles have changed meanwhile
 //
-// All members remember a simple token, so it goes through the log. A signed one says by itself whose it is. No password leaves this member.
+// All members must know a simple token, so it goes through the log. A JWT is self-contained. The password never leaves this member.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class Login final : private LinearizableRead {
  public:
   Login(AuthContext& auth, Pool<Login>& pool) : LinearizableRead(auth.context), auth_(auth), pool_(pool), proposal_(*this) {}
 
-  // Answers the call, now or later, and returns to the pool. `number` tells the logins of a member apart. Nothing stays of the request.
+  // Responds now or later, then returns to the pool. `number` is unique among this member's logins. Wipes the password in `request`.
   void start(rpc::UnaryCall& call, etcdserverpb::AuthenticateRequest& request, std::uint64_t number);
 
  private:

@@ -1,4 +1,4 @@
-// core/etcd/auth/no_tokens.h: what `--auth-token ""` asks for. Nobody gets a token, so clients are known by their certificates alone.
+// core/etcd/auth/no_tokens.h: the provider for `--auth-token ""`. It issues no tokens, so clients authenticate by certificate only.
 #pragma once
 
 #include "core/etcd/token_provider.h"

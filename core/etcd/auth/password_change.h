@@ -1,8 +1,9 @@
-// core/etcd/auth/password_change.h: UserAdd and UserChangePassword: the password is hashed before anything reaches the log (behaviour reference §6.2).
+// core/etcd/auth/password_change.h: UserAdd and UserChangePassword, which hash the password before anything reaches the log
+// (behaviour reference §6.2).
 //
-//   idle -> waiting for the read index -> hashing, if whoever asks may -> proposed -> answered
+//   idle -> waiting for the read index -> hashing, if the caller is permitted -> proposed -> answered
 //
-// Hashing takes a core for a while, so it is not done for everybody.
+// Hashing is expensive, so the caller's permission is checked first.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,7 @@
 
 namespace etcd {
 
-// `Request` has a name, a password and the hash in its place.
+// `Request` has a name, a password, and a field for the hash that replaces the password.
 template <typename Request>
 class PasswordChange final : private LinearizableRead {
  public:
@@ -84,7 +85,7 @@ class PasswordChange final : private LinearizableRead {
   CommandKind kind_ = CommandKind::user_add;
   Request request_;
   Secret password_;
-  std::uint64_t number_ = 0;  // tells the changes of a member apart
+  std::uint64_t number_ = 0;  // unique among this member's password changes
 };
 
 }  // namespace etcd

@@ -11,7 +11,7 @@ constexpr unsigned kUsualCost = 10;
 constexpr std::size_t kTasksMaxAtUsualCost = 64;  // three seconds of two threads on a slow machine
 constexpr std::size_t kTasksMin = 4;
 
-// Each step of the cost doubles the time. A client waits for seven seconds (behaviour reference §9).
+// Each step of the cost doubles the time. A request times out after seven seconds (behaviour reference §9).
 std::size_t tasks_max_at(unsigned bcrypt_cost) {
   if (bcrypt_cost <= kUsualCost) return kTasksMaxAtUsualCost << (kUsualCost - bcrypt_cost);
   return std::max(kTasksMaxAtUsualCost >> (bcrypt_cost - kUsualCost), kTasksMin);
@@ -34,7 +34,7 @@ bool PasswordQueue::run(std::unique_ptr<WorkerTask> task) {
   return true;
 }
 
-// The thread gets its next errand first: the one that is told may bring further ones, and they stand behind those that wait.
+// Starts the next task before calling finished(), because that may add tasks, which must queue behind those already waiting.
 void PasswordQueue::finish(Lane& lane, std::unique_ptr<WorkerTask> task) {
   if (!waiting_.empty()) {
     lane.start(std::move(waiting_.front()));

@@ -1,6 +1,6 @@
-// core/etcd/auth/password_queue.h: threads that make and check passwords.
+// core/etcd/auth/password_queue.h: worker threads that hash and check passwords.
 //
-// bcrypt takes a core for 50 ms and more, on purpose. So it has threads of its own: neither the store nor a large transaction waits behind it.
+// bcrypt takes 50 ms or more of CPU time by design. It has its own threads so that it delays neither the store nor large transactions.
 #pragma once
 
 #include <array>
@@ -17,19 +17,19 @@ namespace etcd {
 
 class PasswordQueue {
  public:
-  // They outlive this. A thread is opened when there is first something to do for it, so that members without users have none.
+  // `workers` must outlive the queue. Threads start on first use, so a member without users has none.
   explicit PasswordQueue(io::Workers& workers, unsigned bcrypt_cost = 10);
 
-  // Errands begin in the order in which they come, and are freed on the loop. False: so many wait that the answer would come too late for
-  // whoever asked, and nothing is done.
+  // Tasks start in FIFO order, and are freed on the event loop. Returns false, and drops the task, if the queue is so long that the client
+  // would time out.
   bool run(std::unique_ptr<WorkerTask> task);
 
   bool is_busy() const { return task_count_ > 0; }
-  // Completes when it is busy no more. Requires: it is.
+  // Completes `done` when the queue is idle. Requires: is_busy().
   void wait(io::Completion& done) { waiting_for_end_ = &done; }
 
  private:
-  // A thread, and what it works at.
+  // A thread and its current task.
   class Lane final : private io::Job {
    public:
     Lane(PasswordQueue& queue, std::string_view name) : queue_(queue), name_(name) {}
@@ -50,7 +50,7 @@ class PasswordQueue {
 
   io::Workers& workers_;
   const std::size_t tasks_max_;
-  std::size_t task_count_ = 0;  // that are not finished
+  std::size_t task_count_ = 0;  // queued or running
   std::deque<std::unique_ptr<WorkerTask>> waiting_;
   std::array<Lane, 2> lanes_;
   io::Completion* waiting_for_end_ = nullptr;

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Writes down what becomes of it, and brings another one when it is finished.
+// Records its events, and adds another task when it finishes.
 struct Login final : WorkerTask {
   Login(PasswordQueue& its_queue, std::string& its_story, std::string its_name, std::string its_follower = {})
       : queue(its_queue), story(its_story), name(std::move(its_name)), follower(std::move(its_follower)) {}
@@ -39,7 +39,7 @@ struct PasswordsDone final : io::Completion {
 
 }  // namespace
 
-TEST_CASE("each password is looked after once, begun in the order of asking") {
+TEST_CASE("each task runs once, and tasks start in FIFO order") {
   io::sim::Simulation sim(1);
   io::sim::Node& node = sim.add_node("n");
   std::string story;
@@ -67,7 +67,7 @@ TEST_CASE("each password is looked after once, begun in the order of asking") {
   CHECK_EQ(story.back(), 'g');
 }
 
-TEST_CASE("who would wait too long is told at once, the sooner the more a password costs") {
+TEST_CASE("a full queue rejects immediately, and a higher cost makes the queue shorter") {
   struct Case {
     unsigned cost;
     int tasks;

@@ -12,12 +12,12 @@ namespace etcd {
 
 namespace {
 
-constexpr std::size_t kPasswordBytesMax = 72;                     // bcrypt looks at no more
+constexpr std::size_t kPasswordBytesMax = 72;                     // bcrypt ignores the rest
 constexpr std::size_t kSettingSize = sizeof("$2a$10$") - 1 + 22;  // with the salt
 constexpr std::size_t kHashSize = kSettingSize + 31;
 constexpr std::size_t kMinorIndex = 2;  // the letter of "$2a$"
 
-// Forgets what it worked with: a password and what was made of it.
+// libcrypt's work area. The destructor wipes it, because it holds the password and values derived from it.
 struct CryptWork {
   CryptWork() = default;
   CryptWork(const CryptWork&) = delete;
@@ -26,9 +26,9 @@ struct CryptWork {
   crypt_data data{};
 };
 
-// Empty if the setting is none. Requires: it has "$2b$", and the password no NUL.
+// Returns an empty string if the setting is invalid. Requires: the setting has "$2b$", and the password has no NUL.
 //
-// With "$2a$" libcrypt makes other hashes than etcd of a few passwords beyond ASCII, to protect users of an old mistake of its own.
+// With "$2a$", libcrypt hashes a few non-ASCII passwords differently from etcd, as a countermeasure against an old bug of its own.
 std::string bcrypt(std::string_view password, const std::string& setting) {
   ASSERT(setting[kMinorIndex] == 'b');
   const auto work = std::make_unique<CryptWork>();  // 32 KB
@@ -61,7 +61,7 @@ std::string hash_password(std::string_view password, unsigned cost, std::string_
   return hash;
 }
 
-// The last character of a salt has bits that mean nothing, so salts are not compared.
+// The last character of a salt has unused bits, so the salts are not compared.
 bool is_password(std::string_view password, const std::string& hash) {
   if (!has_form_of_bcrypt(hash) || password.find('\0') != std::string_view::npos) return false;
   std::string setting = hash.substr(0, kSettingSize);

@@ -26,7 +26,7 @@ const StoredPassword kOfEtcd[] = {
 
 }  // namespace
 
-TEST_CASE("passwords that etcd has stored are known") {
+TEST_CASE("hashes stored by etcd are accepted") {
   for (const StoredPassword& each : kOfEtcd) {
     CAPTURE(each.password);
     CHECK(is_password(each.password, each.hash));
@@ -46,21 +46,21 @@ TEST_CASE("a hash has etcd's form, its cost and its salt") {
   CHECK_FALSE(is_password("", hash));
 }
 
-TEST_CASE("other tools write other letters") {
+TEST_CASE("the bcrypt prefixes of other tools are accepted") {
   std::string hash = hash_password("secret", kQuickCost, "0123456789abcdef");
   for (const char minor : {'a', 'b', 'y'}) {
     hash[2] = minor;
     CHECK(is_password("secret", hash));
   }
-  hash[2] = 'x';  // made with the old mistake
+  hash[2] = 'x';  // marks hashes made with the old bug
   CHECK_FALSE(is_password("secret", hash));
 }
 
-TEST_CASE("what is no hash of bcrypt fits no password") {
+TEST_CASE("a malformed hash matches no password") {
   const std::string good = hash_password("secret", kQuickCost, "0123456789abcdef");
   for (std::size_t size = 0; size < good.size(); ++size) CHECK_FALSE(is_password("secret", good.substr(0, size)));
   for (std::size_t i = 0; i < good.size(); ++i) {
-    if (i == 2 || i == 28) continue;  // the letter, and the character of the salt that has bits without a meaning
+    if (i == 2 || i == 28) continue;  // the version letter, and the salt character with unused bits
     for (const char wrong : {'\0', '*', ':', '\xff', '$'}) {
       if (good[i] == wrong) continue;
       std::string damaged = good;
@@ -92,7 +92,7 @@ TEST_CASE("a password is refused if bcrypt would not see all of it") {
   CHECK(refused_password(std::string("a\0b", 3)) == ErrorId::password_with_nul);
 }
 
-TEST_CASE("at login a longer password counts as far as bcrypt looks, as in etcd, and none with a NUL fits") {
+TEST_CASE("at login a long password is truncated as in etcd, and one with a NUL never matches") {
   const std::string longest(72, 'x');
   const std::string hash = hash_password(longest, kQuickCost, "0123456789abcdef");
   CHECK(is_password(longest + "more", hash));

@@ -1,4 +1,6 @@
-// core/etcd/auth/recorded_refusal.h: a refusal that follows from a password, as the witness has it (io/replay_hook.h).
+// core/etcd/auth/recorded_refusal.h: passes an error that depends on a password through the replay hook (io/replay_hook.h).
+//
+// A recording may have placeholders for passwords, so a replay uses the recorded outcome.
 #pragma once
 
 #include <cstdint>

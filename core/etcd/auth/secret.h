@@ -1,4 +1,4 @@
-// core/etcd/auth/secret.h: a password, which is gone from memory when nobody needs it any more.
+// core/etcd/auth/secret.h: a password that is wiped from memory when it is destroyed.
 #pragma once
 
 #include <openssl/crypto.h>
@@ -11,7 +11,7 @@ namespace etcd {
 class Secret {
  public:
   Secret() = default;
-  // Nothing of it stays in `from`, which is empty afterwards.
+  // Wipes `from` and leaves it empty.
   explicit Secret(std::string& from) : text_(from) { wipe(from); }
   Secret(const Secret&) = default;
   Secret& operator=(const Secret& other) {

@@ -1,4 +1,4 @@
-// A key for signed tokens is exchanged without anybody being logged out: an example for docs/your-token-provider.md.
+// Rotates the JWT key without logging out any client. An example for docs/operating/security.md.
 #include <doctest/doctest.h>
 
 #include "core/etcd/auth/jwt.h"
@@ -7,7 +7,7 @@ namespace {
 
 using Provider = std::shared_ptr<const etcd::TokenProvider>;
 
-// Signs with one key, and knows the tokens of both.
+// Signs with one key, and accepts tokens signed with either.
 class TwoKeys final : public etcd::TokenProvider {
  public:
   TwoKeys(Provider next, Provider last) : next_(std::move(next)), last_(std::move(last)) {}
@@ -30,7 +30,7 @@ Provider signed_with(const std::string& secret) {
 
 }  // namespace
 
-TEST_CASE("tokens of the last key are good while members change over to the next") {
+TEST_CASE("tokens of the old key stay valid while members switch to the new key") {
   const base::WallTime now{1'800'000'000'000'000'000};
   const TwoKeys both(signed_with("next"), signed_with("last"));
   std::string old_token, new_token;
