@@ -67,7 +67,7 @@ void Agreement::decide() {
   world_.clock.arm(*this, world_.clock.now() + interval_);
   const std::optional<std::string> command = next(answers_);
   if (!command) return;
-  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);  // it was lost
+  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);  // the proposal was lost
   is_proposed_ = replica_.propose(*command, {}, 0, *this).has_value();
 }
 

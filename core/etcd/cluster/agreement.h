@@ -1,7 +1,7 @@
-// core/etcd/cluster/agreement.h: something that the leader brings the cluster to as soon as all members can follow.
+// core/etcd/cluster/agreement.h: base class for a cluster-wide change that the leader proposes once all members are ready for it.
 //   idle -> asking (every member) -> proposed -> waiting -> asking …
 //
-// Where it is reached nobody is asked.
+// The leader does not poll the members while is_reached() is true.
 #pragma once
 
 #include <memory>
@@ -29,11 +29,11 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   void stop() final;
 
  protected:
-  // Members are asked over `path`, with an empty question, so often; 0: never.
+  // Sends an empty request to `path` on each member, once per `interval`. An interval of 0 disables it.
   Agreement(ServiceContext& context, std::string_view path, base::Duration interval = std::chrono::seconds(4));
 
   virtual bool is_reached() const = 0;
-  // The command to propose, or nothing for now. An answer for each other member; nothing of one that was silent.
+  // Returns the command to propose, if any. `answers` has an element per other member, which is nullopt if it did not respond.
   virtual std::optional<std::string> next(const std::vector<std::optional<std::string>>& answers) = 0;
   virtual void on_agreed() = 0;  // the command was applied
 
@@ -52,11 +52,11 @@ class Agreement : public BackgroundTask, private io::Timer, private peer::PeerQu
   const base::Duration interval_;
   replica::Replica& replica_;
   PeerAddresses others_;
-  std::vector<std::unique_ptr<peer::PeerQuestion>> questions_;  // to those that have an address
+  std::vector<std::unique_ptr<peer::PeerQuestion>> questions_;  // one per member that has an address
   bool is_stopped_ = false;
   bool is_leading_ = false;
   bool is_proposed_ = false;
-  // Of the round under way.
+  // State of the current round.
   std::size_t open_count_ = 0;
   std::vector<std::optional<std::string>> answers_;
 };

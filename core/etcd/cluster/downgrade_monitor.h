@@ -1,4 +1,4 @@
-// core/etcd/cluster/downgrade_monitor.h: the leader ends a downgrade when all members run the version that it was to (behaviour reference §8.5).
+// core/etcd/cluster/downgrade_monitor.h: the leader ends a downgrade when all members run the target version (behaviour reference §8.5).
 #pragma once
 
 #include <optional>
@@ -20,7 +20,7 @@ class DowngradeMonitor final : public Agreement {
   void on_agreed() override {}
 };
 
-// Every member says when its own store is ready for the earlier version.
+// Runs on every member, and logs when its store is ready for the earlier version.
 class DowngradeWatch final : public BackgroundTask, private io::Timer {
  public:
   explicit DowngradeWatch(ServiceContext& context) : context_(context) {}
@@ -33,7 +33,7 @@ class DowngradeWatch final : public BackgroundTask, private io::Timer {
   void on_timer() override;
 
   ServiceContext& context_;
-  std::optional<Version> told_;  // the target of which it was said
+  std::optional<Version> told_;  // the last target that was logged
 };
 
 }  // namespace etcd

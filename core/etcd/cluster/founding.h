@@ -1,8 +1,8 @@
 // core/etcd/cluster/founding.h: a new cluster gets its feature level (level.h) before any member publishes itself and serves clients.
 //
-// A cluster is new until a member has published itself. Its leader sets the highest level that the founders understand, and ignores those
-// that have neither responded nor ever connected. One of those may be of an earlier release: it stops at the log entry that sets the level.
-// The leader then publishes itself, and the others wait for that. Afterwards only LevelMonitor raises the level.
+// A cluster is new until a member has published itself. Its leader sets the highest level that the initial members support, and ignores
+// those that have neither responded nor ever connected. If such a member runs an earlier release, it stops at the log entry that sets the
+// level. The leader then publishes itself, and the others wait for that. Afterwards only LevelMonitor raises the level.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace etcd {
 
 class FoundingListener {
  public:
-  // This member may publish itself. Once; in a cluster that is not new, within Founding::start().
+  // This member may publish itself. Called once; from within Founding::start() if the cluster is not new.
   virtual void on_founded() = 0;
 
  protected:
@@ -33,7 +33,7 @@ class Founding final : private io::Timer, private PeerRoundListener, private rep
   Founding& operator=(const Founding&) = delete;
 
   void start() { on_timer(); }
-  // The leader has changed. May come within a call of the replica's.
+  // The leader has changed. May be called from within a call into the replica.
   void on_leader();
   void stop();
 

@@ -23,7 +23,7 @@ bool fails_with(TestCluster& cluster, testing::TestMember& member, const std::st
   return cluster.sim.run_until([&] { return member.failure.has_value(); }, 30s) && member.failure->detail.find(text) != std::string::npos;
 }
 
-TEST_CASE("each member of a new cluster takes every request as soon as it is ready, even with a founder absent") {
+TEST_CASE("each member of a new cluster accepts every request as soon as it is ready, even with a founder absent") {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);
     TestCluster cluster(3, seed);

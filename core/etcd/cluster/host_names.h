@@ -1,4 +1,5 @@
-// core/etcd/cluster/host_names.h: who knows the addresses of host names. The daemon asks the system's resolver, off the loop.
+// core/etcd/cluster/host_names.h: the interface for resolving host names. The daemon implements it with the system's resolver, off the
+// event loop.
 #pragma once
 
 #include <string>
@@ -8,7 +9,7 @@ namespace etcd {
 
 class ResolvedHost {
  public:
-  // As text, each address always in the same form; none when the name leads nowhere today. On a later turn than the question.
+  // Called on a later turn than look_up(). The addresses are in canonical text form, and empty if the name does not resolve.
   virtual void on_addresses(std::vector<std::string> addresses) = 0;
 
  protected:
@@ -18,9 +19,9 @@ class ResolvedHost {
 class HostNames {
  public:
   virtual ~HostNames() = default;
-  // `host` may be an address itself. Requires: `answer` waits for nothing.
+  // `host` may be an IP address. Requires: `answer` has no lookup pending.
   virtual void look_up(const std::string& host, ResolvedHost& answer) = 0;
-  // No effect on one that does not wait.
+  // Does nothing if `answer` has no lookup pending.
   virtual void cancel(ResolvedHost& answer) = 0;
 };
 

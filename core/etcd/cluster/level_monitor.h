@@ -1,7 +1,7 @@
-// core/etcd/cluster/level_monitor.h: the leader raises the feature level (level.h) once every member understands a higher one.
+// core/etcd/cluster/level_monitor.h: the leader raises the feature level (level.h) once every member supports a higher one.
 //
-// A member of the first released version does not know the question, and one that is down answers none: the level stays as it is.
-// A new cluster gets its first level from founding.h.
+// The level stays unchanged while a member is down, or runs the first release, which does not implement the request. A new cluster gets its
+// first level from founding.h.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@
 
 namespace etcd {
 
-// Of a member that gave this response to kPeerLevelPath, or none.
+// The level of a member, given its response to kPeerLevelPath, or nullopt if it did not respond.
 Level understood_level(const std::optional<std::string>& response);
 std::string raise_level_command(Level level);
 void log_raised_level(io::Observer& observer, Level level);

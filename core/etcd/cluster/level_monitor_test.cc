@@ -15,7 +15,7 @@ using testing::TestCluster;
 
 constexpr std::string_view kAlarmPath = "/etcdserverpb.Maintenance/Alarm";
 
-// What this member says to a call that is new in level 2: `ok`, or the error's text.
+// Makes a call that needs level 2. Returns `ok`, or the error's text.
 std::string try_new_call(TestCluster& cluster, std::size_t member) {
   etcdserverpb::AlarmRequest request;
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
@@ -25,7 +25,7 @@ std::string try_new_call(TestCluster& cluster, std::size_t member) {
   return answer.ok() ? "ok" : answer.status.message;
 }
 
-// The member stops in good order, and runs again as a version that understands `level`.
+// Stops the member gracefully, and restarts it as a version that supports `level`.
 void run_version(TestCluster& cluster, std::size_t member, Level level) {
   cluster[member].stop();
   REQUIRE(cluster.sim.run_until([&] { return cluster[member].stopped; }, 30s));
@@ -41,11 +41,11 @@ TEST_CASE("members of the first version are upgraded one by one, and one goes ba
   cluster.start();
   const auto check_mixed = [&](const std::string& key) {
     CHECK(cluster.put(0, key, "x").ok());
-    cluster.sim.run_for(10s);  // two rounds of questions and more
+    cluster.sim.run_for(10s);  // more than two polling rounds
     for (const std::size_t member : {0U, 1U, 2U}) {
       if (cluster[member].config.understood_level == Level::first) continue;
       CHECK_EQ(try_new_call(cluster, member), "etcdserver: not capable");
-      // What needs no new command works at once.
+      // Requests that need no new command work immediately.
       CHECK(cluster.call<etcdserverpb::AlarmResponse>(member, kAlarmPath, etcdserverpb::AlarmRequest()).ok());
     }
   };
@@ -96,7 +96,7 @@ TEST_CASE("a member that is down keeps the level where it is") {
   CHECK(!cluster[2].failure);
 }
 
-TEST_CASE("a version that does not know a command ends, and says which one would") {
+TEST_CASE("a version that does not know a command stops, and names the version to use") {
   TestCluster cluster(1);
   cluster.start();
   cluster.sim.run_for(5s);

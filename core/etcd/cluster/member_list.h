@@ -1,4 +1,4 @@
-// core/etcd/cluster/member_list.h: who belongs to the cluster (behaviour reference §7.3).
+// core/etcd/cluster/member_list.h: builds the list of the cluster's members (behaviour reference §7.3).
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace etcd {
 
-// Who belongs is the configuration's to say; what a member says of itself is in the store. One that has not published itself yet has
-// neither a name nor client URLs. By id.
+// Returns the members sorted by ID. Membership comes from the Raft configuration, and names and client URLs from the store. A member that
+// has not published itself has neither.
 //
-// A joint configuration names who comes and who leaves: until it is over those who stay may need the vote of the one who leaves, and
-// whoever is no longer listed is taken for one whose disk may be erased.
+// During a joint configuration the list has both joining and leaving members. The remaining members may still need a leaving member's vote,
+// and operators take an unlisted member as one whose disk may be erased.
 google::protobuf::RepeatedPtrField<etcdserverpb::Member> members_of(const StateMachine& machine, const raft::Configuration& configuration);
 
 // A serialized etcdserverpb.MemberListResponse.

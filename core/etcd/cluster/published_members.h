@@ -1,4 +1,5 @@
-// core/etcd/cluster/published_members.h: for the bootstrap check, a member that has published itself has run (behaviour reference §7.2).
+// core/etcd/cluster/published_members.h: tells the bootstrap check that a member has run if it has published itself
+// (behaviour reference §7.2).
 #pragma once
 
 #include <algorithm>

@@ -22,7 +22,7 @@ constexpr std::string_view kLocalHost = "localhost";
 bool UrlAddresses::are_same(const PeerUrls& left, const PeerUrls& right) const {
   if (left.size() != right.size()) return false;
   PeerUrls rest = right;
-  // First by text: what two URLs have in common must not take the place of one that is spelled alike.
+  // Match equal texts first, so that a match by address does not use up a URL that has an exact match.
   PeerUrls others;
   for (const std::string& url : left) {
     const auto found = std::find(rest.begin(), rest.end(), url);

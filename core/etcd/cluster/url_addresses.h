@@ -1,8 +1,8 @@
-// core/etcd/cluster/url_addresses.h: whether URLs lead to the same place, whatever they call it (behaviour reference §7.2).
+// core/etcd/cluster/url_addresses.h: compares lists of URLs by the addresses that they resolve to (behaviour reference §7.2).
 //
-// People write a host name in one flag and its address in another, and `member add` has a third spelling. Two lists of URLs are the same
-// if they have the same texts, or else if their hosts have an address in common. `localhost` is always another host than those that have
-// to be looked up: every machine has one.
+// Operators write a host name in one flag, its IP address in another, and perhaps a third form in `member add`. Two lists match if their
+// texts are equal, or else if their hosts have an address in common. `localhost` never matches a host that needs a lookup, because every
+// machine has its own.
 #pragma once
 
 #include <map>
@@ -19,11 +19,11 @@ namespace etcd {
 
 using PeerUrls = std::vector<std::string>;
 
-// What is known of hosts so far.
+// The addresses resolved so far.
 class UrlAddresses {
  public:
   void learn(const std::string& host, std::vector<std::string> addresses) { addresses_[host] = std::move(addresses); }
-  // In any order.
+  // The order of the URLs does not matter.
   bool are_same(const PeerUrls& left, const PeerUrls& right) const;
 
  private:
@@ -35,15 +35,15 @@ class UrlAddresses {
 
 class AddressSearchListener {
  public:
-  // Another host is known. `is_over`: there will not be any more. On a turn of its own; may destroy the search.
+  // Another host was resolved, or the search has ended (`is_over`). Called on a separate turn; may destroy the search.
   virtual void on_addresses_learnt(bool is_over) = 0;
 
  protected:
   ~AddressSearchListener() = default;
 };
 
-// Looks up the hosts of URLs. One that leads nowhere is asked for again each second, for half a minute in all: names of members that are
-// being set up often come after the members themselves.
+// Resolves the hosts of URLs. It retries a failed lookup every second for 30 s, because the DNS names of new members often appear after the
+// members have started.
 //   idle -> searching -> over
 class AddressSearch final : private io::Timer {
  public:
@@ -53,7 +53,7 @@ class AddressSearch final : private io::Timer {
   AddressSearch& operator=(const AddressSearch&) = delete;
   ~AddressSearch();
 
-  // Once.
+  // Call it only once.
   void start(const PeerUrls& urls);
 
  private:
@@ -75,7 +75,7 @@ class AddressSearch final : private io::Timer {
   HostNames& names_;
   UrlAddresses& addresses_;
   AddressSearchListener& listener_;
-  std::vector<std::unique_ptr<Question>> questions_;  // without an answer
+  std::vector<std::unique_ptr<Question>> questions_;  // not resolved yet
   base::Instant deadline_;
 };
 

@@ -25,7 +25,7 @@ struct Heard final : AddressSearchListener {
 
 }  // namespace
 
-TEST_CASE("URLs are the same when they lead to the same address") {
+TEST_CASE("URLs match when they resolve to the same address") {
   UrlAddresses addresses;
   addresses.learn("a", {"10.0.0.1"});
   addresses.learn("10.0.0.1", {"10.0.0.1"});
@@ -63,7 +63,7 @@ TEST_CASE("URLs are the same when they lead to the same address") {
   }
 }
 
-TEST_CASE("a name that leads nowhere yet is asked for again for half a minute") {
+TEST_CASE("a name that does not resolve is retried for 30 s") {
   io::sim::Simulation sim(1);
   io::sim::Node& node = sim.add_node("m1");
   testing::TestNames names(node.world());

@@ -39,7 +39,7 @@ std::optional<std::string> VersionMonitor::next(const std::vector<std::optional<
   }
   const std::optional<Version> current = parse_version(machine_.members().cluster_version());
   if (const std::optional<Version>& target = machine_.downgrade().target()) {
-    // Members that could not go to that version at once keep the others from it.
+    // Lower the version only if every member can go to the target in one step.
     const bool can_follow = !is_somebody_silent && lowest.major == target->major && lowest.minor == target->minor + 1;
     return can_follow ? std::optional(to_command(to_cluster_version(*target))) : std::nullopt;
   }

@@ -1,7 +1,7 @@
-// core/etcd/cluster/version_monitor.h: the leader sees to it that the cluster version is what all members can take part in
-// (behaviour reference §7.4).
+// core/etcd/cluster/version_monitor.h: the leader sets the cluster version to one that all members support (behaviour reference §7.4).
 //
-// A leader that does not hear from somebody leaves the version as it is, or begins with 3.0.0. During a downgrade it is that of the target (§8.5).
+// If a member does not respond, the leader keeps the current version, or sets 3.0.0 if there is none yet. During a downgrade the cluster
+// version is the target version (§8.5).
 #pragma once
 
 #include <optional>
