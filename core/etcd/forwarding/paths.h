@@ -1,4 +1,4 @@
-// core/etcd/forwarding/paths.h: what members ask each other besides consensus, on the peer listener (peer_service.h says what goes over each path).
+// core/etcd/forwarding/paths.h: the gRPC paths of requests between members, other than Raft messages. server/peer_service.h describes each.
 #pragma once
 
 #include <string_view>

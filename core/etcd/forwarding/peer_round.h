@@ -1,5 +1,5 @@
-// core/etcd/forwarding/peer_round.h: one question to all other members of the group at once.
-//   idle -> asking -> idle: everybody has answered, or had the time to
+// core/etcd/forwarding/peer_round.h: sends one request to all other members in parallel, and collects the responses.
+//   idle -> asking -> idle: every member has responded or timed out
 #pragma once
 
 #include <memory>
@@ -17,13 +17,13 @@ namespace etcd {
 
 struct PeerResponse {
   base::MemberId member;
-  std::optional<std::string> answer;  // nothing: it was silent, refused, or does not know the question
-  bool is_unimplemented = false;      // the last of these
+  std::optional<std::string> answer;  // nullopt: timed out, failed, or unimplemented
+  bool is_unimplemented = false;      // the member does not know the method
 };
 
 class PeerRoundListener {
  public:
-  // One for each other member, by id. On a turn of its own; may ask the next question.
+  // One response per other member, sorted by ID. Called on a separate turn; may start the next round.
   virtual void on_round_over(std::vector<PeerResponse> answers) = 0;
 
  protected:
@@ -35,13 +35,13 @@ class PeerRound final : private peer::PeerQuestionListener, private io::EndOfTur
   PeerRound(const io::World& world, PeerRoundListener& listener) : world_(world), listener_(listener) {}
   ~PeerRound() { stop(); }
 
-  // From now on these are the others. Requires: idle.
+  // Sets the members that later rounds go to. Requires: idle.
   void follow(PeerAddresses others);
   const PeerAddresses& others() const { return others_; }
 
-  // Each address of a member has this long. Requires: idle.
+  // `timeout` applies to each address of a member. Requires: idle.
   void ask(std::string_view path, std::string_view request, base::Duration timeout);
-  void stop();  // nobody hears of it; no effect when idle
+  void stop();  // does not notify the listener; no effect when idle
 
  private:
   struct Asked {
