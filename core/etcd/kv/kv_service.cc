@@ -15,7 +15,7 @@ namespace etcd {
 
 namespace {
 
-// Sends what the client asked for through the log. Requires: the request is valid.
+// Proposes the client's request. Requires: the request is valid.
 template <typename Request>
 void write(ServiceContext& context, Pool<WriteOperation>& operations, CommandKind kind, rpc::UnaryCall& call, Request& request) {
   request.DiscardUnknownFields();
@@ -59,7 +59,7 @@ void KvService::DeleteRange::serve(rpc::UnaryCall& call, etcdserverpb::DeleteRan
 }
 
 void KvService::Txn::serve(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) {
-  // Parsing is paid for by the call, which is too little where a request has many parts.
+  // The fixed price of a call covers parsing only for small requests, so charge the budget for a request with many parts.
   constexpr int kPartsOfPiece = 4;
   const int parts = request.compare_size() + request.success_size() + request.failure_size();
   context_.loop.budget().pay(io::Work::piece_parsed, static_cast<std::uint64_t>(parts / kPartsOfPiece));
@@ -73,7 +73,7 @@ void KvService::Txn::read(rpc::UnaryCall& call, etcdserverpb::TxnRequest& reques
   reads_.take(context_, reader_, reads_).start(call, request);
 }
 
-// Each that waits has its bytes in memory, and takes half a second at worst.
+// The queue is limited, because each waiting transaction holds its bytes in memory and takes up to half a second.
 bool KvService::Txn::take_large(rpc::UnaryCall& call, std::string_view bytes) {
   const Limits& limits = context_.config.tuning.limits;
   if (!TxnDecoder::is_large(bytes, limits.large_txn_fields)) return false;
@@ -88,7 +88,7 @@ bool KvService::Txn::take_large(rpc::UnaryCall& call, std::string_view bytes) {
   return true;
 }
 
-// What is wrong with the bytes comes before what is wrong with the member, and that before what is wrong with the request, as for others.
+// The order of errors is the same as for small requests: parse errors, then the member's state, then validation.
 void KvService::Txn::on_checked(rpc::UnaryCall& call, CheckedTxn& txn) {
   if (txn.refused == ErrorId::unmarshal_failed) return call.fail(to_status(*txn.refused));
   if (!let_in(call, txn.request)) return;

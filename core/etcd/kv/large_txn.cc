@@ -11,7 +11,7 @@
 namespace etcd {
 
 void LargeTxn::run() {
-  // Parsed, it takes up to fifty times its bytes, and the result is freed only after all that wait behind it have run.
+  // A parsed request is up to 50 times larger than its bytes, so keep it local: the task is freed only after all queued tasks have run.
   etcdserverpb::TxnRequest request;
   if (!parse(request, bytes_)) {
     txn_.refused = ErrorId::unmarshal_failed;

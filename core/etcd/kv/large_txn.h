@@ -1,6 +1,6 @@
-// core/etcd/kv/large_txn.h: a transaction with very many operations, read, checked and encoded for the log by a worker.
+// core/etcd/kv/large_txn.h: a worker task that parses, validates and encodes a transaction with very many operations.
 //
-// To look for collisions among a hundred thousand puts takes half a second.
+// Checking 100 000 puts for duplicate keys takes half a second, which is too long for the event loop.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ namespace etcd {
 
 struct CheckedTxn {
   std::optional<ErrorId> refused;
-  etcdserverpb::TxnRequest request;  // if it is valid and only reads; empty otherwise
-  std::string command;               // for the log; empty: it only reads
+  etcdserverpb::TxnRequest request;  // set only if it is valid and read-only
+  std::string command;               // for the log; empty if it is read-only
   std::uint64_t quota_cost = 0;      // quota_cost.h
 };
 
 class LargeTxnListener {
  public:
-  // What became of the call, unless it has ended meanwhile.
+  // Delivers the result. Not called if the call has ended meanwhile.
   virtual void on_checked(rpc::UnaryCall& call, CheckedTxn& txn) = 0;
 
  protected:
@@ -34,7 +34,7 @@ class LargeTxnListener {
 
 class LargeTxn final : public WorkerTask, private rpc::CallCancelled {
  public:
-  // The listener outlives the call. `bytes` are the client's.
+  // The listener must outlive the call. `bytes` is the client's request.
   LargeTxn(rpc::UnaryCall& call, std::string_view bytes, std::uint64_t txn_ops_max, LargeTxnListener& listener)
       : call_(&call), bytes_(bytes), txn_ops_max_(txn_ops_max), listener_(listener) {
     call.on_cancel(*this);

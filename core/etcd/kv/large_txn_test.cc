@@ -1,4 +1,4 @@
-// Transactions with very many operations: they do what others do, and no turn is long.
+// Transactions with very many operations behave like small ones, and cause no long turn.
 #include "core/etcd/kv/large_txn.h"
 
 #include <doctest/doctest.h>
@@ -21,7 +21,7 @@ std::string nested_key(int i) { return "k" + std::to_string(100'000 + i); }
 
 constexpr int kGroup = 60;  // so that as many groups as that are within --max-txn-ops
 
-// Each group has as many puts, and as many reads that are not chosen.
+// Each nested transaction has kGroup puts, and kGroup reads in the branch that is not taken.
 TxnRequest txn_with(int groups) {
   TxnRequest request;
   for (int group = 0; group < groups; ++group) {
@@ -56,7 +56,7 @@ struct LargeTxnFixture {
 
 }  // namespace
 
-TEST_CASE("thousands of operations within others are done, and no turn is long") {
+TEST_CASE("thousands of nested operations are applied without a long turn") {
   LargeTxnFixture f;
   f.send(txn_with(kGroup));
   f.run(30s);
@@ -72,7 +72,7 @@ TEST_CASE("thousands of operations within others are done, and no turn is long")
   CHECK_EQ(found.body.kvs(kGroup * kGroup - 1).mod_revision(), 2);
 }
 
-TEST_CASE("what is wrong with a transaction is found in a large one, too") {
+TEST_CASE("validation errors are found in a large transaction too") {
   struct Case {
     const char* name;
     void (*spoil)(TxnRequest& request);

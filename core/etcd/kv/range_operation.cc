@@ -14,9 +14,9 @@ using etcdserverpb::RangeRequest;
 
 namespace {
 
-constexpr std::size_t kSmallAnswerBytes = 256;  // one key and its header, mostly: without growing in steps
+constexpr std::size_t kSmallAnswerBytes = 256;  // enough for the usual one key and header, without reallocation
 
-// One that a compaction has overtaken gets on faster than others do, but no slice of it takes longer than about a millisecond.
+// A read that a compaction has restarted gets larger slices, but none longer than about a millisecond.
 ScanBudget slice_budget(const Tuning& tuning, unsigned begun_count) {
   const ScanBudget first = slice_budget(tuning);
   if (begun_count == 1) return first;
@@ -45,7 +45,7 @@ void RangeReading::start(rpc::UnaryCall& call, RangeRequest& request, base::Inst
   queue_.begin(*this);
 }
 
-// Header, and a scan that has not yet read anything.
+// Authenticates the caller, writes the header, and sets up the scan.
 Refusal RangeReading::begin() {
   tl::expected<Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
@@ -70,7 +70,7 @@ void RangeReading::run_slice() {
   ASSERT(call_ != nullptr);
   if (is_large_ && !call_->may_build(parts_bytes_ + last_.size(), *this)) return;
   if (!read()) return finish();
-  if (scan_.is_waiting()) return;  // on_row_there() goes on
+  if (scan_.is_waiting()) return;  // on_row_there() resumes it
   if (!scan_.is_done()) return go_on();
   if (!is_large_ && parts_bytes_ + last_.size() > rpc::kLargeAnswerBytes && !may_begin_large()) return;  // a few large values
   if (const Refusal refused = context_.callers.access_of(asker_).is_still_valid()) {
@@ -92,7 +92,7 @@ void RangeReading::go_on() {
   if (is_large_ || may_begin_large()) queue_.add(*this);
 }
 
-// It is large: others may have to take their answers first. Then it waits with nothing, and begins anew.
+// Reserves memory for a large response. If none is free, the read drops what it has, waits, and restarts.
 bool RangeReading::may_begin_large() {
   is_large_ = true;
   if (call_->may_build(0, *this)) return true;
@@ -118,14 +118,14 @@ bool RangeReading::read() {
     return false;
   }
   if (*refused) {
-    // Overtaken by a compaction. Who names no revision asked for the newest, which is always there: it is read anew, since
-    // etcd, which answers in one go, never calls it compacted.
+    // A compaction overtook the read. A request without a revision restarts at the current one, because etcd, which reads in one step,
+    // never fails it as compacted.
     if (request_.revision() > 0) return refuse(**refused);
-    const Refusal anew = begin();  // who asks may have lost his rights meanwhile
+    const Refusal anew = begin();  // the caller may have lost its permission meanwhile
     return !anew || refuse(*anew);
   }
   if (scan_.is_done()) scan_.append_totals(last_);
-  // Known as soon as it is certain, and not when memory is full of it.
+  // Fail as soon as the response is too large, before it fills the memory.
   const std::size_t size = parts_bytes_ + last_.size();
   if (size <= rpc::kSendBytesMax) return true;
   call_->fail(rpc::too_large_to_send(size));
@@ -138,7 +138,7 @@ void RangeReading::make_room() {
   if (last_.size() < part_bytes) return;
   parts_bytes_ += last_.size();
   parts_.push_back(std::exchange(last_, {}));
-  last_.reserve(part_bytes + part_bytes / 4);  // a slice may go beyond
+  last_.reserve(part_bytes + part_bytes / 4);  // a slice may overshoot
 }
 
 bool RangeReading::refuse(ErrorId why) {

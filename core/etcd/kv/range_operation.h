@@ -1,10 +1,11 @@
-// core/etcd/kv/range_operation.h: KV/Range, at once when it is serializable, after a read index otherwise.
+// core/etcd/kv/range_operation.h: KV/Range. A serializable request runs immediately, and a linearizable one after a read index.
 //
-// What one slice finishes is answered in the same turn, if that has time for it. Everything else takes turns with others (slice_queue.h),
-// and reads the revision that is the newest when it begins. Its answer is in memory while it grows, in parts, since one message it must
-// be: who wants less asks with a limit, or for a RangeStream.
-// A compaction may overtake it. Then a revision that was named is answered with Compacted, and the newest is read anew. When another
-// store is installed after it has begun it ends as unavailable.
+// A range that fits in one slice is answered in the same turn, if the turn has budget left. Other ranges go through the slice queue
+// (slice_queue.h), and read the revision that is current when they start. The response is a single message, so it is built in memory, in
+// parts. Clients that want smaller responses use a limit or RangeStream.
+//
+// If a compaction overtakes the read, a request for a specific revision fails as compacted, and a request for the current revision
+// restarts. If a snapshot is installed during the read, the request fails as unavailable.
 #pragma once
 
 #include <string>
@@ -21,8 +22,8 @@ namespace etcd {
 
 ScanBudget slice_budget(const Tuning& tuning);
 
-// One Range that may be read, from its first slice to its last: idle -> waiting for its turn -> reading, and waiting for rows that memory
-// does not have -> idle.
+// Executes one Range, from its first slice to its last.
+//   idle -> queued -> reading, or waiting for rows that are not in memory -> idle
 class RangeReading final : private Sliced, private io::MemoryWaiter, private sqlite::RowWait, private rpc::CallCancelled {
  public:
   RangeReading(ServiceContext& context, SliceQueue& queue, Pool<RangeReading>& pool) : context_(context), queue_(queue), pool_(pool) {}
@@ -51,26 +52,26 @@ class RangeReading final : private Sliced, private io::MemoryWaiter, private sql
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   etcdserverpb::RangeRequest request_;
   RangeScan scan_;
-  Credential asker_;                  // as he was recognised when it began
+  Credential asker_;                  // the caller, as authenticated at the start
   base::StoreGeneration generation_;  // of the store that is read
-  unsigned begun_count_ = 0;          // 0: it waits for its turn; one more for each compaction that made it begin anew
-  base::Instant asked_at_;            // by the client,
-  base::Instant started_at_;          // and since when it may be read
-  bool is_answered_ = false;          // with what there is
-  bool is_large_ = false;             // one slice was not enough: it asks for memory
+  unsigned begun_count_ = 0;          // 0: still queued; incremented by each restart after a compaction
+  base::Instant asked_at_;            // when the request arrived
+  base::Instant started_at_;          // when the read was allowed to start
+  bool is_answered_ = false;          // the response has the data, not an error
+  bool is_large_ = false;             // it needs more than one slice, so it reserves memory
 
-  // The response as it grows: in parts of about a megabyte, so that nothing large is ever copied.
+  // The response so far, in parts of about a megabyte, so that no large buffer is ever copied.
   std::vector<std::string> parts_;
   std::size_t parts_bytes_ = 0;
-  std::string last_;  // the one that grows
+  std::string last_;  // the part being filled
 };
 
-// Answers from the store as it stands.
+// Answers from the local store, without a read index.
 class RangeReader {
  public:
   RangeReader(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}
 
-  // Now or later; takes the request over. Requires: it is valid.
+  // Responds now or later; takes the request over. Requires: the request is valid.
   void answer(rpc::UnaryCall& call, etcdserverpb::RangeRequest& request, base::Instant asked_at) {
     readings_.take(context_, queue_, readings_).start(call, request, asked_at);
   }

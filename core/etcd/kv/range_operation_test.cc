@@ -34,7 +34,7 @@ RangeRequest all(bool count_only, std::int64_t limit = 0) {
   return request;
 }
 
-// Ranges that one client sends in one go, on a connection of its own.
+// Ranges that one client sends together, on its own connection.
 class Crowd {
  public:
   explicit Crowd(TestServer& test)
@@ -51,7 +51,7 @@ class Crowd {
   }
   void disconnect() { channel_.reset(); }
   bool is_answered() const { return answered.size() == calls.size(); }
-  // Until all are answered. The longest turn of the server.
+  // Runs until all are answered. Returns the server's longest turn.
   base::Duration wait() {
     base::Duration longest{};
     while (!is_answered()) {
@@ -148,7 +148,7 @@ TEST_CASE("a count takes hardly longer beside a client that has five hundred of 
   many.wait();
 }
 
-TEST_CASE("ranges that wait for their turn are answered in the order in which they came") {
+TEST_CASE("queued ranges are answered in FIFO order") {
   TestServer test;
   put_keys(test, 500);
   Crowd crowd(test);
@@ -180,7 +180,7 @@ TEST_CASE("a range may be cancelled while it waits for its turn, and others are 
   test.stop();
 }
 
-TEST_CASE("a range that waits for its turn reads what is there when it begins") {
+TEST_CASE("a queued range reads the revision that is current when it starts") {
   TestServer test;
   put_keys(test, 5000);
   Crowd crowd(test);

@@ -1,16 +1,14 @@
-// core/etcd/kv/range_stream.h: KV/RangeStream: a Range whose answer comes in many messages, in key order
-// (behaviour reference §2.2).
+// core/etcd/kv/range_stream.h: KV/RangeStream, a Range whose response is split into messages in key order (behaviour reference §2.2).
 //
-//   waiting for the request -> waiting for the read index -> waiting for its turn -> sending -> finished, or the client went away
+//   waiting for the request -> waiting for the read index -> queued -> sending -> finished, or the client disconnected
 //
-// Put together, the messages are the answer of the Range. The last keys travel with header, `more` and `count`, so that only an answer
-// without any key is a message without one. All are of one revision, the newest when the first was read; a compaction that overtakes a
-// stream of the newest before its first message makes it begin anew; another store that is installed meanwhile ends it as unavailable.
-// However large the range is, the member holds one message that is full, one that is being filled, and what the client has not taken of
-// those before, which is bounded likewise.
+// Merged, the messages equal the Range response. The header, `more` and `count` are sent with the last keys, so a message has no keys only
+// if the whole result is empty. All messages are of the revision that was current when the read started. If a compaction overtakes a read
+// of the current revision before its first message, the read restarts. If a snapshot is installed, the stream fails as unavailable. For a
+// range of any size the member holds one full message, one being filled, and a limited amount that the client has not read yet.
 //
-// The order is that of keys. A sort target without an order is obeyed where all keys travel in the first message, which is as far as etcd
-// sorts them rightly: it sorts each message by itself, and goes on behind whichever key came last.
+// A sort target with the order NONE is honoured only if all keys fit in the first message. That is also the only case that etcd sorts
+// correctly: it sorts each message separately, and continues after that message's last key.
 #pragma once
 
 #include <optional>
@@ -25,8 +23,8 @@
 
 namespace etcd {
 
-// Refuses what cannot come in key order, piece by piece; an order of NONE can, whatever the target. The errors are no etcd errors but
-// have texts of their own.
+// Rejects requests that cannot be streamed in key order. The order NONE is accepted with any target. The errors are not in the table of
+// errors.h.
 std::optional<rpc::Status> validate_stream(const etcdserverpb::RangeRequest& request);
 
 class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndexWait, private Sliced, private sqlite::RowWait {
@@ -34,7 +32,7 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   RangeStreamOperation(ServiceContext& context, SliceQueue& queue, Pool<RangeStreamOperation>& pool)
       : ReadIndexWait(context), queue_(queue), pool_(pool) {}
 
-  // Then the receiver of the call, until it ends; back to the pool with that.
+  // Receives the call's messages until the call ends, then returns to the pool.
   void start(rpc::StreamCall& call);
 
  private:
@@ -52,7 +50,7 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   bool is_chunk_full() const;
   void set_chunk_aside();
   void send(std::string_view response);
-  bool sort_only_message();  // false: it has ended, or begins anew
+  bool sort_only_message();  // false: it has ended, or restarts
   void send_last();
   void on_overtaken(ErrorId why);
   void finish(const rpc::Status& status);
@@ -63,16 +61,16 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   Pool<RangeStreamOperation>& pool_;
   rpc::StreamCall* call_ = nullptr;  // null: idle
   bool has_request_ = false;
-  bool has_begun_ = false;  // to read
-  bool has_sent_ = false;   // a first message
+  bool has_begun_ = false;  // reading has started
+  bool has_sent_ = false;   // the first message was sent
   etcdserverpb::RangeRequest request_;
-  etcdserverpb::RangeRequest::SortTarget target_ = etcdserverpb::RangeRequest::KEY;  // for an answer that is one message
+  etcdserverpb::RangeRequest::SortTarget target_ = etcdserverpb::RangeRequest::KEY;  // applies if the response is one message
   RangeScan scan_;
-  Credential asker_;                  // as he was recognised when it began
+  Credential asker_;                  // the caller, as authenticated at the start
   base::StoreGeneration generation_;  // of the store that is read
-  Header header_;                     // of the last message
-  std::string full_;                  // fields of a RangeResponse that travel as soon as it is certain that more keys follow; or empty
-  std::string chunk_;                 // the next ones
+  Header header_;                     // the header for the final message
+  std::string full_;                  // RangeResponse fields to send once more keys are known to follow; or empty
+  std::string chunk_;                 // the fields of the next message
   std::uint64_t chunk_keys_ = 0;
   std::uint64_t chunk_keys_max_ = 0;
 };

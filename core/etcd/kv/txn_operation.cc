@@ -69,7 +69,7 @@ bool TxnRead::go_on(const io::Slice& slice) {
     return false;
   }
   if (*refused) {
-    // What its conditions chose may have been there when it began: as the store is by now, they may choose otherwise.
+    // After a compaction the whole transaction restarts, because its conditions may now choose another branch.
     const bool is_overtaken = compacted_ != context_.machine.store().compacted();
     if (is_overtaken) begin();
     else call_->fail(to_status(**refused));
@@ -101,7 +101,7 @@ void TxnRead::run_slice() {
   if (check_) return queue_.add(*this);
   if (begun_count_ == 0) begin();
   if (!go_on(slice)) return finish();
-  // The ledger learns of this slice before other reads get theirs. A read that it refuses goes on with on_memory().
+  // Reserve this slice's memory before other reads run. If the reservation fails, on_memory() resumes the read.
   if (run_ && (!is_large_ || call_->may_build(response_.size(), *this))) queue_.add(*this);
 }
 

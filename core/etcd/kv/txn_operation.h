@@ -1,7 +1,7 @@
-// core/etcd/kv/txn_operation.h: a transaction that only reads, at once when it is serializable, after a read index otherwise.
+// core/etcd/kv/txn_operation.h: a read-only transaction. A serializable one runs immediately, and a linearizable one after a read index.
 //
-// What the turn has time for is answered in the same turn. What takes longer goes on in slices, and sees the store as it was when it began.
-// When a compaction overtakes it, it begins anew; when another store is installed meanwhile it ends as unavailable.
+// It is answered in the same turn if the budget allows. Otherwise it continues in slices, and sees the store as of its start. It restarts
+// if a compaction overtakes it, and fails as unavailable if a snapshot is installed meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace etcd {
 
-// One that is being answered.
+// Executes one read-only transaction.
 class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::CallCancelled {
  public:
   TxnRead(ServiceContext& context, SliceQueue& queue, Pool<TxnRead>& pool) : context_(context), queue_(queue), pool_(pool) {}
@@ -43,20 +43,20 @@ class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::Cal
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   etcdserverpb::TxnRequest request_;
   ResponseParts response_;
-  std::optional<Credential> asker_;  // as he was recognised when it began
-  std::optional<TxnAccess> check_;   // while it is not certain that he may do all of it
+  std::optional<Credential> asker_;  // the caller, as authenticated at the start
+  std::optional<TxnAccess> check_;   // set while the permission check is running
   std::optional<TxnRun> run_;
-  // Of the store, when it began.
+  // The state of the store at the start.
   base::StoreGeneration generation_;
   mvcc::Revision pinned_;
   std::optional<mvcc::Revision> compacted_;
   base::Instant asked_at_;
   bool is_answered_ = false;
-  bool is_large_ = false;     // it asks for memory before each slice
-  unsigned begun_count_ = 0;  // once, and once more for each compaction that made it begin anew
+  bool is_large_ = false;     // it reserves memory before each slice
+  unsigned begun_count_ = 0;  // 1, plus 1 for each restart after a compaction
 };
 
-// Answers from the store as it stands.
+// Answers from the local store, without a read index.
 class TxnReader {
  public:
   TxnReader(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}

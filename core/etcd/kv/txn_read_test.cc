@@ -37,7 +37,7 @@ void compact_at(TestServer& test, std::int64_t revision) {
   CHECK(test.call<etcdserverpb::CompactionResponse>("/etcdserverpb.KV/Compact", compaction).ok());
 }
 
-TEST_CASE("a transaction of many slices sees one revision, and answers as in one") {
+TEST_CASE("a transaction of many slices sees one revision, and gives the same response as in one slice") {
   constexpr std::string_view kTexts[] = {
       "? v(k..z)>0 val(k..z)!=x : get k..z, get k1003, get k1010..k1020 order=2 : get nothing",
       "? val(k..z)!=7 : get k : get k..z by=4 limit=5, get k..z count, get a..b",
@@ -65,7 +65,7 @@ TEST_CASE("a transaction of many slices sees one revision, and answers as in one
   }
 }
 
-TEST_CASE("a transaction that a compaction overtakes begins anew, and what it names may be compacted then") {
+TEST_CASE("a transaction restarts when a compaction overtakes it, and may then fail as compacted") {
   TestServer test;
   test.config.tuning.slice_steps_max = 1;
   test.start();
@@ -73,7 +73,7 @@ TEST_CASE("a transaction that a compaction overtakes begins anew, and what it na
   test.member.faults().turn_cost = 1ms;
   TestServer::Call newest;
   TestServer::Call named;
-  TestServer::Call otherwise;  // names it no more, as the store is then
+  TestServer::Call otherwise;  // after the restart it takes a branch without that revision
   test.channel->unary(kTxn, txn_of("? v(k..z)>0 : get k..z count").SerializeAsString(), {}, newest);
   test.channel->unary(kTxn, txn_of("? v(k..z)>0 : get k..z rev=41").SerializeAsString(), {}, named);
   test.channel->unary(kTxn, txn_of("? v(k..z)=1 : get k..z rev=41 : get k1000").SerializeAsString(), {}, otherwise);
@@ -103,7 +103,7 @@ TEST_CASE("clients that go away stop their transactions, at whatever turn") {
   CHECK(test.put("k", "v").ok());
 }
 
-// A million keys would take as long as nine hundred do, each turn.
+// A turn takes as long with a million keys as with nine hundred.
 TEST_CASE("however much a transaction reads, no turn is longer") {
   const auto longest_turn = [](int count) {
     TestServer test;
