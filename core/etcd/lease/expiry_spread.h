@@ -1,6 +1,6 @@
-// core/etcd/lease/expiry_spread.h: leases that all begin anew at one instant do not all run out at one.
+// core/etcd/lease/expiry_spread.h: spreads out the expiry of leases that a new leader restarts at the same instant.
 //
-// Each second takes so many. Who finds his full runs out in the next one that has room.
+// At most `per_second` leases expire in each second. A lease whose second is full moves to the next second that is not.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,11 @@ class ExpirySpread {
  public:
   explicit ExpirySpread(std::size_t per_second) : per_second_(per_second) {}
 
-  // `wanted`, or the first second behind it with room; that has one place less.
+  // Takes a slot in the first second at or after `wanted` that is not full, and returns that second.
   std::int64_t place(std::int64_t wanted) {
     std::int64_t free = wanted;
     for (auto full = find_full(free); full != seconds_.end(); full = find_full(free)) free = full->second.next;
-    // Whoever comes by here again gets there in one step.
+    // Path compression: the next search from any of these seconds takes one step.
     for (std::int64_t passed = wanted; passed != free;) passed = std::exchange(seconds_.at(passed).next, free);
     Second& found = seconds_[free];
     ++found.count;
@@ -29,7 +29,7 @@ class ExpirySpread {
  private:
   struct Second {
     std::size_t count = 0;
-    std::int64_t next = 0;  // when it is full: no second before this one has room
+    std::int64_t next = 0;  // if this second is full, so are all up to `next`
   };
   std::map<std::int64_t, Second>::iterator find_full(std::int64_t at) {
     const auto found = seconds_.find(at);

@@ -100,7 +100,7 @@ void KeepAliveOperation::on_half_close() {
   run();
 }
 
-// An answer may come while another lease is being asked about: then this loop goes on, and not another one above it.
+// A result may arrive while this loop starts another renewal. The running loop then handles it, which avoids recursion.
 void KeepAliveOperation::run() {
   if (std::exchange(is_running_, true)) return;
   while (call_ != nullptr && (answer_first() || ask_next())) {

@@ -1,8 +1,8 @@
-// core/etcd/lease/keep_alive.h: Lease/LeaseKeepAlive: one answer per request, in order (behaviour reference §5.2).
+// core/etcd/lease/keep_alive.h: Lease/LeaseKeepAlive, which sends one response per request, in order (behaviour reference §5.2).
 //
-//   received -> asked (many at a time: they share what it takes to be sure of the leader) -> answered, once all before it were
+//   received -> asked (in batches that share one leadership check) -> answered, after all earlier requests
 //
-// A stream is over when it has been answered to its end, when one of its renewals is refused, or when the client goes away.
+// A stream ends when the client has closed it and all requests are answered, when a renewal fails, or when the client disconnects.
 #pragma once
 
 #include <deque>
@@ -21,12 +21,12 @@ class KeptLease final : private LeaseQuestion {
  public:
   explicit KeptLease(LeaseContext& context) : LeaseQuestion(context) {}
 
-  // Then KeepAliveOperation::on_known(), now or later, unless it is stopped.
+  // Calls KeepAliveOperation::on_known() now or later, unless it is stopped first.
   void start(KeepAliveOperation& stream, std::int64_t id);
   using LeaseQuestion::stop;
 
   bool is_known() const { return is_known_; }
-  std::optional<ErrorId> refusal() const { return refusal_; }  // when it is known, and so below
+  std::optional<ErrorId> refusal() const { return refusal_; }  // this and response() require is_known()
   std::string response() const;
 
  private:
@@ -48,11 +48,11 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
   KeepAliveOperation(LeaseContext& context, Pool<KeptLease>& leases, Pool<KeepAliveOperation>& pool)
       : context_(context), leases_(leases), pool_(pool) {}
 
-  // Then the receiver of the call, until it ends; back to the pool with that.
+  // Receives the call's messages until the call ends, then returns to the pool.
   void start(rpc::StreamCall& call, LedStreams& streams);
   // Requires: it has not ended.
   const rpc::CallContext& caller() const { return *call_; }
-  // One of those that were asked has its answer.
+  // A pending renewal has its result.
   void on_known() { run(); }
 
  private:
@@ -66,9 +66,9 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
   void reached(base::Mark mark) { context_.context.world.observer.reached(mark); }
   void run();
   bool answer_first();  // false: there is none, or it is not known yet
-  bool ask_next();      // false: there is none, or no room
+  bool ask_next();      // false: there is none, or too many are pending
   void finish(const rpc::Status& status);
-  rpc::StreamCall& end();  // back to the pool; the call is the caller's
+  rpc::StreamCall& end();  // returns to the pool; the caller must end the call
 
   LeaseContext& context_;
   Pool<KeptLease>& leases_;
@@ -76,7 +76,7 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
   rpc::StreamCall* call_ = nullptr;  // null: idle
   std::deque<std::int64_t> waiting_;
   std::deque<KeptLease*> asked_;
-  bool is_paused_ = false;       // too many wait
+  bool is_paused_ = false;       // too many renewals are waiting
   bool is_half_closed_ = false;  // no more will come
   bool is_running_ = false;      // run() is on the stack
 };

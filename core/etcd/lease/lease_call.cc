@@ -12,7 +12,7 @@
 namespace etcd {
 
 namespace {
-constexpr std::size_t kOnePieceBytes = 64U << 10U;  // no answer that others have to make room for
+constexpr std::size_t kOnePieceBytes = 64U << 10U;  // a response up to this size needs no memory reservation
 }
 
 void LeaseCall::start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb::LeaseTimeToLiveRequest& request) {
@@ -27,8 +27,8 @@ void LeaseCall::start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb
   ask(kind, by, request);
 }
 
-// A member has looked at who asks it. This one looks at the keys that it knows of, and at who asks as he is known by now: authentication may have
-// been enabled since he came.
+// A forwarding member checks its own client. For a local client, check the keys that this member knows, and authenticate again, because
+// authentication may have been enabled since the request arrived.
 Refusal LeaseCall::may_see_keys(std::int64_t lease) {
   if (!shows_keys_) return {};
   const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);
@@ -38,7 +38,7 @@ Refusal LeaseCall::may_see_keys(std::int64_t lease) {
   return access->reads_keys_of(LeaseId{lease});
 }
 
-// The leader may know of keys that have not come here yet. There may be a million.
+// The leader's response may have keys that this member has not applied yet. There may be a million of them.
 void LeaseCall::look_at_keys() {
   Refusal refused = may_see_keys(answer_.id());
   const tl::expected<Access, ErrorId> access = context_.callers.access_of(*call_);

@@ -1,4 +1,4 @@
-// core/etcd/lease/lease_call.h: a question about a lease that is one call: TimeToLive of a client, and whatever another member passes on.
+// core/etcd/lease/lease_call.h: a unary lease request: a client's LeaseTimeToLive, or a request that another member has forwarded.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
  public:
   LeaseCall(LeaseContext& context, Pool<LeaseCall>& pool) : LeaseQuestion(context), slices_(context.slices), pool_(pool) {}
 
-  // Answers, now or later, and returns to the pool. A member is answered without a header, and sealed.
+  // Responds now or later, then returns to the pool. A response to a member is sealed, and has no header.
   void start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb::LeaseTimeToLiveRequest& request);
 
   using LeaseQuestion::By;
@@ -28,9 +28,9 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
   Refusal may_see_keys(std::int64_t lease);
   void look_at_keys();
   void respond();
-  rpc::UnaryCall& finish();  // back to the pool; the call is the caller's
+  rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
-  // At the keys of an answer.
+  // Checks the caller's permission for the keys of a response, in slices.
   class Look final : public etcd::Sliced {
    public:
     explicit Look(LeaseCall& owner) : owner_(owner) {}
@@ -47,11 +47,11 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   Kind kind_ = Kind::renew;
   By by_ = By::client;
-  bool shows_keys_ = false;           // to a client, who may know them or not
-  std::uint64_t users_revision_ = 0;  // when he asked
+  bool shows_keys_ = false;           // to a client, so permissions must be checked
+  std::uint64_t users_revision_ = 0;  // the auth revision when the request arrived
   etcdserverpb::LeaseTimeToLiveResponse answer_;
-  std::vector<std::string> keys_;  // of it, encoded,
-  std::size_t part_ = 0;           // and how far they have been looked at
+  std::vector<std::string> keys_;  // the encoded keys of the response
+  std::size_t part_ = 0;           // how many parts have been checked
   std::size_t at_ = 0;
 };
 

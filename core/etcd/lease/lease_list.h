@@ -1,9 +1,9 @@
-// core/etcd/lease/lease_list.h: LeaseLeases: all leases that this member knows of, the first to run out first where that is known.
+// core/etcd/lease/lease_list.h: Lease/LeaseLeases, which lists this member's leases, ordered by expiry where that is known.
 //
-//   idle -> collecting, in the order of ids -> encoding, in the order of running out -> idle
+//   idle -> collecting, in ID order -> encoding, in expiry order -> idle
 //
-// Each stage takes as many turns as it needs. The answer has the leases of the instant at which it was asked for: who is granted behind that is
-// left out, and who goes before he was come to is taken along.
+// Each stage may take many turns, but the response shows the leases at the instant of the request. Leases granted later are left out, and a
+// lease that is revoked before the scan reaches it is still included.
 #pragma once
 
 #include <optional>
@@ -43,19 +43,19 @@ class LeaseList final : private LeaseFollower, private Sliced, private rpc::Call
   void collect_some(io::Slice& slice);
   Refusal recognise();
   void encode_some(io::Slice& slice);
-  rpc::UnaryCall& finish();  // back to the pool; the call is the caller's
+  rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   LeaseContext& context_;
   SliceQueue& slices_;
   Pool<LeaseList>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
-  std::optional<LeaseId> next_;     // collecting: who comes next, at or behind this one
-  std::set<LeaseId> newer_;         // of those that come, the ones that are left out
+  std::optional<LeaseId> next_;     // while collecting: the scan resumes at this ID
+  std::set<LeaseId> newer_;         // granted since the start, so the scan skips them
   std::vector<Due> heap_;           // collected, and not encoded yet
   std::vector<std::string> parts_;  // of the answer
   Refusal refused_;
-  std::uint64_t users_revision_ = 0;  // when it began
-  std::optional<Credential> asker_;   // as he was recognised when it began; nothing: he may see all leases
+  std::uint64_t users_revision_ = 0;  // the auth revision at the start
+  std::optional<Credential> asker_;   // the caller, as authenticated at the start; nullopt: it may see all leases
 };
 
 }  // namespace etcd

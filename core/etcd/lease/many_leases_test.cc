@@ -1,4 +1,4 @@
-// Leases that are too many for one turn of the loop: promotions, demotions and lists, and what is asked in the middle of them.
+// Leader changes and lists with more leases than one turn can handle, and requests that arrive in the middle of them.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -72,7 +72,7 @@ struct ManyLeases {
       wait(cluster.sim, calls);
     }
   }
-  // The next member leads when this returns, and has just begun to.
+  // Returns just after the next member has become leader.
   void change_leader() {
     const std::size_t next = (leader + 1) % 3;
     etcdserverpb::MoveLeaderRequest request;
@@ -122,7 +122,7 @@ TEST_CASE("no turn is longer when there are ten times as many leases") {
   CHECK_LT(many, io::kTurnMax);
 }
 
-TEST_CASE("in the middle of a promotion every question is answered, and no lease is forgotten") {
+TEST_CASE("in the middle of a promotion every request is answered, and no lease is lost") {
   constexpr int kCount = 300;
   ManyLeases test(kCount, 10, 1);
   for (const auto& member : test.cluster.members) member->node.faults().turn_cost = 1ms;  // it takes a third of a second
@@ -177,7 +177,7 @@ TEST_CASE("a list that takes many turns has the leases of one instant") {
     }
     wait(test.sim, changes);
     wait(test.sim, lists);
-    std::size_t from = 0;  // one that was asked for later is of a later instant, or of the same
+    std::size_t from = 0;  // a later request shows the same instant or a later one
     for (const TestServer::Call& list : lists) {
       const std::set<std::int64_t> found = set_of(ids_of(list));
       const auto state = std::find(states.begin() + static_cast<std::ptrdiff_t>(from), states.end(), found);
@@ -238,7 +238,7 @@ TEST_CASE("the keys of a lease that take many turns to list are those of one ins
   CHECK_GT(asked, 500);
 }
 
-TEST_CASE("any member tells all keys of a lease, and no turn is long") {
+TEST_CASE("any member lists all keys of a lease without a long turn") {
   constexpr int kGroup = 60;
   TestCluster cluster(3);
   cluster.start();
