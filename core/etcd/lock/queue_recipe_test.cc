@@ -58,7 +58,7 @@ TEST_CASE("who campaigns again, and whose key goes before the new value is there
   CHECK_FALSE(campaigner.is_first);
   REQUIRE(campaigner.failure.has_value());
   CHECK_EQ(rpc::to_text(*campaigner.failure), "UNKNOWN: election: not leader");
-  CHECK_EQ(services.requests, 2);  // a key of that name would be another one's: nothing is deleted
+  CHECK_EQ(services.requests, 2);  // a key of that name would belong to another client, so nothing is deleted
 }
 
 }  // namespace etcd
