@@ -1,7 +1,7 @@
 // core/etcd/maintenance/alarm_list.h: Maintenance/Alarm with the action GET (behaviour reference §8.1).
-//   idle -> waiting for a read index -> idle: answered, refused, or the client went away
+//   idle -> waiting for a read index -> idle: answered, refused, or the client disconnected
 //
-// In etcd such a question goes through the log. A read index answers the same, whatever the feature level of the cluster.
+// etcd sends this request through the log. A read index gives the same result, and works at every feature level.
 #pragma once
 
 #include "core/api/maintenance.pb.h"

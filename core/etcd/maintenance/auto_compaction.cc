@@ -14,9 +14,9 @@ namespace {
 
 using Mode = AutoCompaction::Mode;
 
-constexpr base::Duration kPeriodMax = std::chrono::hours(1);  // of compactions, and of what a tenth is taken for a look
+constexpr base::Duration kPeriodMax = std::chrono::hours(1);  // between compactions; samples are a tenth of the period apart
 constexpr int kLooksPerPeriod = 10;
-constexpr base::Duration kIntervalMin = std::chrono::milliseconds(10);  // whoever keeps less gets no more looks for that
+constexpr base::Duration kIntervalMin = std::chrono::milliseconds(10);  // between samples, however short the retention is
 
 base::Duration period_of_compactions(const AutoCompaction& settings) { return std::min(settings.period, kPeriodMax); }
 
@@ -86,7 +86,7 @@ void AutoCompactor::compact(std::int64_t revision) {
   context_.timeouts.begin(*this);
 }
 
-// Whoever compacted it before has done the same work.
+// If the revision was already compacted, that counts as success.
 void AutoCompactor::on_applied(std::string response) {
   std::string compacted;
   append_error(compacted, ErrorId::compacted);

@@ -1,8 +1,8 @@
-// core/etcd/maintenance/auto_compaction.h: the leader compacts by itself: --auto-compaction-mode and --auto-compaction-retention
+// core/etcd/maintenance/auto_compaction.h: automatic compaction by the leader, for --auto-compaction-mode and --auto-compaction-retention
 // (behaviour reference §8.4).
-//   idle -> proposed -> idle, now and then
+//   idle -> proposed -> idle, periodically
 //
-// Every member remembers which revisions were current when, so that the next leader goes on where the last one was.
+// Every member samples the current revision over time, so that a new leader can continue the schedule.
 #pragma once
 
 #include <cstdint>
@@ -37,22 +37,22 @@ class AutoCompactor final : public BackgroundTask, private io::Timer, private re
   void on_expired() override;
 
   void look();
-  // What may be forgotten, if it is time for that.
+  // The revision to compact to, if a compaction is due.
   std::optional<std::int64_t> due() const;
   void compact(std::int64_t revision);
-  void finish(std::string_view failure);  // empty: it worked
+  void finish(std::string_view failure);  // empty on success
   void log(io::Level level, std::string_view what, std::string_view failure) const;
 
   ServiceContext& context_;
   const AutoCompaction settings_;
-  const base::Duration interval_;  // between two looks
-  const std::size_t samples_max_;  // periodic: they reach back for one period
+  const base::Duration interval_;  // between two samples
+  const std::size_t samples_max_;  // periodic mode: the samples cover one period
   bool is_leading_ = false;
-  std::deque<std::int64_t> samples_;  // the current revision at each look, the oldest first
-  base::Instant last_success_;        // periodic: when it was begun; at first: when the member started
-  bool has_waited_period_ = false;    // likewise: for the first time a whole one
-  std::int64_t last_revision_ = 0;    // that was compacted by this member
-  std::int64_t proposed_ = 0;         // on its way; 0: none
+  std::deque<std::int64_t> samples_;  // the current revision at each interval, oldest first
+  base::Instant last_success_;        // periodic mode: start of the last successful compaction, or of the member
+  bool has_waited_period_ = false;    // periodic mode: the first compaction waits a whole period
+  std::int64_t last_revision_ = 0;    // the last one that this member compacted to
+  std::int64_t proposed_ = 0;         // the revision in flight, or 0
   base::Instant proposed_at_;
 };
 

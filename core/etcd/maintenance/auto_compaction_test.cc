@@ -1,4 +1,4 @@
-// The leader compacts by itself, and the next leader goes on with that.
+// The leader compacts automatically, and the next leader continues the schedule.
 #include "core/etcd/maintenance/auto_compaction.h"
 
 #include <doctest/doctest.h>
@@ -47,7 +47,7 @@ TEST_CASE("history of one period is kept, and a compaction follows after each") 
   server.stop();
 }
 
-TEST_CASE("so many revisions are kept") {
+TEST_CASE("revision mode keeps the configured number of revisions") {
   TestServer server;
   server.config.auto_compaction.mode = AutoCompaction::Mode::revision;
   server.config.auto_compaction.revisions = 10;
@@ -62,7 +62,7 @@ TEST_CASE("so many revisions are kept") {
   server.stop();
 }
 
-TEST_CASE("nothing is compacted unless somebody asked for it") {
+TEST_CASE("nothing is compacted unless auto compaction is configured") {
   TestServer server;
   server.start();
   write_for(server, 3);

@@ -1,6 +1,7 @@
-// core/etcd/maintenance/compaction_check.h: the gate CompactHashCheck: the leader compares the hashes that members have kept of their newest
-// compactions (behaviour reference §8.3; state/compactor.h). Nobody reads his store for that.
-//   newest compaction -> the others' hashes of it -> the one before, until there is one that everybody has -> the next check in time
+// core/etcd/maintenance/compaction_check.h: the feature gate CompactHashCheck (behaviour reference §8.3).
+//
+// The leader compares the hashes that members kept from their latest compactions (state/compactor.h), so no member has to read its store.
+// It starts with the newest compaction and goes back until it finds one for which every member has a hash.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@ class CompactionCheck final : public LeaderCheck {
   void ask_next();
 
   std::deque<mvcc::KvHash> to_check_;  // the newest last
-  std::int64_t checked_ = -1;          // the newest revision that everybody was compared at
+  std::int64_t checked_ = -1;          // the newest revision at which all members were compared
   std::int64_t asked_count_ = 0;       // in this check
 };
 

@@ -14,7 +14,7 @@ bool has_corrupt_alarm(const StateMachine& machine, base::MemberId member) {
 void CorruptAlarm::raise(base::MemberId member) {
   if (context_.is_stopped || has_corrupt_alarm(context_.machine, member)) return;
   if (context_.machine.members().level() < level_of(CommandKind::alarm)) return;
-  abandon();  // the one before may have been lost with its leader
+  abandon();  // the previous proposal may have been lost in a leader change
   wanted_.insert(member);
   propose_next();
 }
@@ -29,7 +29,7 @@ void CorruptAlarm::abandon() {
   if (std::exchange(is_proposed_, false)) context_.replica.abandon(*this);
 }
 
-// It was lost with its leader.
+// The proposal was lost in a leader change.
 void CorruptAlarm::on_expired() { stop(); }
 
 void CorruptAlarm::propose_next() {

@@ -1,7 +1,7 @@
-// core/etcd/maintenance/corrupt_alarm.h: activates the alarm CORRUPT, for one member after the other.
-//   idle -> proposed -> idle: applied, refused, or given up
+// core/etcd/maintenance/corrupt_alarm.h: raises the CORRUPT alarm, for one member at a time.
+//   idle -> proposed -> idle: applied, refused, or timed out
 //
-// One that is lost on its way is not tried again: whoever has found a difference finds it again.
+// A lost proposal is not retried, because the check that found the difference will find it again.
 #pragma once
 
 #include <set>
@@ -12,7 +12,7 @@
 
 namespace etcd {
 
-// Of this member, or of the whole cluster: MemberId::none.
+// Whether the alarm is active for `member`. MemberId::none stands for the whole cluster.
 bool has_corrupt_alarm(const StateMachine& machine, base::MemberId member);
 
 class CorruptAlarm final : private replica::Proposal, private Expiring {
@@ -22,8 +22,8 @@ class CorruptAlarm final : private replica::Proposal, private Expiring {
   CorruptAlarm& operator=(const CorruptAlarm&) = delete;
   ~CorruptAlarm() { stop(); }
 
-  // For this member; MemberId::none: for the cluster, where nobody can tell who is wrong. No effect when that is active already, or while some
-  // member would not understand it.
+  // Raises the alarm for `member`, or with MemberId::none for the cluster if the faulty member is unknown. Does nothing if the alarm is
+  // already active, or if the feature level is too low for alarms.
   void raise(base::MemberId member);
   void stop();  // no effect when idle
 
@@ -36,7 +36,7 @@ class CorruptAlarm final : private replica::Proposal, private Expiring {
 
   ServiceContext& context_;
   std::set<base::MemberId> wanted_;
-  bool is_proposed_ = false;  // the first of them is
+  bool is_proposed_ = false;  // the first queued alarm is in flight
 };
 
 }  // namespace etcd

@@ -11,7 +11,7 @@ namespace etcd {
 
 namespace {
 constexpr base::Duration kDamageHeardWithin = std::chrono::seconds(1);
-constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(100);  // an alarm takes about as long
+constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(100);  // about the time to commit an alarm
 }  // namespace
 
 void DamageNotice::begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within) {

@@ -1,7 +1,8 @@
-// core/etcd/maintenance/damage_notice.h: a member whose files are damaged tells another one, before it ends.
-//   idle -> asking (one address after the other, whoever led first) -> waiting -> asking ... -> idle: the alarm is active, or time is up
+// core/etcd/maintenance/damage_notice.h: a member with corrupt files asks another member to raise the CORRUPT alarm for it, before it
+// exits.
+//   idle -> asking (each address in turn, the last leader first) -> waiting -> asking ... -> idle: alarm active, or timed out
 //
-// By itself it can raise no alarm any more: its replica has stopped.
+// The member cannot propose the alarm itself, because its replica has stopped.
 #pragma once
 
 #include <memory>
@@ -18,7 +19,7 @@ namespace etcd {
 
 class DamageNoticeListener {
  public:
-  // On a turn of its own.
+  // Called on a separate turn.
   virtual void on_damage_told() = 0;
 
  protected:
@@ -30,9 +31,9 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
   DamageNotice(const io::World& world, DamageNoticeListener& listener) : world_(world), listener_(listener) {}
   ~DamageNotice() { stop(); }
 
-  // Once. `within`: however many there are to ask.
+  // Call it only once. `within` is the timeout for all attempts together.
   void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
-  void stop();  // the listener hears nothing; no effect when idle
+  void stop();  // does not notify the listener; no effect when idle
 
  private:
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;

@@ -1,4 +1,4 @@
-// What becomes of a member whose files have rotted while it runs.
+// A member whose files become corrupt while it runs.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -33,7 +33,7 @@ etcdserverpb::AlarmResponse alarms_at(TestCluster& cluster, std::size_t member) 
   return cluster.call<etcdserverpb::AlarmResponse>(member, "/etcdserverpb.Maintenance/Alarm", etcdserverpb::AlarmRequest()).body;
 }
 
-TEST_CASE("a bit of a row rots in a running member: it ends, and the others raise the alarm for it") {
+TEST_CASE("a bit flips in a row of a running member: it stops, and the others raise the alarm for it") {
   for (const bool is_leader : {false, true}) {
     CAPTURE(is_leader);
     TestCluster cluster(3);
@@ -56,7 +56,7 @@ TEST_CASE("a bit of a row rots in a running member: it ends, and the others rais
   }
 }
 
-TEST_CASE("a bit of a row rots while a member is away: it does not start, and the others raise the alarm for it") {
+TEST_CASE("a bit flips in a row while a member is down: it does not start, and the others raise the alarm for it") {
   TestCluster cluster(3);
   cluster.start();
   REQUIRE(cluster.put(0, "a", "a value that is easily found").ok());
@@ -79,7 +79,7 @@ TEST_CASE("a bit of a row rots while a member is away: it does not start, and th
   CHECK_EQ(alarms.alarms(0).memberid(), id);
 }
 
-TEST_CASE("a member that reaches nobody ends all the same, and so does one that is alone") {
+TEST_CASE("a damaged member stops even if it reaches no peer, or has none") {
   for (const std::size_t size : {1U, 3U}) {
     CAPTURE(size);
     TestCluster cluster(size);

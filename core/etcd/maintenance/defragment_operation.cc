@@ -10,7 +10,7 @@
 namespace etcd {
 
 namespace {
-constexpr base::Duration kDefragmentPatience = std::chrono::seconds(4);  // etcdctl has five
+constexpr base::Duration kDefragmentPatience = std::chrono::seconds(4);  // etcdctl times out after 5 s
 }
 
 void DefragmentOperation::start(rpc::UnaryCall& call) {

@@ -1,8 +1,8 @@
 // core/etcd/maintenance/defragment_operation.h: Maintenance/Defragment (behaviour reference §8.2).
-//   idle -> removing (what was compacted) -> giving back -> idle: nothing is free any more, it took long enough, or the client went away
+//   idle -> removing compacted rows -> releasing pages -> idle: no free pages are left, timed out, or the client disconnected
 //
-// The store gives free pages back to the disk by itself, a little now and then. This does more at a time, off the loop, and reads and writes go on.
-// It is answered before etcdctl loses its patience; what is left by then goes as ever.
+// The store always returns free pages to the file system in small steps. Defragment uses larger steps, off the event loop, while reads and
+// writes continue. It responds before etcdctl times out, and the store releases any remaining pages at its usual rate.
 #pragma once
 
 #include "core/api/maintenance.pb.h"
@@ -29,7 +29,7 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
   void on_cancelled() override;
   void log(std::string_view message) const;
   void answer();
-  rpc::UnaryCall& finish();  // back to the pool; the call is the caller's
+  rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   ServiceContext& context_;
   Pool<DefragmentOperation>& pool_;

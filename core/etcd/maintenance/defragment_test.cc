@@ -1,4 +1,4 @@
-// Free pages go back to the disk when an operator wants it, while reads and writes go on.
+// Defragment returns free pages to the file system while reads and writes continue.
 #include "core/etcd/maintenance/defragment_operation.h"
 
 #include <doctest/doctest.h>

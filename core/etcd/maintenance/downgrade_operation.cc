@@ -34,7 +34,7 @@ void DowngradeOperation::start(rpc::UnaryCall& call, const etcdserverpb::Downgra
   wait(call);
 }
 
-// What is written is looked at again when it is applied: somebody else may have been quicker.
+// The command is validated again when it is applied, because another request may commit first.
 void DowngradeOperation::answer(rpc::UnaryCall& call) {
   const DowngradeJob& job = context_.machine.downgrade();
   membershippb::DowngradeInfoSetRequest change;

@@ -1,5 +1,5 @@
 // core/etcd/maintenance/downgrade_operation.h: Maintenance/Downgrade (behaviour reference §8.5).
-//   idle -> waiting for a read index -> idle: answered, refused, passed on to the log, or the client went away
+//   idle -> waiting for a read index -> idle: answered, refused, proposed, or the client disconnected
 #pragma once
 
 #include "core/api/maintenance.pb.h"
@@ -30,7 +30,7 @@ class DowngradeOperation final : private LinearizableRead {
   Version target_;
 };
 
-// `3.6` or `3.6.1`, perhaps with the names of a build behind it; what is behind the second number does not count. nullopt: neither.
+// Parses `3.6` or `3.6.1`, with an optional build suffix, and ignores everything after the minor version. Returns nullopt for other text.
 std::optional<Version> parse_downgrade_target(std::string_view text);
 
 }  // namespace etcd

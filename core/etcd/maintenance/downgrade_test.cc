@@ -41,7 +41,7 @@ TEST_CASE("what names a version to go back to") {  // behaviour reference §8.5
   }
 }
 
-TEST_CASE("a downgrade is looked at, begun, seen by every member, and taken back") {
+TEST_CASE("a downgrade is validated, enabled, seen by every member, and cancelled") {
   TestCluster cluster(3);
   cluster.start();
   cluster.sim.run_for(10s);
@@ -65,7 +65,7 @@ TEST_CASE("a downgrade is looked at, begun, seen by every member, and taken back
     CHECK_EQ(versions_at(cluster, member), "3.6.0, 3.6.0");
     CHECK(cluster[member].has_logged("The server is ready to downgrade"));
   }
-  // It stands in the store, and a member that starts again takes part in the lower version.
+  // The downgrade is stored, so a restarted member runs at the lower cluster version.
   cluster[0].crash(io::sim::CrashKind::power_loss);
   CHECK(cluster.put(1, "a", "x").ok());
   cluster.sim.run_for(10s);
@@ -80,7 +80,7 @@ TEST_CASE("a downgrade is looked at, begun, seen by every member, and taken back
   CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::VALIDATE, "3.6"), "3.7");
 }
 
-TEST_CASE("no downgrade while a member would not understand it, and no earlier version behind one") {
+TEST_CASE("a downgrade needs the feature level on all members, and an earlier version cannot start after one") {
   TestCluster cluster(1);
   cluster[0].config.understood_level = Level::users;
   cluster.start();

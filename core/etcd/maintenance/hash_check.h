@@ -1,6 +1,7 @@
-// core/etcd/maintenance/hash_check.h: --corrupt-check-time: the leader compares the keys of all members at its newest revision (behaviour
-// reference §8.3). Every member reads its whole store for that.
-//   own hash -> those of the others -> read index -> own hash again -> the next one in time
+// core/etcd/maintenance/hash_check.h: the periodic corruption check, --corrupt-check-time (behaviour reference §8.3).
+//
+// The leader compares the key hashes of all members at its current revision. Every member reads its whole store for that.
+//   own hash -> the other members' hashes -> read index -> own hash again -> wait for the next check
 #pragma once
 
 #include <cstdint>

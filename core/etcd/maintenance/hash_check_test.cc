@@ -1,4 +1,4 @@
-// etcd's three comparisons of members, on members of which one has other keys than the rest.
+// etcd's three corruption checks, in a cluster where one member has different keys.
 #include "core/etcd/maintenance/hash_check.h"
 
 #include <doctest/doctest.h>
@@ -63,7 +63,7 @@ TEST_CASE("the hashes of the newest compactions are answered after what they nee
   }
 }
 
-// The victim has another value than the others, and nobody compares the members' states.
+// One member has a different value, and the state hash check is off.
 struct Differing {
   explicit Differing(const std::function<void(ServerConfig&)>& configure) : cluster(3) {
     for (std::size_t member = 0; member < 3; ++member) {
@@ -107,7 +107,7 @@ TEST_CASE("the periodic comparison finds a follower with another value") {
   CHECK_EQ(test.alarms(), std::to_string(test.id) + " ");
 }
 
-TEST_CASE("a member that leads no more compares no more, wherever its comparison stood") {
+TEST_CASE("a member that loses leadership abandons its check at any stage") {
   TestCluster cluster(3);
   for (std::size_t member = 0; member < 3; ++member) cluster[member].config.corrupt_check_time = 1ms;
   cluster.start();
@@ -141,14 +141,14 @@ TEST_CASE("the comparison of compactions finds it when the next one comes") {
   CHECK_EQ(test.alarms(), std::to_string(test.id) + " ");
 }
 
-TEST_CASE("a member that differs does not begin to serve, if it is asked to look") {
+TEST_CASE("with the initial check enabled, a member that differs does not start serving") {
   Differing test([](ServerConfig& config) { config.initial_corrupt_check = true; });
   CHECK_FALSE(test.cluster[test.victim].has_logged("initial corruption check"));  // it has just been founded
   test.differ();
   REQUIRE(test.cluster.sim.run_until([&] { return test.cluster[test.victim].ready || test.cluster[test.victim].failure; }, 30s));
   REQUIRE(test.cluster[test.victim].failure.has_value());
   CHECK(test.cluster[test.victim].failure->detail.find("found data inconsistency with peers") != std::string::npos);
-  // The others have nothing to say against each other.
+  // The other members agree with each other.
   const std::size_t other = (test.victim + 1) % 3;
   test.cluster[other].crash(io::sim::CrashKind::process_kill);
   test.cluster[other].restart();

@@ -13,7 +13,7 @@ std::vector<PeerHash> read_hashes(const std::vector<PeerResponse>& answers) {
   std::vector<PeerHash> hashes;
   for (const PeerResponse& one : answers) {
     etcdserverpb::HashKVResponse response;
-    // Somebody else may listen there by now.
+    // A different member may be listening at that address by now.
     if (!one.answer || !parse(response, *one.answer) || response.header().member_id() != one.member.value()) continue;
     hashes.push_back({one.member, response.header().revision(), response.compact_revision(), response.hash()});
   }
@@ -28,7 +28,8 @@ HashVerdict judge_hashes(base::MemberId self, const mvcc::KvHash& before, const 
   }
   for (const PeerHash& other : others) {
     if (other.revision > revision) return {{other.member}, "the member's revision is higher than the leader's"};
-    if (other.compact_revision > compact_revision_of(after)) return {{other.member}, "the member's compact revision is higher than the leader's"};
+    if (other.compact_revision > compact_revision_of(after))
+      return {{other.member}, "the member's compact revision is higher than the leader's"};
     if (other.compact_revision == compacted && other.hash != before.hash) {
       return {{other.member}, "the member's hash differs from the leader's at the same revision and compact revision"};
     }

@@ -1,4 +1,4 @@
-// core/etcd/maintenance/hash_comparison.h: what the leader concludes from the hashes of keys that members answer with (behaviour reference §8.3).
+// core/etcd/maintenance/hash_comparison.h: decides from the members' key hashes which members are corrupt (behaviour reference §8.3).
 #pragma once
 
 #include <cstddef>
@@ -12,30 +12,30 @@
 
 namespace etcd {
 
-// What another member said of a revision.
+// Another member's response to HashKV.
 struct PeerHash {
   base::MemberId member;
-  std::int64_t revision = 0;          // that its store has reached
-  std::int64_t compact_revision = 0;  // as answers say it
+  std::int64_t revision = 0;          // its current revision
+  std::int64_t compact_revision = 0;  // as in responses: -1 if never compacted
   std::uint32_t hash = 0;
 };
-// Of those who answered.
+// Parses the responses, and skips members that did not respond.
 std::vector<PeerHash> read_hashes(const std::vector<PeerResponse>& answers);
 
-// Whose keys are wrong, and why. An alarm goes to each of `members`; MemberId::none: nobody knows whose.
+// The members to raise an alarm for, and the reason. MemberId::none means that the faulty member is unknown.
 struct HashVerdict {
   std::vector<base::MemberId> members;
   std::string why;
 };
 
-// The periodic check. `before` is this member's hash, which the others were asked for as well, and `after` the one behind a read index, when the store
-// had reached `revision`. One member is named at most.
+// The periodic check. `before` is this member's hash at the revision that the others were asked for. `after` is its hash after a read
+// index, when its store was at `revision`. Names at most one member.
 HashVerdict judge_hashes(base::MemberId self, const mvcc::KvHash& before, const mvcc::KvHash& after, std::int64_t revision,
                          const std::vector<PeerHash>& others);
 
-// The check of compactions: `own` is remembered of one. Who has hashed it behind another compaction than this member cannot be compared.
+// The compaction check. `own` is the hash kept from a compaction. A member whose previous compaction differs cannot be compared.
 HashVerdict judge_compaction(base::MemberId self, const mvcc::KvHash& own, const std::vector<PeerHash>& others, std::size_t group_size);
-// So many of the others could be.
+// How many of the other members can be compared.
 std::size_t comparable_count(const mvcc::KvHash& own, const std::vector<PeerHash>& others);
 
 }  // namespace etcd

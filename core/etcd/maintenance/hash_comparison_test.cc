@@ -27,7 +27,7 @@ TEST_CASE("the periodic check names who cannot be right, and one at a time") {  
   const mvcc::KvHash before = own(7, 20, 5);
   const std::vector<Case> cases = {
       {"all agree", own(7, 20, 5), {{kSecond, 20, 5, 7}, {kThird, 20, 5, 7}}, ""},
-      {"nobody has answered", own(7, 20, 5), {}, ""},
+      {"no member has responded", own(7, 20, 5), {}, ""},
       {"keys were written meanwhile", own(8, 23, 5), {{kSecond, 22, 5, 7}}, ""},
       {"this member has two hashes", own(8, 20, 5), {{kSecond, 20, 5, 7}}, "1 "},
       {"another hash", own(7, 20, 5), {{kSecond, 20, 5, 7}, {kThird, 20, 5, 9}}, "3 "},
@@ -42,7 +42,7 @@ TEST_CASE("the periodic check names who cannot be right, and one at a time") {  
   }
 }
 
-TEST_CASE("the check of compactions names the minority, or nobody where there is no majority") {
+TEST_CASE("the compaction check names the minority, or no member if there is no majority") {
   struct Case {
     std::string_view name;
     std::vector<PeerHash> others;

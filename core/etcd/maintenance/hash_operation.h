@@ -1,7 +1,7 @@
-// core/etcd/maintenance/hash_operation.h: Maintenance/HashKV, and the same question of another member (behaviour reference §8.2).
-//   idle -> scanning (hash_run.h) -> idle: answered, or the client went away
+// core/etcd/maintenance/hash_operation.h: Maintenance/HashKV, from a client or from another member (behaviour reference §8.2).
+//   idle -> scanning (hash_run.h) -> idle: answered, or the client disconnected
 //
-// Local, and of the state as this member has applied it: only equal compacted and hashed revisions compare.
+// It hashes the local store without a read index. Two hashes are comparable only if their revisions and compact revisions are equal.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ class HashOperation final : private HashRunListener, private rpc::CallCancelled 
  private:
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
   void on_cancelled() override;
-  rpc::UnaryCall& finish();  // back to the pool; the call is the caller's
+  rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   ServiceContext& context_;
   Pool<HashOperation>& pool_;

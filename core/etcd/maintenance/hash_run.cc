@@ -36,7 +36,7 @@ void HashRun::run_slice() {
 }
 
 void HashRun::end(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
-  const tl::expected<mvcc::KvHash, ErrorId> kept = hash;  // it may stand in the scan
+  const tl::expected<mvcc::KvHash, ErrorId> kept = hash;  // a copy, because `hash` may point into the scan
   scan_.reset();
   if (kept) context_.world.observer.measures().add(io::Timed::hash_at_revision, context_.world.clock.moment() - began_at_);
   listener_.on_hash(kept);

@@ -1,8 +1,8 @@
-// core/etcd/maintenance/hash_run.h: the hash of this member's keys at a revision (HashKV), over as many turns as it takes.
+// core/etcd/maintenance/hash_run.h: computes the hash of this member's keys at a revision (HashKV), over several turns.
 //   idle -> scanning -> idle
 //
-// At the revision of one of the newest compactions it is the hash of then (behaviour reference §8.2). When another store is installed meanwhile it
-// ends as refused.
+// For the revision of a recent compaction it returns the hash kept from that compaction (behaviour reference §8.2). It fails if a snapshot
+// is installed meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@
 
 namespace etcd {
 
-// As answers say it: -1 in a store that was never compacted.
+// The compact revision as responses report it: -1 if the store was never compacted.
 inline std::int64_t compact_revision_of(const mvcc::KvHash& hash) { return hash.compacted ? to_signed(*hash.compacted) : -1; }
 
 class HashRunListener {
  public:
-  // On a turn of its own; may begin the next one.
+  // Called on a separate turn; may start the next run.
   virtual void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) = 0;
 
  protected:
@@ -35,7 +35,7 @@ class HashRun final : private Sliced {
 
   // `revision` is the client's number. Requires: idle.
   void start(std::int64_t revision);
-  void stop();  // nobody hears of it; no effect when idle
+  void stop();  // does not notify the listener; no effect when idle
 
  private:
   void run_slice() override;

@@ -20,7 +20,7 @@ void InitialCheck::start() {
 }
 
 void InitialCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
-  // Another store has taken the place of this one: then it is that one's turn.
+  // A snapshot has replaced the store, so hash the new one.
   if (!hash && hash.error() == kStoreReplaced) return run_.start(0);
   if (!hash) return;  // the member stops
   own_ = *hash;

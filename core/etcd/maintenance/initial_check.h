@@ -1,8 +1,9 @@
-// core/etcd/maintenance/initial_check.h: the gate InitialCorruptCheck: a member that starts again compares its keys with those of the others before it
-// serves clients (behaviour reference §8.3).
-//   own hash -> those of the others at the same revision -> over
+// core/etcd/maintenance/initial_check.h: the feature gate InitialCorruptCheck (behaviour reference §8.3).
 //
-// Only who has another hash at the same compacted revision differs. Who is silent, lags, or has compacted more says nothing.
+// A restarted member compares its key hash with those of the other members before it serves clients.
+//   own hash -> the other members' hashes at the same revision -> done
+//
+// Only a different hash at the same compact revision is a mismatch. Members that are silent, lag, or have compacted further are ignored.
 #pragma once
 
 #include <optional>
@@ -16,7 +17,7 @@ namespace etcd {
 
 class InitialCheckListener {
  public:
-  // On a turn of its own. An error: this member must not serve.
+  // Called on a separate turn. After an error this member must not serve clients.
   virtual void on_initially_checked(base::Status status) = 0;
 
  protected:
@@ -28,7 +29,7 @@ class InitialCheck final : private HashRunListener, private PeerRoundListener {
   InitialCheck(ServiceContext& context, InitialCheckListener& listener);
 
   void start();  // once
-  // The listener hears nothing. May be called from within a step of it.
+  // Does not notify the listener. May be called from within a step of the check.
   void stop() {
     run_.stop();
     round_.stop();

@@ -31,7 +31,7 @@ void LeaderCheck::stop() {
   pause();
 }
 
-// What is under way ends; while this member leads the next check comes in time.
+// Abandons the current check, and schedules the next one if this member is the leader.
 void LeaderCheck::pause() {
   context_.world.clock.disarm(*this);
   round_.stop();

@@ -1,5 +1,6 @@
-// core/etcd/maintenance/leader_check.h: what the leader asks all other members again and again, to find one that is not as it should be.
-//   idle (somebody else leads) -> waiting -> checking -> waiting …
+// core/etcd/maintenance/leader_check.h: base class for the periodic checks in which the leader polls all other members to find a corrupt
+// one.
+//   idle (not the leader) -> waiting -> checking -> waiting …
 #pragma once
 
 #include <vector>
@@ -23,16 +24,16 @@ class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io
   void stop() final;
 
  protected:
-  // `interval`: from the end of one check to the next; zero: there is none.
+  // `interval` is the time from the end of one check to the start of the next. Zero disables the check.
   LeaderCheck(ServiceContext& context, base::Duration interval);
 
-  // A check; over() ends it. Not called again before that.
+  // Starts a check, which ends by calling over(). Not called again before that.
   virtual void begin_check() = 0;
   virtual void on_answers(const std::vector<PeerResponse>& answers) = 0;  // to ask()
-  // This member leads no more, or the group is another one. Whatever is under way ends without a word. May come when nothing is.
+  // Leadership was lost or the membership changed: silently abandon the current check. May be called when none is running.
   virtual void break_off() = 0;
 
-  // All other members, each with the request timeout.
+  // Sends the request to all other members, each with the request timeout.
   void ask(std::string_view path, std::string_view request) { round_.ask(path, request, context_.config.request_timeout()); }
   void over();
   std::size_t group_size() const { return round_.others().size() + 1; }

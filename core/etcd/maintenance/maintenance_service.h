@@ -1,5 +1,6 @@
-// core/etcd/maintenance/maintenance_service.h: the service etcdserverpb.Maintenance (behaviour reference §8.2). Served yet: Alarm, Status,
-// Defragment, Hash, HashKV, Snapshot, MoveLeader, Downgrade.
+// core/etcd/maintenance/maintenance_service.h: the etcdserverpb.Maintenance service (behaviour reference §8.2).
+//
+// It serves Alarm, Status, Defragment, Hash, HashKV, Snapshot, MoveLeader and Downgrade.
 #pragma once
 
 #include "core/api/maintenance.pb.h"
@@ -17,7 +18,7 @@ namespace etcd {
 
 class MaintenanceService {
  public:
-  // `memory`: of the clients.
+  // `memory` tracks the memory held for clients.
   MaintenanceService(ServiceContext& context, io::MemoryLedger& memory)
       : slices_(context.loop),
         room_{memory},

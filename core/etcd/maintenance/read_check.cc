@@ -11,7 +11,7 @@ std::string words_of(ErrorId error) { return std::string(wire_error(error).text)
 std::string read_something(ServiceContext& context) {
   etcdserverpb::RangeRequest request;
   request.set_key(std::string(1, '\0'));
-  request.set_range_end(std::string(1, '\0'));  // and everything behind it
+  request.set_range_end(std::string(1, '\0'));  // all keys from there on
   request.set_limit(1);
   request.set_keys_only(true);
   RangeScan scan;

@@ -1,4 +1,4 @@
-// core/etcd/maintenance/read_check.h: whether this member can read its own store.
+// core/etcd/maintenance/read_check.h: checks that this member can read its own store.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace etcd {
 
-// Reads the first key that there is, without its value. Empty: that went well; else the text of the error.
+// Reads the first key, without its value. Returns the error's text, or an empty string on success.
 std::string read_something(ServiceContext& context);
 
 }  // namespace etcd

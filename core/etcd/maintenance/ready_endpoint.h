@@ -1,12 +1,12 @@
-// core/etcd/maintenance/ready_endpoint.h: /livez and /readyz on the client listener, as Kubernetes asks them (behaviour reference §10.2).
+// core/etcd/maintenance/ready_endpoint.h: the Kubernetes probes /livez and /readyz on the client listener (behaviour reference §10.2).
 //
-//   /livez   does this member read its own store? Otherwise a restart may help
-//   /readyz  can it serve: is no data corrupt, do reads work, also such that need a majority, and is it no learner?
+//   /livez   the member can read its own store. If it cannot, a restart may help
+//   /readyz  no CORRUPT alarm is active, serializable and linearizable reads work, and the member is not a learner
 //
-//   200 ok                          with ?verbose a line for each check before that
-//   503 [-]linearizable_read failed: …    and the other checks
+//   200 ok                                with ?verbose, preceded by one line per check
+//   503 [-]linearizable_read failed: …    and the results of the other checks
 //
-// ?exclude=NAME leaves a check out, and /readyz/NAME asks for it alone.
+// ?exclude=NAME skips a check, and /readyz/NAME runs only that check.
 #pragma once
 
 #include <cstdint>
@@ -24,11 +24,11 @@ class ReadyEndpoint final : public rpc::HttpHandler {
  public:
   enum class About : std::uint8_t { life, readiness };
   ReadyEndpoint(ServiceContext& context, About about) : context_(context), about_(about) {}
-  // Makes it answer at its path, and below it.
+  // Registers the endpoint at its path and the paths below it.
   void add_to(rpc::Server& server);
 
  private:
-  // Of one request. Only what needs a majority takes longer than a turn.
+  // Runs the checks of one request. Only the linearizable read takes more than one turn.
   class Run final : private ReadIndexWait, private rpc::CallCancelled {
    public:
     Run(ServiceContext& context, Pool<Run>& pool) : ReadIndexWait(context), pool_(pool) {}

@@ -1,4 +1,4 @@
-// /livez and /readyz, as Kubernetes would ask.
+// The Kubernetes probes /livez and /readyz.
 #include <doctest/doctest.h>
 
 #include <string>
@@ -14,7 +14,7 @@ using namespace etcd::testing;
 
 namespace {
 
-// Its status, and the body behind a blank.
+// Returns the HTTP status, a space, and the body.
 std::string probe(TestCluster& cluster, std::size_t member, std::string_view target) {
   io::sim::testing::TestPeer peer;
   const ServerConfig& config = cluster[member].config;
@@ -29,7 +29,7 @@ std::string probe(TestCluster& cluster, std::size_t member, std::string_view tar
 
 }  // namespace
 
-TEST_CASE("a member that serves lives and is ready") {
+TEST_CASE("a serving member is live and ready") {
   TestCluster cluster(1);
   cluster.start();
   CHECK_EQ(probe(cluster, 0, "/livez"), "200 ok\n");
@@ -43,7 +43,7 @@ TEST_CASE("a member that serves lives and is ready") {
   CHECK_EQ(probe(cluster, 0, "/livez/linearizable_read"), "404 404 page not found\n");
 }
 
-TEST_CASE("a member without a majority lives, and is not ready") {
+TEST_CASE("a member without a quorum is live, but not ready") {
   TestCluster cluster(3);
   cluster.start();
   REQUIRE(cluster.put(0, "k", "v").ok());
@@ -76,7 +76,7 @@ TEST_CASE("a member is not ready before it serves clients, although it could rea
   CHECK_EQ(probe(cluster, member, "/readyz"), "200 ok\n");
 }
 
-TEST_CASE("a founder that waits for the others lives, and is not ready") {
+TEST_CASE("a founder that waits for the others is live, but not ready") {
   TestCluster cluster(3);
   cluster[0].config.listen_metrics = {{"m1", 2381}};
   cluster[0].start();

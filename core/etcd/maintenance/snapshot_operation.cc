@@ -20,8 +20,8 @@ constexpr std::uint32_t kRemainingBytes = 2;
 constexpr std::uint32_t kBlob = 3;
 constexpr std::uint32_t kVersion = 4;
 
-constexpr std::size_t kBlobBytes = 32U << 10U;  // as etcd cuts
-constexpr std::size_t kSentAtOnce = 8;          // of them, in a turn
+constexpr std::size_t kBlobBytes = 32U << 10U;  // etcd's chunk size
+constexpr std::size_t kSentAtOnce = 8;          // chunks per turn
 constexpr base::Duration kLookInterval = std::chrono::seconds(1);
 
 io::LogField total_bytes(const BackupWriter& file) { return {"total-bytes", static_cast<std::int64_t>(file.size())}; }
@@ -29,7 +29,7 @@ io::LogField total_bytes(const BackupWriter& file) { return {"total-bytes", stat
 }  // namespace
 
 rpc::StreamReceiver* SnapshotHandler::open(rpc::StreamCall& call) {
-  if (const std::optional<ErrorId> refused = check_gates(context_, call)) {  // a learner is as good as any other
+  if (const std::optional<ErrorId> refused = check_gates(context_, call)) {  // learners serve backups too
     call.finish(to_status(*refused));
     return nullptr;
   }
@@ -45,9 +45,9 @@ void SnapshotOperation::start(rpc::StreamCall& call) {
 }
 
 void SnapshotOperation::on_message(std::string_view /*message*/) {
-  if (std::exchange(has_request_, true)) return;  // a request has nothing in it, and what else comes means nothing
+  if (std::exchange(has_request_, true)) return;  // the request is empty, and further messages are ignored
   if (!context_.callers.is_ahead(*call_)) return begin();
-  if (context_.is_stopped) return finish(to_status(ErrorId::stopped));  // since the gates
+  if (context_.is_stopped) return finish(to_status(ErrorId::stopped));  // it has stopped since check_gates()
   begin_waiting();
 }
 
@@ -108,7 +108,7 @@ void SnapshotOperation::run_slice() {
   finish({});
 }
 
-// True: there is no whole message left, and none at all of the last bytes.
+// Returns true if less than one full message is left, or nothing at all at the end of the file.
 bool SnapshotOperation::send_some() {
   std::string_view rest = bytes_;
   const std::size_t least = has_more_ ? kBlobBytes : 1;
@@ -141,7 +141,7 @@ void SnapshotOperation::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (context_.is_stopping) return on_unreadable(to_status(ErrorId::stopped));
   const std::size_t untaken = call_->queued_bytes();
-  if (untaken < untaken_ || untaken == 0) waits_since_ = now;  // none: the member has no memory for more at the moment
+  if (untaken < untaken_ || untaken == 0) waits_since_ = now;  // 0: the wait is for the member's memory, not for the client
   untaken_ = untaken;
   const std::chrono::seconds patience(context_.config.tuning.limits.backup_untaken_seconds);
   if (now - waits_since_ < patience) return context_.world.clock.arm(*this, now + kLookInterval);
@@ -162,7 +162,7 @@ void SnapshotOperation::finish(const rpc::Status& status) {
   leave();
 }
 
-// Users and leases may be many.
+// A backup may hold many users and leases, which take long to free.
 void SnapshotOperation::on_idle() {
   constexpr std::size_t kFewBytes = 256U << 10U;
   const bool is_large = file_ != nullptr && file_->bytes() > kFewBytes && !context_.is_stopping;

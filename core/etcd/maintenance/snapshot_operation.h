@@ -1,10 +1,11 @@
-// core/etcd/maintenance/snapshot_operation.h: Maintenance/Snapshot: what this member has, as a file for etcd's tools (backup reference §1).
+// core/etcd/maintenance/snapshot_operation.h: Maintenance/Snapshot, which streams this member's state as a backup file for etcd's tools
+// (backup reference §1).
 //
-//   idle -> waiting for the request -> (for a token of a later entry) -> measuring -> sending -> idle
+//   idle -> waiting for the request -> (read index, if the token is ahead) -> measuring -> sending -> idle
 //
-// The file is of one instant, with all that was applied when the request came. Its size is known before its first byte, so the store is read
-// twice. The client sets the pace: so much is made as he takes. One who takes nothing for long is left alone, since what he reads keeps the
-// store from getting rid of old data; however much he takes, the store ends it when that becomes too much (storage/sqlite/sources.h).
+// The file is a consistent view that includes everything applied before the request. Its size must be known before the first byte is sent,
+// so the store is read twice. The file is produced only as fast as the client reads it. An open read keeps the store from discarding old
+// data, so the backup is aborted if the client reads nothing for a minute, or if too much old data builds up (storage/sqlite/sources.h).
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
       : StoreReading(context, room), ReadIndexWait(context), slices_(slices), pool_(pool) {}
   ~SnapshotOperation() { context_.world.clock.disarm(*this); }
 
-  // Then the receiver of the call, until it ends.
+  // Receives the call's messages until the call ends.
   void start(rpc::StreamCall& call);
 
  private:
@@ -65,10 +66,10 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   std::unique_ptr<BackupWriter> file_;
   bool is_measured_ = false;
   bool has_more_ = false;      // to measure, or to write
-  std::string bytes_;          // of the file, not sent yet
-  std::uint64_t sent_ = 0;     // of its bytes
-  std::size_t untaken_ = 0;    // while there is no room, as of the last look;
-  base::Instant waits_since_;  // since then it has not become less
+  std::string bytes_;          // the bytes of the file that are not sent yet
+  std::uint64_t sent_ = 0;     // bytes sent so far
+  std::size_t untaken_ = 0;    // unread bytes at the last check, while the stream is full
+  base::Instant waits_since_;  // when that number last decreased
 };
 
 class SnapshotHandler final : public rpc::StreamHandler {

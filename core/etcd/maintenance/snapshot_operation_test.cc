@@ -66,7 +66,7 @@ std::uint32_t hash_of(TestServer& test) {
 
 }  // namespace
 
-TEST_CASE("a snapshot comes in messages as etcd sends them, with everything that was answered before") {
+TEST_CASE("a snapshot is chunked as in etcd, and contains every acknowledged write") {
   TestServer test;
   test.start();
   fill_keys(test, 30, 3'000);
@@ -114,7 +114,7 @@ TEST_CASE("writes go on while a snapshot is taken slowly, and are not in it") {
   test.stop();
 }
 
-TEST_CASE("a client that takes nothing is left alone after a minute") {
+TEST_CASE("a client that reads nothing is dropped after a minute") {
   TestServer test;
   test.start();
   fill_keys(test, 200, 20'000);
@@ -132,7 +132,7 @@ TEST_CASE("a client that takes nothing is left alone after a minute") {
   test.stop();
 }
 
-TEST_CASE("a member that stops ends a snapshot in words") {
+TEST_CASE("a member that stops ends a snapshot with an error") {
   TestServer test;
   test.start();
   fill_keys(test, 200, 20'000);
@@ -163,7 +163,7 @@ TEST_CASE("clients that go away at any moment leave nothing behind") {
   Saving saving;
   saving.begin(test);
   CHECK(saving.end(test).code == rpc::StatusCode::ok);
-  test.stop();  // which finds the memory that clients have had given back
+  test.stop();  // checks that all client memory was released
 }
 
 TEST_CASE("a member may crash while it sends a snapshot") {
@@ -178,7 +178,7 @@ TEST_CASE("a member may crash while it sends a snapshot") {
   }
 }
 
-TEST_CASE("so many snapshots at once, and the next one is told to come back") {
+TEST_CASE("the number of concurrent snapshots is limited, and a further client must retry") {
   TestServer test;
   test.start();
   fill_keys(test, 100, 20'000);
@@ -213,7 +213,7 @@ TEST_CASE("with authentication on a snapshot is for root alone") {  // behaviour
   auth.server.stop();
 }
 
-TEST_CASE("the hash of all that is there changes with it, and with nothing else") {
+TEST_CASE("Hash changes when the stored data changes, and only then") {
   TestServer test;
   test.start();
   fill_keys(test, 30, 1'000);

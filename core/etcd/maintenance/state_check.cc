@@ -13,7 +13,7 @@ namespace etcd {
 
 namespace {
 
-// Members that lag get on, and those that are silent may answer the next time.
+// Retry a few times, because lagging members may catch up and silent ones may respond.
 constexpr int kUndecidedMax = 3;
 
 }  // namespace
@@ -49,7 +49,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   for (const PeerResponse& one : answers) {
     lockstep::records::StateMarks message;
     if (!one.answer || !parse(message, *one.answer)) continue;
-    // Somebody else may listen there by now.
+    // A different member may be listening at that address by now.
     if (message.cluster_id() != context_.replica.identity().cluster.value() || message.member_id() != one.member.value()) continue;
     for (const lockstep::records::StateMark& mark : message.marks()) {
       states[one.member][base::LogIndex(mark.index())] = {mark.high(), mark.low()};

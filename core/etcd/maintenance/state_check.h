@@ -1,10 +1,10 @@
-// core/etcd/maintenance/state_check.h: the leader compares the hash of the state that every member keeps anyway, every few seconds.
+// core/etcd/maintenance/state_check.h: every few seconds the leader compares the state hash that each member maintains.
 //
-// It costs no look at the store: members remember what the hash was at some log indices, and the log makes it the same everywhere. At the
-// first difference the alarm CORRUPT is raised, for the member whose state most of the group does not have, or for id 0 where nobody can
-// tell. Nothing is repaired by itself.
+// The check does not read the store: members remember their hash at some log indices, and it must be equal on all of them. At the first
+// difference the leader raises the CORRUPT alarm for the member that differs from the majority, or for ID 0 if there is no majority.
+// Nothing is repaired automatically.
 //
-// No answer is no difference: members of earlier versions do not know the question, others are down. Who has an alarm already is left out.
+// A missing response is not a difference, because the member may be down or run an earlier version. Members with an alarm are skipped.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@
 
 namespace etcd {
 
-// Its own marks, sealed by whoever sends them.
+// Serializes this member's recent state hashes. The caller seals the message.
 std::string state_marks_message(const StateMachine& machine);
 
 class StateCheck final : public LeaderCheck {
@@ -26,7 +26,7 @@ class StateCheck final : public LeaderCheck {
   void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override { undecided_count_ = 0; }
 
-  int undecided_count_ = 0;  // checks in a row that saw a difference, and not who is wrong
+  int undecided_count_ = 0;  // consecutive checks that found a difference but no majority
 };
 
 }  // namespace etcd

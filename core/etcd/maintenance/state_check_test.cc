@@ -33,7 +33,7 @@ void disarm(TestCluster& cluster, std::size_t at, std::uint64_t member) {
   REQUIRE(cluster.call<etcdserverpb::AlarmResponse>(at, "/etcdserverpb.Maintenance/Alarm", request).ok());
 }
 
-// Its store does not have the last put when the process dies, and then says that it has.
+// Crashes the victim before its store has the last put, then makes the store claim to have applied it.
 void pass_over_a_put(TestCluster& cluster, std::size_t victim) {
   const std::size_t other = victim == 0 ? 1 : 0;
   REQUIRE(cluster.put(other, "before", "x").ok());
@@ -47,7 +47,7 @@ void pass_over_a_put(TestCluster& cluster, std::size_t victim) {
   REQUIRE(cluster.sim.run_until([&] { return cluster[victim].ready; }, 30s));
 }
 
-TEST_CASE("a follower whose state is another one is named in an alarm, and nothing is written any more until somebody has seen to it") {
+TEST_CASE("a follower with a different state gets an alarm, and writes are rejected until an operator repairs it") {
   TestCluster cluster(3);
   cluster.start();
   const std::size_t victim = (cluster.leader() + 1) % 3;
@@ -62,14 +62,14 @@ TEST_CASE("a follower whose state is another one is named in an alarm, and nothi
   CHECK_EQ(cluster.get(other, "passed over"), "x");
   cluster.sim.run_for(30s);
   CHECK_EQ(alarms_of(cluster, other), std::to_string(id) + " CORRUPT");
-  // Who disarms it without a new store for that member hears of it again.
+  // The alarm returns if it is disarmed without replacing that member's store.
   disarm(cluster, other, id);
   CHECK_EQ(alarms_of(cluster, other), "");
   cluster.sim.run_for(20s);
   CHECK_EQ(alarms_of(cluster, other), std::to_string(id) + " CORRUPT");
 }
 
-TEST_CASE("a leader whose state is another one raises the alarm for itself, and of two members nobody can tell") {
+TEST_CASE("a leader with a different state raises the alarm for itself, and with two members the faulty one is unknown") {
   for (const std::size_t size : {2U, 3U}) {
     CAPTURE(size);
     TestCluster cluster(size);
@@ -91,7 +91,7 @@ TEST_CASE("no alarm over restarts, members that come, snapshots, and members of 
   Changing cluster(3);
   cluster[2].config.understood_level = Level::users;
   for (std::size_t member = 0; member < 3; ++member) {
-    cluster[member].config.tuning.kept_entries_max = 50;  // whoever was away needs a snapshot
+    cluster[member].config.tuning.kept_entries_max = 50;  // a member that was down needs a snapshot
     cluster[member].config.tuning.catch_up_entries = 10;
     cluster[member].config.tuning.truncate_step_entries = 1;
   }

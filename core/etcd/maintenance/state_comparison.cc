@@ -41,7 +41,7 @@ StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::si
 
 }  // namespace
 
-// A difference stays, so of the indices where there is one that counts of which most members remember something, and of those the newest.
+// A difference persists, so any index that shows it will do. Prefer the one that most members remember, and then the newest.
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known) {
   const std::map<base::LogIndex, StatesAtIndex> all = by_index(states, known);
   const std::pair<const base::LogIndex, StatesAtIndex>* best = nullptr;

@@ -1,4 +1,5 @@
-// core/etcd/maintenance/state_comparison.h: whose state is not what the log makes, by what members remember of theirs (state/state_marks.h).
+// core/etcd/maintenance/state_comparison.h: finds the member whose state has diverged, from the hashes that members remember
+// (state/state_hashes.h).
 #pragma once
 
 #include <cstddef>
@@ -17,16 +18,16 @@ using MemberStates = std::map<base::MemberId, std::map<base::LogIndex, base::Has
 
 struct StateDifference {
   base::LogIndex index;    // where it was seen
-  base::MemberId member;   // whose state it is that most of the group does not have; none: no state there has a majority
-  bool is_certain = true;  // false: `member` is none, and might be known if others had said what they had at that index
+  base::MemberId member;   // the member that differs from the majority; none if no state has a majority
+  bool is_certain = true;  // false: `member` is none, but more responses might identify it
   std::string states;      // `8e9e05c52164694d: 2cf2…, 91bc3c398fb3c146: 2cf2…, …`
 };
 
-// Of `states`, two members at least have to remember the same index. A majority is one of the whole group, whoever has answered. Those of
-// `known` are left out: it is known that they are wrong.
+// Compares the indices that at least two members remember. A majority is counted over the whole cluster, not over the members that
+// responded. Members in `known` are already known to be corrupt, and are skipped.
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known);
 
-// A replay with fillers has another state than the members that it hears of, so it goes by what the recorded member found.
+// A replay of a redacted recording has a different state than its peers, so it uses the result that the recorded member found.
 std::optional<StateDifference> recorded_refusal(io::ReplayHook& replay_hook, std::optional<StateDifference> found);
 
 }  // namespace etcd

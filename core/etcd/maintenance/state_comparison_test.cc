@@ -29,7 +29,7 @@ std::map<base::LogIndex, base::Hash128> marks(std::string_view text) {
   return all;
 }
 
-TEST_CASE("who differs from most of the group is found, and nobody else") {
+TEST_CASE("only the member that differs from the majority is named") {
   struct Case {
     std::string_view name;
     std::vector<std::pair<base::MemberId, std::string_view>> said;
@@ -39,10 +39,10 @@ TEST_CASE("who differs from most of the group is found, and nobody else") {
   };
   const std::vector<Case> cases = {
       {"all are equal", {{kA, "10=x 11=y"}, {kB, "10=x 11=y"}, {kC, "10=x"}}, 3, {}, ""},
-      {"nobody has an index in common with another", {{kA, "10=x"}, {kB, "11=y"}, {kC, "12=z"}}, 3, {}, ""},
+      {"no two members have an index in common", {{kA, "10=x"}, {kB, "11=y"}, {kC, "12=z"}}, 3, {}, ""},
       {"one of three", {{kA, "10=x"}, {kB, "10=x"}, {kC, "10=z"}}, 3, {}, "10 3"},
       {"the leader itself", {{kA, "10=z"}, {kB, "10=x"}, {kC, "10=x"}}, 3, {}, "10 1"},
-      {"one lags: where all are it is still equal, and where two are nobody can tell",
+      {"one lags: all agree at the index of all three, and the index of two has no majority",
        {{kA, "9=w 10=x"}, {kB, "9=w 10=z"}, {kC, "9=w"}},
        3,
        {},

@@ -1,8 +1,8 @@
-// core/etcd/maintenance/store_hash_operation.h: Maintenance/Hash: one number for all that this member has (backup reference §5).
+// core/etcd/maintenance/store_hash_operation.h: Maintenance/Hash, one checksum over this member's whole store (backup reference §5).
 //
-//   idle -> reading -> idle: answered, or the client went away
+//   idle -> reading -> idle: answered, or the client disconnected
 //
-// Local, like HashKV. It counts what compaction has made superfluous and nobody has removed yet, as etcd's does: HashKV compares members.
+// It reads the local store. As in etcd, it includes compacted rows that are not yet deleted, so use HashKV to compare members.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,7 @@
 namespace etcd {
 
 namespace {
-constexpr std::size_t kReaderBytes = 3U << 20U;  // of a connection to the store, its pages, and what a job makes of them
+constexpr std::size_t kReaderBytes = 3U << 20U;  // a SQLite connection, its page cache, and one job's output
 }  // namespace
 
 StoreReading::~StoreReading() { room_.memory.change(io::MemoryUse::building, counted_bytes_, 0); }
@@ -52,7 +52,7 @@ void StoreReading::finished(const base::Status& done) {
 void StoreReading::refuse(const base::Error& error) {
   const auto text = [&](std::string_view what) { return "etcdserver: " + std::string(what) + ": " + error.detail; };
   switch (error.code) {
-    case base::Code::unavailable:  // the store closes, or another one is about to take its place
+    case base::Code::unavailable:  // the store is closing, or a snapshot is about to replace it
       if (context_.is_stopped) return on_unreadable(to_status(ErrorId::stopped));
       return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member is installing a snapshot from the leader; try again"});
     case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("cannot continue reading the store")});

@@ -1,8 +1,9 @@
-// core/etcd/maintenance/store_reading.h: all rows of the store, as they stood when a client asked, read off the loop on his behalf.
+// core/etcd/maintenance/store_reading.h: base class that reads all rows of the store off the event loop, as of the time of a client's
+// request.
 //
-//   idle -> waiting (what is applied reaches the store's files) -> resting <-> working (a job reads) -> idle
+//   idle -> waiting (for applied changes to reach the store's files) -> resting <-> working (a job reads) -> idle
 //
-// Once the client has gone, a job that is under way still ends. Until then this is not idle.
+// If the client disconnects while a job runs, the reader becomes idle only when that job has finished.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +16,7 @@
 
 namespace etcd {
 
-// What all readings of a member share.
+// Shared by all store readers of a member.
 struct StoreReaderPool {
   static constexpr unsigned kReadersMax = 4;  // each holds back old data in the store, and some memory
   io::MemoryLedger& memory;
@@ -27,24 +28,24 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
   StoreReading(ServiceContext& context, StoreReaderPool& room) : context_(context), room_(room) {}
   ~StoreReading();
 
-  // All rows will be read `times`. on_moment() or on_unreadable() follows, now or later. Requires: it is idle.
+  // Prepares to read all rows `times` times. on_moment() or on_unreadable() follows, now or later. Requires: idle.
   void begin_reading(unsigned times);
   // Reads some more, in a job. on_worked() or on_unreadable() follows. Requires: it is resting.
   void work_on();
-  // Nobody wants it any more; on_idle() follows, now or later. Nothing else does. No effect when that was said before.
+  // Ends the read. on_idle() follows, now or later, and no other callback does. A second call has no effect.
   void end_reading();
 
-  // What the rows are.
+  // Describes the point in time that the rows belong to.
   virtual void on_moment(const BackupMoment& moment) = 0;
-  virtual base::Status work(sqlite::Rows& rows) = 0;  // off the loop, where nothing else may be touched but what only it uses
+  virtual base::Status work(sqlite::Rows& rows) = 0;  // runs off the event loop; must not touch shared state
   virtual void on_worked() = 0;
-  // The client is to be told, and end_reading() is due.
+  // The subclass must send the error to the client and call end_reading().
   virtual void on_unreadable(const rpc::Status& why) = 0;
   virtual void on_idle() = 0;
-  // In memory, besides what every reading needs.
+  // Memory that the subclass holds, in addition to the fixed cost of a reader.
   virtual std::size_t held_bytes() const = 0;
 
-  // In a job: some hundredths of a second. A turn of the loop does much less.
+  // Records per job, which takes some tens of milliseconds. A turn of the event loop does much less.
   std::uint64_t records_at_once() const { return 200 * context_.config.tuning.range_slice_rows; }
 
   ServiceContext& context_;
@@ -63,7 +64,7 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
   Stage stage_ = Stage::idle;
   unsigned times_ = 1;
   std::unique_ptr<sqlite::RowSnapshot> rows_;
-  std::size_t counted_bytes_ = 0;  // by the ledger
+  std::size_t counted_bytes_ = 0;  // as reported to the memory tracker
 };
 
 }  // namespace etcd
