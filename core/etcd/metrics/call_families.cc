@@ -24,7 +24,7 @@ std::string code_name(rpc::StatusCode code) {
   return code == rpc::StatusCode::cancelled ? "Canceled" : name;
 }
 
-// Of `/etcdserverpb.KV/Range`. Nothing: of a service that is not etcd's but for the one of gRPC itself.
+// The grpc_type label of a method such as `/etcdserverpb.KV/Range`. nullopt for services other than etcd's and gRPC's own.
 std::optional<std::string_view> type_of(std::string_view service, std::string_view method) {
   if (service == "grpc.health.v1.Health") return method == "Watch" ? "server_stream" : "unary";
   const std::string name = std::string(service) + "." + std::string(method);
@@ -34,7 +34,7 @@ std::optional<std::string_view> type_of(std::string_view service, std::string_vi
   return known->server_streaming() ? "server_stream" : "unary";
 }
 
-// Etcd adds these two later than the others, so they have no zeros.
+// etcd registers these two services late, so their counters do not start at zero but appear on first use.
 bool is_counted_from_first(std::string_view service) { return !service.starts_with("v3lockpb.") && !service.starts_with("v3electionpb."); }
 
 }  // namespace
@@ -53,9 +53,11 @@ void add_call_families(MetricsText& text, const ServiceContext& context, const r
     text.counter("grpc_server_started_total", "RPCs started on the server.", counts.started, labels);
     // Like etcd, count the end of a client's stream as a received message, and the error of a unary call as a sent one.
     const std::uint64_t ended = std::accumulate(counts.handled.begin(), counts.handled.end(), std::uint64_t{0});
-    text.counter("grpc_server_msg_received_total", "gRPC messages received from clients.", counts.received + (type == "bidi_stream" ? ended : 0), labels);
+    text.counter("grpc_server_msg_received_total", "gRPC messages received from clients.",
+                 counts.received + (type == "bidi_stream" ? ended : 0), labels);
     text.counter("grpc_server_msg_sent_total", "gRPC messages sent to clients.", type == "unary" ? ended : counts.sent, labels);
-    if (context.config.times_calls) text.times("grpc_server_handling_seconds", "Latency of RPCs handled by the server.", counts.times, labels);
+    if (context.config.times_calls)
+      text.times("grpc_server_handling_seconds", "Latency of RPCs handled by the server.", counts.times, labels);
     labels.insert(labels.begin(), {"grpc_code", ""});
     for (std::size_t code = 0; code < counts.handled.size(); ++code) {
       if (counts.handled[code] == 0) continue;

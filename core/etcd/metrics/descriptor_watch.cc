@@ -1,4 +1,4 @@
-// Looks after the descriptors of the process, and says when they run short. A member without free ones takes no connection any more.
+// Warns when the process runs short of file descriptors, because a member without free descriptors cannot accept connections.
 #include <algorithm>
 #include <chrono>
 #include <memory>
@@ -15,7 +15,7 @@ namespace etcd {
 namespace {
 
 constexpr base::Duration kDescriptorLookInterval = std::chrono::minutes(1);
-constexpr base::Duration kDescriptorWarningInterval = std::chrono::minutes(10);  // as etcd says it, for as long as it is so
+constexpr base::Duration kDescriptorWarningInterval = std::chrono::minutes(10);  // as in etcd, while the shortage lasts
 
 class DescriptorWatch final : public BackgroundTask, private ProcessSampleListener, private io::Timer {
  public:
@@ -52,8 +52,8 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
   }
 
   ServiceContext& context_;
-  ProcessSample* look_ = nullptr;         // under way
-  std::optional<base::Instant> told_at_;  // since it was otherwise
+  ProcessSample* look_ = nullptr;         // the sample in progress
+  std::optional<base::Instant> told_at_;  // the last warning during this shortage
 };
 
 }  // namespace

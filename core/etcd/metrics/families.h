@@ -1,7 +1,7 @@
-// core/etcd/metrics/families.h: what stands on the page of metrics, by subject (behaviour reference §12).
+// core/etcd/metrics/families.h: the metric families of /metrics, grouped by subject (behaviour reference §12).
 //
-// Names, types, labels and bounds are etcd's, so that its dashboards and alerts work. A family without labels is there from the start, one with
-// labels from its first value on. docs/reference/compatibility.md lists what has no counterpart here, and what is ours alone.
+// Names, types, labels and histogram buckets are etcd's, so that its dashboards and alerts work. A family without labels is present from
+// the start, and one with labels from its first sample. docs/reference/compatibility.md lists the missing and the additional metrics.
 #pragma once
 
 #include "core/etcd/metrics/metrics_text.h"
@@ -17,11 +17,11 @@ void add_watch_families(MetricsText& text, const ServiceContext& context);      
 void add_peer_families(MetricsText& text, const ServiceContext& context);                             // etcd_network_, of the other members
 void add_call_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server);  // grpc_server_, and bytes of clients
 void add_process_families(MetricsText& text, const ProcessStats& process);                            // process_, os_, and the disk
-void add_absent_families(MetricsText& text, const ServiceContext& context);                           // of what a member of ours has not
-void add_own_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server);   // lockstep_
+void add_absent_families(MetricsText& text, const ServiceContext& context);  // placeholders for parts that lockstepd lacks
+void add_own_families(MetricsText& text, const ServiceContext& context, const rpc::Server& server);  // lockstep_
 
 // All of these.
 MetricsText all_families(const ServiceContext& context, const rpc::Server& server,
-                         const ProcessStats* process);  // null: nobody has looked
+                         const ProcessStats* process);  // null: omit the process metrics
 
 }  // namespace etcd

@@ -13,7 +13,7 @@ namespace etcd {
 
 namespace {
 
-// As etcd names the messages of its log; those that only ours has are named likewise.
+// etcd's names for its log commands. Commands that only Lockstep has are named in the same style.
 std::string_view name_of_command(std::uint8_t kind) {
   switch (static_cast<CommandKind>(kind)) {
     case CommandKind::put: return "Put";
@@ -91,12 +91,11 @@ void add_consensus(MetricsText& text, const ServiceContext& context) {
 void add_requests(MetricsText& text, const ServiceContext& context) {
   const io::Measures& measures = context.world.observer.measures();
   for (const auto& [kind, times] : measures.of(io::TimedByKind::request)) {
-    text.times("etcd_server_request_duration_seconds", "Latency of client requests, by request type.", times,
-               std::chrono::seconds(1), {{"success", word_of(kind.second)}, {"type", std::string(name_of_request(kind.first))}});
+    text.times("etcd_server_request_duration_seconds", "Latency of client requests, by request type.", times, std::chrono::seconds(1),
+               {{"success", word_of(kind.second)}, {"type", std::string(name_of_request(kind.first))}});
   }
   for (const auto& [kind, times] : measures.of(io::TimedByKind::apply)) {
-    text.times("etcd_server_apply_duration_seconds", "Time to apply a Raft log entry, by operation.", times,
-               std::chrono::seconds(1),
+    text.times("etcd_server_apply_duration_seconds", "Time to apply a Raft log entry, by operation.", times, std::chrono::seconds(1),
                {{"op", std::string(name_of_command(kind.first))}, {"success", word_of(kind.second)}, {"version", "v3"}});
   }
   for (const bool is_good : {false, true}) {
@@ -116,9 +115,11 @@ void add_requests(MetricsText& text, const ServiceContext& context) {
 void add_health(MetricsText& text, const io::Measures& measures) {
   text.counter("etcd_server_health_success", "Requests to /health that reported this member healthy.",
                measures.of(io::Count::healthy_answers));
-  text.counter("etcd_server_health_failures", "Requests to /health that reported this member unhealthy.", measures.of(io::Count::unhealthy_answers));
+  text.counter("etcd_server_health_failures", "Requests to /health that reported this member unhealthy.",
+               measures.of(io::Count::unhealthy_answers));
   for (const auto& [words, is_good] : measures.of(io::Tallied::health).counts()) {
-    text.gauge("etcd_server_healthcheck", "Last result of each /livez and /readyz check: 1 for success, 0 for failure.", is_good, {{"name", words[1]}, {"type", words[0]}});
+    text.gauge("etcd_server_healthcheck", "Last result of each /livez and /readyz check: 1 for success, 0 for failure.", is_good,
+               {{"name", words[1]}, {"type", words[0]}});
   }
   for (const auto& [words, count] : measures.of(io::Tallied::health_checks).counts()) {
     text.counter("etcd_server_healthchecks_total", "Checks run for /livez and /readyz, by result.", count,
@@ -132,8 +133,10 @@ void add_member_families(MetricsText& text, const ServiceContext& context) {
   add_consensus(text, context);
   add_requests(text, context);
   add_health(text, context.world.observer.measures());
-  text.gauge("etcd_server_id", "This member's ID, in the server_id label.", 1, {{"server_id", base::to_text(context.replica.identity().member)}});
-  text.gauge("etcd_server_version", "The etcd version that this member reports to clients, in the server_version label.", 1, {{"server_version", std::string(kEtcdVersion)}});
+  text.gauge("etcd_server_id", "This member's ID, in the server_id label.", 1,
+             {{"server_id", base::to_text(context.replica.identity().member)}});
+  text.gauge("etcd_server_version", "The etcd version that this member reports to clients, in the server_version label.", 1,
+             {{"server_version", std::string(kEtcdVersion)}});
   if (const std::optional<Version> cluster = parse_version(context.machine.members().cluster_version())) {
     const std::string version = std::to_string(cluster->major) + "." + std::to_string(cluster->minor);
     text.gauge("etcd_cluster_version", "The cluster version, in the cluster_version label.", 1, {{"cluster_version", version}});

@@ -53,7 +53,7 @@ void MetricsEndpoint::on_sampled(const ProcessStats& figures) {
 }
 
 void MetricsEndpoint::make(const ProcessStats* figures) {
-  if (asking_.is_empty()) return;  // nobody wants it any more
+  if (asking_.is_empty()) return;  // all requests were cancelled
   answering_.take_all(asking_);
   MetricsText text = all_families(context_, server_, figures);
   text.counter("promhttp_metric_handler_requests_total", "Scrapes of /metrics that were served.", answered_, {{"code", "200"}});

@@ -1,8 +1,8 @@
-// core/etcd/metrics/metrics_endpoint.h: /metrics, for Prometheus (behaviour reference §12); families.h has what stands there.
+// core/etcd/metrics/metrics_endpoint.h: the Prometheus endpoint /metrics (behaviour reference §12). families.h lists its contents.
 //
-//   asked -> a look at the process, off the loop -> the page, for all who have asked by then
+//   request -> sample the process, off the event loop -> render once for all waiting requests
 //
-// All who wait get the same page, over as many turns as that takes. Who asks meanwhile gets the next one.
+// Sending the responses may take several turns. A request that arrives meanwhile waits for the next rendering.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace etcd {
 
 class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleListener, private io::EndOfTurn {
  public:
-  // `server` is the one on which clients call; it outlives this but for its last moments.
+  // `server` is the client-facing server. It must stay alive while this endpoint serves requests.
   MetricsEndpoint(ServiceContext& context, const rpc::Server& server);
   ~MetricsEndpoint();
   void handle(rpc::HttpCall& call) override;
@@ -49,10 +49,10 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
   ServiceContext& context_;
   const rpc::Server& server_;
   Pool<Reader> readers_;
-  base::IntrusiveList<Reader> asking_;     // for the next page
-  base::IntrusiveList<Reader> answering_;  // with this one:
+  base::IntrusiveList<Reader> asking_;     // wait for the next rendering
+  base::IntrusiveList<Reader> answering_;  // are being sent the current one
   std::string page_;
-  ProcessSample* look_ = nullptr;  // under way
+  ProcessSample* look_ = nullptr;  // the sample in progress
   std::uint64_t answered_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// The page of metrics, as Prometheus reads it.
+// The output of /metrics.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -70,7 +70,7 @@ TEST_CASE("families come by name, each with its help once, and histograms add up
 
 namespace {
 
-// What the server answers to a request for this page.
+// The server's response to a request for this path.
 std::string page_at(TestServer& server, std::string_view path) {
   io::sim::testing::TestPeer peer;
   peer.stream = server.client.world().network.connect(server.config.listen_client[0], peer);
@@ -79,7 +79,7 @@ std::string page_at(TestServer& server, std::string_view path) {
   return peer.received;
 }
 
-// With this beginning there is a sample.
+// Whether a sample starts with this text.
 bool has_sample(const std::string& page, std::string_view sample) { return page.find("\n" + std::string(sample)) != std::string::npos; }
 
 class FewDescriptors final : public ProcessMonitor {
@@ -103,7 +103,7 @@ class FewDescriptors final : public ProcessMonitor {
 
 }  // namespace
 
-TEST_CASE("the page tells what clients and the log have done") {
+TEST_CASE("the metrics count client requests and log entries") {
   TestServer server;
   server.start();
   REQUIRE(server.put("a", "1").ok());
@@ -226,14 +226,14 @@ TEST_CASE("the end of a client's stream counts as a received message") {
                    "grpc_type=\"bidi_stream\"} 2\n"));
 }
 
-TEST_CASE("refused entries and slow ones are told apart from others") {
+TEST_CASE("refused entries and slow ones are counted separately") {
   TestServer server;
   server.config.times_calls = true;
-  server.config.warning_apply_duration = base::Duration(-1);  // whatever is done is slow
+  server.config.warning_apply_duration = base::Duration(-1);  // everything counts as slow
   server.start();
   etcdserverpb::PutRequest request;
   request.set_key("a");
-  request.set_lease(5);  // that nobody has granted
+  request.set_lease(5);  // was never granted
   CHECK_FALSE(server.call<etcdserverpb::PutResponse>("/etcdserverpb.KV/Put", request).ok());
   const std::string page = page_at(server, "/metrics");
   CHECK(has_sample(page, "etcd_server_apply_duration_seconds_count{op=\"Put\",success=\"false\",version=\"v3\"} 1\n"));
@@ -243,7 +243,7 @@ TEST_CASE("refused entries and slow ones are told apart from others") {
       has_sample(page, "grpc_server_handling_seconds_count{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n"));
 }
 
-TEST_CASE("the process is looked at off the loop, for all who ask at that time") {
+TEST_CASE("the process is sampled off the loop, once for all waiting requests") {
   TestServer server;
   const auto watch = std::make_shared<FewDescriptors>(server.member);
   server.config.process = watch;
@@ -265,7 +265,7 @@ TEST_CASE("the process is looked at off the loop, for all who ask at that time")
   CHECK_LE(watch->looks, before + 10);
 }
 
-TEST_CASE("an operator hears when descriptors run short") {
+TEST_CASE("a warning is logged when descriptors run short") {
   TestServer server;
   const auto watch = std::make_shared<FewDescriptors>(server.member);
   server.config.process = watch;

@@ -30,7 +30,7 @@ std::string_view kind_name(MetricsText::Kind kind) {
 
 }  // namespace
 
-// The fewest digits that mean this number, with an exponent below 0.0001 and from a million on.
+// The shortest text that parses back to the same number, with an exponent below 0.0001 and from a million on.
 std::string MetricsText::number(double value) {
   std::array<char, 64> text{};
   const auto write = [&](std::chars_format format) {

@@ -1,6 +1,6 @@
-// core/etcd/metrics/metrics_text.h: figures in the text format of Prometheus, version 0.0.4.
+// core/etcd/metrics/metrics_text.h: writes metrics in the Prometheus text format, version 0.0.4.
 //
-// Numbers are written as Go writes them, so that a sample can be looked for as text: `etcd_mvcc_put_total 2`.
+// Numbers are formatted as in Go, so that scripts can match a sample as text: `etcd_mvcc_put_total 2`.
 #pragma once
 
 #include <concepts>
@@ -19,13 +19,13 @@
 
 namespace etcd {
 
-using MetricLabels = std::vector<std::pair<std::string_view, std::string>>;  // by name
+using MetricLabels = std::vector<std::pair<std::string_view, std::string>>;  // sorted by name
 
 class MetricsText {
  public:
   enum class Kind : std::uint8_t { counter, gauge, histogram, summary };
 
-  // A family appears once, whatever comes to it; its samples in the order in which they come.
+  // Adds a sample. A family's header is written once, and its samples keep the order in which they were added.
   void add(Kind kind, std::string_view name, std::string_view help, double value, const MetricLabels& labels = {});
   template <std::integral T>
   void counter(std::string_view name, std::string_view help, T value, const MetricLabels& labels = {}) {
@@ -40,11 +40,11 @@ class MetricsText {
              const MetricLabels& labels = {});
   void times(std::string_view name, std::string_view help, const rpc::CallTimes& times, const MetricLabels& labels);
 
-  // Of a family of that kind, behind its quantiles.
+  // Appends the sum and count of a summary, after its quantiles.
   void end_summary(std::string_view name, double sum, std::uint64_t count);
 
   std::size_t sample_count() const { return sample_count_; }
-  // By name.
+  // Returns the text, with families sorted by name.
   std::string take() const;
 
   // 2, 0.001, 2.147483648e+09
@@ -53,7 +53,7 @@ class MetricsText {
  private:
   std::string& family(Kind kind, std::string_view name, std::string_view help);
   void append(std::string& text, std::string_view name, std::string_view suffix, const MetricLabels& labels, double value);
-  // One bound less than numbers between them.
+  // `between` has the count of each bucket, and one more element than `bounds`.
   void buckets(std::string& text, std::string_view name, const MetricLabels& labels, std::span<const double> bounds,
                std::span<const std::uint64_t> between, double sum);
 

@@ -1,4 +1,4 @@
-// What etcd has no word for.
+// Metrics that etcd does not have.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -19,10 +19,10 @@ void add_own_families(MetricsText& text, const ServiceContext& context, const rp
              std::max(replica.last, replica.durable).since(replica.durable));
   text.gauge("lockstep_store_unwritten_bytes", "Bytes of applied changes that are not yet written to the store.",
              context.machine.backend().unmaterialised_bytes());
-  text.gauge("lockstep_store_cleared_revision",
-             "Compactions up to this revision have been removed from the store's files. 0 if unknown.",
+  text.gauge("lockstep_store_cleared_revision", "Compactions up to this revision have been removed from the store's files. 0 if unknown.",
              mvcc::to_signed(context.machine.cleared().value_or(mvcc::Revision())));
-  text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.", static_cast<std::uint64_t>(context.machine.members().level()));
+  text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.",
+             static_cast<std::uint64_t>(context.machine.members().level()));
   text.gauge("lockstep_client_connections", "Open client connections.", server.connection_count());
   const io::MemoryLedger& memory = server.memory();
   const io::MemoryLedger& http_memory = server.http_memory();
@@ -31,9 +31,9 @@ void add_own_families(MetricsText& text, const ServiceContext& context, const rp
     text.gauge("lockstep_client_memory_bytes", "Memory that this member holds for clients, by purpose.",
                memory.held(purpose) + http_memory.held(purpose), {{"purpose", std::string(io::to_text(purpose))}});
   }
-  // Without --memory-limit there is no bound.
+  // Without --memory-limit this metric is omitted.
   if (context.config.memory_limit_bytes > 0) {
-    // The bound for gRPC is the whole, less what HTTP holds.
+    // The gRPC limit is the total limit minus what HTTP holds.
     text.gauge("lockstep_client_memory_max_bytes", "Limit on the memory held for clients. Above it, requests have to wait.",
                memory.bound() + std::min(http_memory.held(), http_memory.bound()));
   }

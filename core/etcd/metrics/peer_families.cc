@@ -9,7 +9,8 @@ namespace {
 void add_snapshots_sent(MetricsText& text, const io::Transfers& snapshots, const MetricLabels& to) {
   if (snapshots.complete_count() > 0) {
     text.counter("etcd_network_snapshot_send_success", "Snapshots sent successfully to a peer.", snapshots.complete_count(), to);
-    text.times("etcd_network_snapshot_send_total_duration_seconds", "Time to send a snapshot to a peer.", snapshots.took(), std::chrono::seconds(1), to);
+    text.times("etcd_network_snapshot_send_total_duration_seconds", "Time to send a snapshot to a peer.", snapshots.took(),
+               std::chrono::seconds(1), to);
   }
   if (snapshots.failure_count() > 0) {
     text.counter("etcd_network_snapshot_send_failures", "Snapshots that could not be sent to a peer.", snapshots.failure_count(), to);
@@ -20,13 +21,13 @@ void add_snapshots_sent(MetricsText& text, const io::Transfers& snapshots, const
 
 void add_snapshots_received(MetricsText& text, const io::Transfers& snapshots, const MetricLabels& from) {
   if (snapshots.complete_count() > 0) {
-    text.counter("etcd_network_snapshot_receive_success", "Snapshots received successfully from a peer.", snapshots.complete_count(),
-                 from);
-    text.times("etcd_network_snapshot_receive_total_duration_seconds", "Time to receive a snapshot from a peer.", snapshots.took(), std::chrono::seconds(1),
-               from);
+    text.counter("etcd_network_snapshot_receive_success", "Snapshots received successfully from a peer.", snapshots.complete_count(), from);
+    text.times("etcd_network_snapshot_receive_total_duration_seconds", "Time to receive a snapshot from a peer.", snapshots.took(),
+               std::chrono::seconds(1), from);
   }
   if (snapshots.failure_count() > 0) {
-    text.counter("etcd_network_snapshot_receive_failures", "Snapshots from a peer that were not received completely.", snapshots.failure_count(), from);
+    text.counter("etcd_network_snapshot_receive_failures", "Snapshots from a peer that were not received completely.",
+                 snapshots.failure_count(), from);
   }
   if (snapshots.has_begun()) {
     text.gauge("etcd_network_snapshot_receive_inflights_total", "Snapshots being received from a peer.", snapshots.is_under_way(), from);
@@ -64,8 +65,7 @@ void add_peer_families(MetricsText& text, const ServiceContext& context) {
       text.counter("etcd_network_peer_sent_failures_total", "Messages that could not be sent to a peer.", measures.send_failures, to);
     }
     if (measures.receive_failures > 0) {
-      text.counter("etcd_network_peer_received_failures_total", "Invalid messages received from a peer.", measures.receive_failures,
-                   from);
+      text.counter("etcd_network_peer_received_failures_total", "Invalid messages received from a peer.", measures.receive_failures, from);
     }
     if (measures.round_trip.count() > 0) {
       text.times("etcd_network_peer_round_trip_time_seconds", "Round-trip time of pings to a peer.", measures.round_trip,

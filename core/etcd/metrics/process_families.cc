@@ -9,7 +9,7 @@ namespace {
 
 using Kind = MetricsText::Kind;
 
-// etcd's own check of its metrics (TestNoMetricsMissing) wants to see these. Zero is the truth: there is nothing of the kind.
+// etcd's TestNoMetricsMissing expects these metrics. They are 0 because lockstepd has no such component.
 struct Absent {
   Kind kind;
   std::string_view name;
@@ -73,11 +73,14 @@ void add_process_families(MetricsText& text, const ProcessStats& process) {
   text.gauge("go_sched_gomaxprocs_threads", "CPUs that the process may run on.", process.processors);
   if (process.tape_bytes_max > 0) {
     text.gauge("lockstep_flight_recorder_size_bytes", "Size limit of the flight recording.", process.tape_bytes_max);
-    text.gauge("lockstep_flight_recorder_free_bytes", "Space left for the flight recording. 0 if the member is not recording.", process.tape_free_bytes);
+    text.gauge("lockstep_flight_recorder_free_bytes", "Space left for the flight recording. 0 if the member is not recording.",
+               process.tape_free_bytes);
   }
   if (process.disk_bytes == 0) return;
-  text.gauge("lockstep_disk_size_bytes", "Size of the data directory's disk, or of the WAL's disk if that has less free space.", process.disk_bytes);
-  text.gauge("lockstep_disk_free_bytes", "Free space on the data directory's disk or the WAL's disk, whichever has less.", process.disk_free_bytes);
+  text.gauge("lockstep_disk_size_bytes", "Size of the data directory's disk, or of the WAL's disk if that has less free space.",
+             process.disk_bytes);
+  text.gauge("lockstep_disk_free_bytes", "Free space on the data directory's disk or the WAL's disk, whichever has less.",
+             process.disk_free_bytes);
 }
 
 void add_absent_families(MetricsText& text, const ServiceContext& context) {
@@ -90,7 +93,7 @@ void add_absent_families(MetricsText& text, const ServiceContext& context) {
     text.add(Kind::summary, "go_gc_duration_seconds", kNoGo, 0, {{"quantile", std::string(quantile)}});
   }
   text.end_summary("go_gc_duration_seconds", 0, 0);
-  // Go says the largest number where there is no limit.
+  // Go reports the largest number if there is no limit.
   const std::uint64_t limit = context.config.memory_limit_bytes;
   text.gauge("go_gc_gomemlimit_bytes", "The value of --memory-limit.",
              limit == 0 ? std::numeric_limits<std::int64_t>::max() : static_cast<std::int64_t>(limit));

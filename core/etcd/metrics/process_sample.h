@@ -1,4 +1,4 @@
-// core/etcd/metrics/process_sample.h: one look at the process, off the loop.
+// core/etcd/metrics/process_sample.h: a worker task that collects process statistics off the event loop.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@ namespace etcd {
 
 class ProcessSampleListener {
  public:
-  // On a turn of its own.
+  // Called on a separate turn.
   virtual void on_sampled(const ProcessStats& figures) = 0;
 
  protected:
@@ -26,7 +26,7 @@ class ProcessSample final : public WorkerTask {
   void finished() override {
     if (listener_ != nullptr) listener_->on_sampled(figures_);
   }
-  // Nobody waits for it any more.
+  // Discards the result instead of notifying the listener.
   void forget() { listener_ = nullptr; }
 
  private:

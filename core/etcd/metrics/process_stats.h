@@ -1,4 +1,4 @@
-// core/etcd/metrics/process_stats.h: what the machine knows of the process, for its metrics.
+// core/etcd/metrics/process_stats.h: statistics that the operating system reports about the process, for /metrics.
 #pragma once
 
 #include <cstdint>
@@ -12,21 +12,21 @@ struct ProcessStats {
   std::uint64_t resident_bytes = 0;
   std::uint64_t virtual_bytes = 0;
   std::uint64_t virtual_bytes_max = 0;
-  std::uint64_t received_bytes = 0;  // by the network that the process is in, over IP, since that is there
+  std::uint64_t received_bytes = 0;  // over IP, by the whole network namespace since its creation
   std::uint64_t sent_bytes = 0;
   std::uint64_t threads = 0;
-  std::uint64_t processors = 0;  // that they may run on
+  std::uint64_t processors = 0;  // that the process may run on
   double began = 0;              // seconds since 1970
-  std::uint64_t disk_bytes = 0;  // of the disk of its files, or of several the one with the least room; 0: nobody has looked
+  std::uint64_t disk_bytes = 0;  // of the data or WAL disk, whichever has less free space; 0: unknown
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t tape_bytes_max = 0;   // of the flight recorder; 0: it is off
+  std::uint64_t tape_bytes_max = 0;   // the flight recording's size limit; 0: the recorder is off
   std::uint64_t tape_free_bytes = 0;  // 0: it has stopped
 };
 
 class ProcessMonitor {
  public:
   virtual ~ProcessMonitor() = default;
-  // In a job, one call at a time: with many descriptors it takes longer than a turn has.
+  // Called on a worker thread, one call at a time, because it takes longer than a turn if many descriptors are open.
   virtual ProcessStats look() = 0;
 };
 

@@ -9,27 +9,27 @@ namespace etcd {
 namespace {
 
 constexpr base::Duration kMillisecond = std::chrono::milliseconds(1);
-const io::Histogram kNothing;  // of the default bounds
+const io::Histogram kNothing;  // empty, with the default buckets
 
 void add_disk(MetricsText& text, const ServiceContext& context) {
   const io::Measures& measures = context.world.observer.measures();
-  text.times("etcd_disk_wal_write_duration_seconds", "Time to write a batch to the WAL, excluding the sync.", measures.of(io::Timed::log_write));
-  text.times("etcd_disk_wal_fsync_duration_seconds", "Time to sync a batch of the WAL to disk.",
-             measures.of(io::Timed::log_sync));
+  text.times("etcd_disk_wal_write_duration_seconds", "Time to write a batch to the WAL, excluding the sync.",
+             measures.of(io::Timed::log_write));
+  text.times("etcd_disk_wal_fsync_duration_seconds", "Time to sync a batch of the WAL to disk.", measures.of(io::Timed::log_sync));
   text.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.", measures.of(io::Count::log_bytes));
-  text.times("etcd_disk_backend_commit_duration_seconds", "Time to commit a batch to the store.",
-             measures.of(io::Timed::store_commit));
+  text.times("etcd_disk_backend_commit_duration_seconds", "Time to commit a batch to the store.", measures.of(io::Timed::store_commit));
   text.times("etcd_debugging_disk_backend_commit_write_duration_seconds", "Equal to etcd_disk_backend_commit_duration_seconds.",
              measures.of(io::Timed::store_commit));
   text.times("etcd_debugging_disk_backend_commit_rebalance_duration_seconds", "Always empty: lockstepd does not use bbolt.", kNothing);
   text.times("etcd_debugging_disk_backend_commit_spill_duration_seconds", "Always empty: lockstepd does not use bbolt.", kNothing);
   text.times("etcd_disk_backend_defrag_duration_seconds", "Duration of Defragment requests.", measures.of(io::Timed::store_defragment));
-  text.gauge("etcd_disk_defrag_inflight", "1 while a defragmentation is running, otherwise 0.", measures.of(io::Present::defragmentations) > 0);
+  text.gauge("etcd_disk_defrag_inflight", "1 while a defragmentation is running, otherwise 0.",
+             measures.of(io::Present::defragmentations) > 0);
   text.times("etcd_disk_backend_snapshot_duration_seconds", "Time to send a backup, including waits for the client.",
              measures.of(io::Timed::store_backup));
 }
 
-// What etcd saves now and then, so that it can drop the front of its log, is a checkpoint of the store here.
+// etcd's periodic snapshot, which lets it truncate its log, corresponds to a checkpoint of our store.
 void add_snapshots(MetricsText& text, const io::Measures& measures) {
   text.times("etcd_snap_fsync_duration_seconds", "Duration of a store checkpoint, after which the WAL can be truncated.",
              measures.of(io::Timed::store_checkpoint));
@@ -52,11 +52,13 @@ void add_keys(MetricsText& text, const ServiceContext& context) {
   text.counter("etcd_mvcc_txn_total", "Transactions with more than one range, put or delete operation.", store.counts.transactions);
   text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's file.", store_size(backend));
   text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the store's file, excluding free pages.", store_size_in_use(backend));
-  text.gauge("etcd_mvcc_db_open_read_transactions", "Read transactions that are open for backups and snapshots.", backend.open_read_count());
+  text.gauge("etcd_mvcc_db_open_read_transactions", "Read transactions that are open for backups and snapshots.",
+             backend.open_read_count());
   text.gauge("etcd_debugging_mvcc_keys_total", "Keys in the store at the current revision.", store.live_key_count());
   text.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values written by put operations.", store.counts.put_bytes);
   text.gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", mvcc::to_signed(store.current()));
-  text.gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction, or -1.", compacted ? mvcc::to_signed(*compacted) : -1);
+  text.gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction, or -1.",
+             compacted ? mvcc::to_signed(*compacted) : -1);
 }
 
 void add_compaction(MetricsText& text, const ServiceContext& context) {
@@ -108,7 +110,8 @@ void add_watch_families(MetricsText& text, const ServiceContext& context) {
   }
   text.counter("etcd_debugging_lease_granted_total", "Leases granted.", measures.of(io::Count::leases_granted));
   text.counter("etcd_debugging_lease_revoked_total", "Leases revoked, including expired ones.", measures.of(io::Count::leases_revoked));
-  text.counter("etcd_debugging_lease_renewed_total", "Lease renewals handled by this member as leader.", measures.of(io::Count::leases_renewed));
+  text.counter("etcd_debugging_lease_renewed_total", "Lease renewals handled by this member as leader.",
+               measures.of(io::Count::leases_renewed));
   text.counter("etcd_debugging_server_lease_expired_total", "Leases that this member found expired.",
                measures.of(io::Count::leases_expired));
   text.times("etcd_debugging_lease_ttl_total", "TTLs of granted leases, in seconds.", measures.of(io::Timed::lease_ttl),
