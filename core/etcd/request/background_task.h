@@ -1,6 +1,6 @@
-// core/etcd/request/background_task.h: what a member does by itself while its replica runs, beside answering requests.
+// core/etcd/request/background_task.h: the interface of a member's background work, which runs while its replica runs.
 //
-// server/background_tasks.inc lists the tasks and says how to add one.
+// server/background_tasks.inc lists the tasks and explains how to add one.
 #pragma once
 
 #include "core/base/ids.h"
@@ -11,13 +11,13 @@ class BackgroundTask {
  public:
   virtual ~BackgroundTask() = default;
 
-  // The replica runs, and no client is served yet. First and once.
+  // Called once, before all other methods, when the replica runs and no client is served yet.
   virtual void start() {}
-  // Somebody else leads, or nobody: MemberId::none. May come within a call of the replica's.
+  // The leader has changed; MemberId::none means that there is none. May be called from within a call into the replica.
   virtual void on_leader(base::MemberId /*leader*/) {}
-  // The group has changed, or was applied. On a turn of its own.
+  // The cluster configuration has changed, or was applied. Called on a separate turn.
   virtual void on_group() {}
-  // The task begins nothing any more. For good; may come twice.
+  // The task must not start any more work. May be called twice.
   virtual void stop() {}
 };
 

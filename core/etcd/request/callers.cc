@@ -20,7 +20,7 @@ std::optional<std::string_view> token_of(const rpc::CallContext& call) {
   return token;
 }
 
-// Of the entry that a simple token names. nullopt: it is none.
+// The log index in a simple token, or nullopt if the token is malformed.
 std::optional<base::LogIndex> index_in(std::string_view token) {
   const std::size_t dot = token.find('.');
   if (dot == std::string_view::npos) return std::nullopt;
@@ -42,7 +42,7 @@ Callers::Callers(const io::World& world, const ServerConfig& config, StateMachin
   machine.set_login_listener(this);
 }
 
-// Where authentication is on all the same the store is another one.
+// If authentication is still on, the cause is an installed snapshot.
 void Callers::on_all_tokens_void() {
   if (tokens_.count() > 0 && machine_.users().is_enabled()) world_.observer.reached(base::Mark::tokens_lost_at_install);
   tokens_.forget_all();
@@ -85,7 +85,7 @@ std::optional<Credential> Callers::find_signed(std::string_view token) {
 
 std::optional<Credential> Callers::read_signed(std::string_view token, base::WallTime now) {
   std::optional<TokenClaims> claims = config_.tokens->read(token, now);
-  // No client speaks for a member, whatever his token says.
+  // No token lets a client act as a member.
   if (!claims || claims->credential.auth_revision == kMemberRevision) return std::nullopt;
   if (signed_.size() >= kSignedMax) signed_.clear();
   return signed_.insert_or_assign(std::string(token), std::move(*claims)).first->second.credential;
@@ -98,7 +98,7 @@ tl::expected<Credential, ErrorId> Callers::identify(const rpc::CallContext& call
     if (!credential) return tl::unexpected(ErrorId::invalid_auth_token);
     return std::move(*credential);
   }
-  // A gateway's certificate says nothing of whoever asked the gateway.
+  // A gateway's certificate does not identify the gateway's client.
   const bool has_name = config_.has_users_of_certificates && !call.verified_identity().empty() && !call.metadata("grpcgateway-accept");
   if (has_name) return Credential{std::string(call.verified_identity()), machine_.users().revision()};
   return Credential();

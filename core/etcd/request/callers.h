@@ -1,7 +1,7 @@
-// core/etcd/request/callers.h: who calls, and what he may do here (behaviour reference §6.3).
+// core/etcd/request/callers.h: authenticates the client of a call, and looks up its permissions (behaviour reference §6.3).
 //
-// A client says who he is by a token that he was given when he logged in, or by the name in his certificate. Without either he is nobody, which is
-// enough while authentication is off.
+// A client is identified by the token from its login, or by the name in its certificate. A client with neither is anonymous, which is
+// sufficient while authentication is off.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ namespace etcd {
 
 class Callers final : private LoginListener {
  public:
-  // All references outlive it. It is the machine's login listener from here on.
+  // All references must outlive it. Registers itself as the state machine's login listener.
   Callers(const io::World& world, const ServerConfig& config, StateMachine& machine);
   Callers(const Callers&) = delete;
   Callers& operator=(const Callers&) = delete;
@@ -33,9 +33,9 @@ class Callers final : private LoginListener {
   // index of its login, and a JWT the revision of users and roles.
   bool is_ahead(const rpc::CallContext& call);
 
-  // Who he is. The error: what he says of himself is not true.
+  // Authenticates the caller. Fails if its token is not valid.
   tl::expected<Credential, ErrorId> identify(const rpc::CallContext& call);
-  // What he may, as users and roles stand at this instant: not to be kept beyond the turn.
+  // The caller's permissions under the current users and roles. Do not keep the result beyond this turn.
   Access access_of(const Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
   tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
   // The same for a call that does not wait for a read index: `login_not_applied` while its token is ahead.
@@ -43,7 +43,7 @@ class Callers final : private LoginListener {
   std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call);
   std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call);
 
-  // Of calls that wait for their token to be known (held_call.h). False: too much waits already.
+  // Accounts for a call that waits for its token's login (held_call.h). Returns false if too many bytes are waiting.
   bool hold(std::size_t bytes);
   void release(std::size_t bytes) { held_bytes_ -= bytes; }
 
@@ -62,7 +62,7 @@ class Callers final : private LoginListener {
   SimpleTokens tokens_;
   const std::size_t held_bytes_max_;
   std::size_t held_bytes_ = 0;
-  std::map<std::string, TokenClaims, std::less<>> signed_;  // tokens of the provider that were found to be right
+  std::map<std::string, TokenClaims, std::less<>> signed_;  // cache of the provider's verified tokens
 };
 
 }  // namespace etcd

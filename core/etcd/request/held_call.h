@@ -1,4 +1,5 @@
-// core/etcd/request/held_call.h: a unary call whose token this member may hear of any moment: it waits for a read index (callers.h).
+// core/etcd/request/held_call.h: holds a unary call until a read index completes, because this member may not have applied its token's
+// login yet (callers.h).
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@ namespace etcd {
 
 class HeldCallHandler {
  public:
-  // `request` as rpc::UnaryHandler::handle() has it.
+  // `request` is as in rpc::UnaryHandler::handle().
   virtual void go_on(rpc::UnaryCall& call, std::string_view request) = 0;
 
  protected:

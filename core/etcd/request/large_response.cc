@@ -17,7 +17,7 @@ void LargeResponse::begin(rpc::UnaryCall& call, std::string answer) {
   call_ = &call;
   answer_ = std::move(answer);
   next_ = 1;
-  // The log does not wait for clients, so responses that nobody reads would pile up. The simulator's smaller bounds do not apply here.
+  // The log does not wait for clients, so unread responses would pile up. The simulator's smaller limits do not apply here.
   if (answer_.size() > Limits().large_answer_bytes && !call.may_build(answer_.size(), *this)) {
     call.fail(to_status(ErrorId::response_dropped));
     return finish();

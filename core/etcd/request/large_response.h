@@ -1,4 +1,4 @@
-// core/etcd/request/large_response.h: the answer to a write that is so large that a turn cannot copy it: the connection gets it in parts.
+// core/etcd/request/large_response.h: sends a response to a write in parts, when it is too large to copy in one turn.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace etcd {
 
 class LargeResponseListener {
  public:
-  virtual void on_large_answer_over() = 0;  // it was given to the client, or he has gone away
+  virtual void on_large_answer_over() = 0;  // the response was sent, or the client disconnected
 
  protected:
   ~LargeResponseListener() = default;
@@ -24,12 +24,12 @@ class LargeResponse final : private io::EndOfTurn, private io::MemoryWaiter, pri
   LargeResponse(ServiceContext& context, LargeResponseListener& listener) : context_(context), listener_(listener) {}
   ~LargeResponse() { context_.loop.forget(*this); }
 
-  // A refusal never is.
+  // An error response is never large.
   bool is_large(const std::string& answer) const {
     return answer.size() > context_.config.tuning.limits.large_answer_bytes && answer.front() == static_cast<char>(rpc::StatusCode::ok);
   }
-  // Responds on a later turn, or fails at once if the member has no memory for the response.
-  // Requires: the last one is over; is_large(answer), which has answer.h's form.
+  // Responds on a later turn, or fails immediately if the member has no memory for the response.
+  // Requires: the previous response is finished; is_large(answer); `answer` has the format of answer.h.
   void begin(rpc::UnaryCall& call, std::string answer);
 
  private:
@@ -42,7 +42,7 @@ class LargeResponse final : private io::EndOfTurn, private io::MemoryWaiter, pri
   LargeResponseListener& listener_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   std::string answer_;
-  std::size_t next_ = 0;  // what comes before is in the parts
+  std::size_t next_ = 0;  // the bytes before this offset have been copied into parts
   std::vector<std::string> parts_;
 };
 

@@ -12,7 +12,7 @@ namespace etcd {
 
 namespace {
 
-// Behind the status code of a refusal comes its text (answer.h).
+// An error result is a status code followed by the error's text (answer.h).
 bool is_of_earlier_rights(std::string_view answer) {
   return !answer.empty() && answer.front() != 0 && answer.substr(1) == wire_error(ErrorId::auth_old_revision).text;
 }
@@ -22,13 +22,13 @@ bool is_of_earlier_rights(std::string_view answer) {
 void LogWrite::propose(rpc::UnaryCall& call, std::string_view command, std::uint64_t quota_cost) {
   ASSERT(call_ == nullptr);
   call_ = &call;
-  // What some member does not understand must not reach the log.
+  // A command must not reach the log until every member supports it.
   if (level_of(CommandKind(command.front())) > context_.machine.members().level()) return refuse(ErrorId::not_capable);
   if (quota_cost > 0 && !context_.machine.backend().has_room_for(context_.growing_bytes + command.size())) return refuse(ErrorId::no_space);
   if (context_.quota != nullptr && !context_.quota->has_room_for(quota_cost)) {
     return context_.quota->raise_alarm(*this) ? wait(call) : refuse(ErrorId::no_space);
   }
-  // The order of etcd: backlog, who asks, size, proposal (behaviour reference §2.1, gate 6b).
+  // The checks are in etcd's order: backlog, authentication, size, proposal (behaviour reference §2.1, gate 6b).
   if (base::Status open = context_.replica.gate_for(connection()); !open) return refuse(refusal_of(open.error()));
   const tl::expected<Credential, ErrorId> author = author_of(call, command);
   if (!author) return refuse(author.error());
@@ -51,7 +51,7 @@ void LogWrite::wait(rpc::UnaryCall& call) {
   context_.timeouts.begin(*this);
 }
 
-// A login says in the command itself who it is.
+// A login command names its user itself.
 tl::expected<Credential, ErrorId> LogWrite::author_of(const rpc::CallContext& call, std::string_view command) const {
   if (command.front() == static_cast<char>(CommandKind::login)) return Credential();
   return context_.callers.identify(call);
@@ -90,7 +90,7 @@ void LogWrite::on_expired() {
   refuse(found_no_leader ? ErrorId::context_deadline_exceeded : write_timeout(context_, began));
 }
 
-// Whatever the answer is, one that was applied has gone well, as for etcd.
+// As in etcd, an applied command counts as a success whatever its result is.
 void LogWrite::note_end(bool is_good) {
   if (!std::exchange(is_timed_, false)) return;
   context_.world.observer.measures().add(io::TimedByKind::request, kind_, is_good, context_.world.clock.moment() - began_at_);
@@ -103,7 +103,7 @@ void LogWrite::refuse(ErrorId id) {
 
 rpc::UnaryCall& LogWrite::stop_waiting() {
   ASSERT(call_ != nullptr);
-  note_end(false);  // unless that was said before
+  note_end(false);  // no effect if the end was already recorded
   Expiring::unlink();
   QuotaWait::unlink();
   ASSERT(context_.growing_bytes >= growing_bytes_);

@@ -1,11 +1,11 @@
-// core/etcd/request/log_write.h: one call whose command goes through the log.
-//   idle -> proposed -> idle: applied, refused, expired, or the client went away
+// core/etcd/request/log_write.h: base class for a call whose command goes through the Raft log.
+//   idle -> proposed -> idle: applied, refused, timed out, or the client disconnected
 //   idle -> over the quota -> idle: refused, once the alarm is active
 //
-// What becomes of the answer is the derived operation's matter. While authentication is enabled the command says who wants it.
+// The subclass handles the response. While authentication is enabled, the command carries its author.
 //
-// A command that adds data is refused while this member's disk has no room for it, or its quota none (etcd's error of a full database). All
-// others go on, for they are how room is made.
+// A command that adds data fails with etcd's `database space exceeded` if it does not fit on this member's disk or within its quota. All
+// other commands proceed, because they are the way to free space.
 #pragma once
 
 #include <cstdint>
@@ -22,10 +22,10 @@ class LogWrite : private replica::Proposal, private rpc::CallCancelled, private 
   explicit LogWrite(ServiceContext& context) : context_(context) {}
   ~LogWrite() = default;
 
-  // Then exactly one applied() or abandoned(), now or later. `quota_cost`: of the request, if it adds data (quota_cost.h).
+  // Exactly one of applied() and abandoned() follows, now or later. `quota_cost` is nonzero if the request adds data (quota_cost.h).
   void propose(rpc::UnaryCall& call, std::string_view command, std::uint64_t quota_cost = 0);
 
-  // `answer` as the state machine gave it (answer.h). Idle again when called.
+  // `answer` is the state machine's result (answer.h). The write is already idle when this is called.
   virtual void applied(rpc::UnaryCall& call, std::string answer) = 0;
   virtual void abandoned() = 0;  // the call was answered or is gone
 
@@ -47,9 +47,9 @@ class LogWrite : private replica::Proposal, private rpc::CallCancelled, private 
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   bool began_without_leader_ = false;
   std::uint8_t kind_ = 0;  // of the command
-  bool is_timed_ = false;  // it has come so far that its time counts, from
+  bool is_timed_ = false;  // the request's latency is being measured
   base::Instant began_at_;
-  std::uint64_t growing_bytes_ = 0;  // what this one adds to the context's
+  std::uint64_t growing_bytes_ = 0;  // this write's share of ServiceContext::growing_bytes
 };
 
 }  // namespace etcd

@@ -1,4 +1,4 @@
-// What a member takes and refuses while its disk fills up.
+// Which writes a member accepts while its disk fills up.
 #include "core/etcd/request/log_write.h"
 
 #include <doctest/doctest.h>
@@ -29,7 +29,7 @@ struct SmallDisk {
     server.start();
   }
 
-  // How many puts were taken before one was refused.
+  // Returns how many puts were accepted before one was refused.
   int fill() {
     for (int count = 0; count < 1000; ++count) {
       const auto answer = server.put("key" + std::to_string(count), std::string(20'000, 'x'));
@@ -79,7 +79,7 @@ struct SmallDisk {
 
 }  // namespace
 
-TEST_CASE("data is refused before the disk is full, what makes room is not, and then data is taken again") {
+TEST_CASE("new data is refused before the disk is full, requests that free space are not, and writes then resume") {
   SmallDisk disk;
   REQUIRE(disk.grant(7).code == rpc::StatusCode::ok);
   const int count = disk.fill();
@@ -101,7 +101,7 @@ TEST_CASE("data is refused before the disk is full, what makes room is not, and 
   disk.server.stop();
 }
 
-TEST_CASE("a disk that others have filled to the last byte ends no member, and none at its start") {
+TEST_CASE("a disk filled by other programs neither stops a member nor prevents its start") {
   SmallDisk disk;
   for (int i = 0; i < 30; ++i) REQUIRE(disk.server.put("key" + std::to_string(i), std::string(20'000, 'x')).ok());
   disk.server.member.disk_faults().is_full = true;
@@ -119,7 +119,7 @@ TEST_CASE("a disk that others have filled to the last byte ends no member, and n
   disk.server.stop();
 }
 
-TEST_CASE("a member that waits for room stops when it is asked to") {
+TEST_CASE("a member that waits for disk space can be stopped") {
   SmallDisk disk;
   disk.server.member.disk_faults().is_full = true;
   for (int i = 0; i < 3; ++i) {
@@ -130,7 +130,7 @@ TEST_CASE("a member that waits for room stops when it is asked to") {
   disk.server.stop();
 }
 
-TEST_CASE("who floods a member is told of too many requests, and another connection finds its place") {
+TEST_CASE("a flooding connection gets too many requests, and another connection is still served") {
   TestServer server;
   server.config.tuning.unapplied_entries_max = 40;
   server.config.tuning.unmaterialised_bytes_max = 1000;  // the store writes a few before the next are applied

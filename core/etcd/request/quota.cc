@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::int64_t kRecommendedMax = std::int64_t{8} << 30U;
 
-// While compacted revisions are being removed nobody knows how much will be left. Until then so much more may come.
+// The store's final size is unknown while compacted revisions are being removed. Until then it may exceed the quota by this much.
 std::int64_t leeway_of(std::int64_t quota) { return quota / 8; }
 
 }  // namespace
@@ -24,8 +24,8 @@ Quota::~Quota() {
   context_.loop.forget(*this);
 }
 
-// An upgrade, or the snapshot with which a member joins, is no reason to refuse writes that were taken before. Whoever has raised the alarm
-// had a quota, and keeps it over a restart.
+// The default quota is not enforced on a store that already exceeds it after an upgrade or a snapshot, so that writes keep working. A
+// member with an active alarm had a quota before, and keeps it after a restart.
 void Quota::decide() {
   const io::World& world = context_.world;
   const std::int64_t used = store_size_in_use(context_.machine.backend());
@@ -83,7 +83,8 @@ bool Quota::raise_alarm(QuotaWait& wait) {
 
 void Quota::on_applied(std::string /*response*/) {
   const std::int64_t used = store_size_in_use(context_.machine.backend());
-  context_.world.observer.log(io::Level::warn, "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
+  context_.world.observer.log(io::Level::warn,
+                              "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
                               {{"quota-size-bytes", bytes_},
                                {"size-in-use-bytes", used},
                                {"what-helps", "run etcdctl compact, then etcdctl alarm disarm; or raise --quota-backend-bytes"}});
@@ -92,7 +93,7 @@ void Quota::on_applied(std::string /*response*/) {
 
 void Quota::on_refused(const base::Error& /*error*/) { settle(); }
 
-// It went to a leader that was lost. The next one who is refused tries again.
+// The proposal was lost in a leader change. The next refused write tries again.
 void Quota::on_expired() {
   context_.replica.abandon(*this);
   settle();
@@ -105,7 +106,7 @@ void Quota::settle() {
   on_end_of_turn();
 }
 
-// As many as the turn has time for.
+// Notifies as many waiting writes as the turn's budget allows.
 void Quota::on_end_of_turn() {
   while (!waiting_.is_empty()) {
     context_.loop.budget().pay(io::Work::slice);

@@ -1,10 +1,11 @@
-// core/etcd/request/quota.h: the size at which this member takes no more data: --quota-backend-bytes (behaviour reference §8.1).
+// core/etcd/request/quota.h: the storage quota, --quota-backend-bytes (behaviour reference §8.1).
 //
-// It stands before the log. What an applied command does never depends on a member's size: behind this gate the replicated alarm alone
-// counts. Whoever is refused first raises the alarm NOSPACE for this member, and then all members refuse data until an operator disarms it.
+// The quota is checked before a command is proposed. The result of applying a command never depends on a member's size, only on the
+// replicated alarm. The first refused write raises the NOSPACE alarm for this member, and all members then refuse new data until an
+// operator disarms it.
 //
-// The quota is compared with the pages in use, not with the size of the file, so that a compaction makes room by itself. What was
-// applied and has no page yet counts as it is.
+// The quota is compared with the pages in use, not with the file size, so a compaction alone frees space. Applied changes that are not yet
+// written to pages count with their size in bytes.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +19,10 @@
 
 namespace etcd {
 
-// Embedded in whoever was refused and waits for the alarm; to give up, QuotaWait::unlink().
+// Base class of a refused write that waits for the alarm. QuotaWait::unlink() cancels the wait.
 class QuotaWait : public base::ListNode<QuotaWait> {
  public:
-  virtual void on_alarm_settled() = 0;  // it is active, or nobody can tell
+  virtual void on_alarm_settled() = 0;  // the alarm is active, or its outcome is unknown
 
  protected:
   ~QuotaWait() = default;
@@ -35,13 +36,13 @@ class Quota final : private replica::Proposal, private Expiring, private io::End
   Quota& operator=(const Quota&) = delete;
   ~Quota();
 
-  // What is in force; negative: nothing is.
+  // The quota in effect; negative if it is disabled.
   std::int64_t bytes() const { return bytes_; }
-  // A snapshot may have been installed, and with it another store.
+  // Checks whether an installed snapshot has replaced the store.
   void on_group();
   // `cost`: quota_cost() of the request.
   bool has_room_for(std::uint64_t cost);
-  // After has_room_for() was false. False: there is nothing to wait for; the alarm is active, or cannot be raised at the moment.
+  // Call it after has_room_for() fails. Returns false if there is nothing to wait for: the alarm is active, or cannot be raised now.
   bool raise_alarm(QuotaWait& wait);
 
  private:
@@ -55,8 +56,8 @@ class Quota final : private replica::Proposal, private Expiring, private io::End
 
   ServiceContext& context_;
   std::int64_t bytes_ = 0;
-  base::StoreGeneration generation_;  // of the store for which that was decided
-  bool is_proposed_ = false;          // the alarm is on its way
+  base::StoreGeneration generation_;  // of the store for which the quota was chosen
+  bool is_proposed_ = false;          // the alarm is in flight
   base::IntrusiveList<QuotaWait> waiting_;
 };
 

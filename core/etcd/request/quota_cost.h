@@ -1,6 +1,6 @@
-// core/etcd/request/quota_cost.h: by how many bytes a request may let the store grow, as etcd reckons it (behaviour reference §8.1).
+// core/etcd/request/quota_cost.h: estimates how many bytes a request adds to the store, as etcd does (behaviour reference §8.1).
 //
-// 0: it adds nothing. Such requests are never refused for want of room, for they are how room is made.
+// A request of cost 0 is never refused for lack of space, because such requests are the way to free space.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 namespace etcd {
 
 std::uint64_t quota_cost(const etcdserverpb::PutRequest& request);
-// Of the branch that adds more, whichever will be taken; a transaction within it counts likewise.
+// The cost of the more expensive branch. Nested transactions are counted in the same way.
 std::uint64_t quota_cost(const etcdserverpb::TxnRequest& request);
 std::uint64_t quota_cost(const etcdserverpb::LeaseGrantRequest& request);
 constexpr std::uint64_t quota_cost(const etcdserverpb::DeleteRangeRequest& /*request*/) { return 0; }

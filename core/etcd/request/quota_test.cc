@@ -1,4 +1,4 @@
-// The quota as operators and clients meet it. What etcd's own tests ask of it is in behaviour reference §8.1.
+// The quota as operators and clients see it. What etcd's own tests require is in behaviour reference §8.1.
 #include "core/etcd/request/quota.h"
 
 #include <doctest/doctest.h>
@@ -33,7 +33,7 @@ struct QuotaServer {
 
   static bool is_refusal(const rpc::Status& status) { return status == to_status(ErrorId::no_space); }
 
-  // How many puts of one key are taken before one is refused.
+  // Returns how many puts of one key are accepted before one is refused.
   int fill() {
     for (int count = 0; count < 1000; ++count) {
       const auto answer = server.put("2nd", std::string(kPage, 'b'));
@@ -56,7 +56,7 @@ struct QuotaServer {
     request.set_physical(is_physical);
     return server.call<etcdserverpb::CompactionResponse>("/etcdserverpb.KV/Compact", request).status;
   }
-  // How many there were.
+  // Disarms all alarms, and returns their number.
   int disarm() {
     etcdserverpb::AlarmRequest request;
     const auto list = server.call<etcdserverpb::AlarmResponse>("/etcdserverpb.Maintenance/Alarm", request);
@@ -76,7 +76,7 @@ struct QuotaServer {
 
 }  // namespace
 
-TEST_CASE("a request costs what etcd reckons") {
+TEST_CASE("a request has the same cost as in etcd") {
   etcdserverpb::PutRequest put;
   put.set_key("key");
   put.set_value("value");
@@ -96,7 +96,7 @@ TEST_CASE("a request costs what etcd reckons") {
   CHECK_EQ(quota_cost(txn), 2 * 264);
 }
 
-TEST_CASE("a quota of 13 pages takes some data, and takes it again after a compaction and the end of the alarm") {
+TEST_CASE("a quota of 13 pages accepts some data, and more after compacting and disarming the alarm") {
   QuotaServer test(13 * kPage);
   CHECK_EQ(test.status().dbsizeinuse(), 20 << 10);
   CHECK(test.server.put("1st", "small").ok());
@@ -118,7 +118,7 @@ TEST_CASE("a quota of 13 pages takes some data, and takes it again after a compa
   test.server.stop();
 }
 
-TEST_CASE("who ends the alarm while the store is still over its quota is told again by the next put") {
+TEST_CASE("if the alarm is disarmed while the store is over its quota, the next put raises it again") {
   QuotaServer test(13 * kPage);
   test.fill();
   CHECK_EQ(test.disarm(), 1);
@@ -129,13 +129,13 @@ TEST_CASE("who ends the alarm while the store is still over its quota is told ag
   test.server.crash(io::sim::CrashKind::power_loss);
   test.server.member.restart();
   test.server.start();
-  test.server.sim.run_for(1s);  // until what the log brought back has its pages again
+  test.server.sim.run_for(1s);  // until the replayed entries are written to pages
   CHECK(QuotaServer::is_refusal(test.server.put("key", std::string(kPage, 'x')).status));
   CHECK_EQ(test.disarm(), 1);
   test.server.stop();
 }
 
-TEST_CASE("after a compaction that nobody waits for, the end of the alarm lets data in at once") {
+TEST_CASE("after a compaction without physical, disarming the alarm allows writes immediately") {
   QuotaServer test(100 * kPage);
   test.server.config.compaction_sleep_interval = 1s;
   test.fill();
@@ -164,7 +164,7 @@ TEST_CASE("a quota below an empty store refuses the first put, and neither users
   test.server.stop();
 }
 
-TEST_CASE("a store that is above the default before there was a quota goes on") {
+TEST_CASE("a store that exceeded the default quota before there was one stays writable") {
   QuotaServer test(-1);
   CHECK_EQ(test.status().dbsizequota(), -1);
   for (int i = 0; i < 50; ++i) REQUIRE(test.server.put("key", std::string(kPage, 'x')).ok());
@@ -172,7 +172,7 @@ TEST_CASE("a store that is above the default before there was a quota goes on") 
   test.server.stop();
   test.server.config.tuning.quota_bytes_default = 20 * kPage;
 
-  SUBCASE("when nobody has asked for one") {
+  SUBCASE("when no quota is configured") {
     test.server.config.quota_backend_bytes = 0;
     test.server.start();
     CHECK(test.server.has_logged("the store is already larger than the default quota"));
@@ -180,7 +180,7 @@ TEST_CASE("a store that is above the default before there was a quota goes on") 
     CHECK(test.server.put("key", "more").ok());
     CHECK_EQ(test.disarm(), 0);
   }
-  SUBCASE("unless somebody has") {
+  SUBCASE("unless a quota is configured") {
     test.server.config.quota_backend_bytes = 20 * kPage;
     test.server.start();
     CHECK(QuotaServer::is_refusal(test.server.put("key", "more").status));
@@ -189,7 +189,7 @@ TEST_CASE("a store that is above the default before there was a quota goes on") 
   test.server.stop();
 }
 
-TEST_CASE("who met the default quota keeps it over a restart") {
+TEST_CASE("a member that reached the default quota keeps it after a restart") {
   QuotaServer test(0);
   CHECK_EQ(test.status().dbsizequota(), kQuotaBytesDefault);
   test.server.stop();
@@ -203,7 +203,7 @@ TEST_CASE("who met the default quota keeps it over a restart") {
   test.server.stop();
 }
 
-TEST_CASE("refused ones wait for the alarm together, and no longer than a request may") {
+TEST_CASE("refused writes wait for the alarm together, and no longer than the request timeout") {
   QuotaServer test(5120);
   etcdserverpb::PutRequest request;
   request.set_key("key");

@@ -9,7 +9,7 @@ namespace etcd {
 namespace {
 constexpr base::Duration kExpiryScanInterval = std::chrono::seconds(1);
 
-// The log index behind its dot, which is no secret.
+// The log index after the dot, which is not secret.
 std::string_view public_part(std::string_view token) { return token.substr(token.find('.') + 1); }
 }  // namespace
 

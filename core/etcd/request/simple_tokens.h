@@ -1,7 +1,7 @@
-// core/etcd/request/simple_tokens.h: the tokens that members remember, with whose they are (behaviour reference §6.4).
+// core/etcd/request/simple_tokens.h: the table of simple tokens and their users (behaviour reference §6.4).
 //
-// A token lives for a time since it was last used here: each member counts for itself. Whoever loses his tokens loses them at once, however many
-// they are; their memory is freed bit by bit.
+// A token expires when it has not been used on this member for the TTL. Revoking a user's tokens takes effect immediately, however many
+// there are, and their memory is freed incrementally.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +20,17 @@ namespace etcd {
 
 class SimpleTokens final : private io::Timer {
  public:
-  // `per_scan`: as many are looked at in one turn.
+  // `per_scan` is the number of tokens checked for expiry in one turn.
   SimpleTokens(const io::World& world, base::Duration ttl, std::uint64_t per_scan = Limits().tokens_per_scan)
       : world_(world), ttl_(ttl), per_scan_(per_scan) {}
   ~SimpleTokens() { world_.clock.disarm(*this); }
 
-  // Requires: no other token has the same text behind its dot.
+  // Requires: no other token has the same text after its dot.
   void add(const std::string& user, const std::string& token);
   void forget_user(const std::string& user) { ++sign_outs_[user]; }
   void forget_all() { ++generation_; }
 
-  // Whose it is, which counts as a use. nullopt: nobody's.
+  // Returns the token's user and extends its lifetime, or returns nullopt if the token is not valid.
   std::optional<std::string> find(std::string_view token);
   std::size_t count() const { return tokens_.size(); }
 
@@ -48,9 +48,9 @@ class SimpleTokens final : private io::Timer {
   const io::World& world_;
   const base::Duration ttl_;
   const std::uint64_t per_scan_;
-  std::map<std::string, Token, std::less<>> tokens_;       // by the part behind the dot
-  std::set<std::pair<base::Instant, std::string>> looks_;  // when each is to be looked at next: not after its end
-  std::map<std::string, std::uint64_t> sign_outs_;         // of users who have lost their tokens, how often
+  std::map<std::string, Token, std::less<>> tokens_;       // by the part after the dot
+  std::set<std::pair<base::Instant, std::string>> looks_;  // when to check each token next; never after its expiry
+  std::map<std::string, std::uint64_t> sign_outs_;         // how often each user's tokens were revoked
   std::uint64_t generation_ = 0;
 };
 

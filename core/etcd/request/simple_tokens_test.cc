@@ -26,7 +26,7 @@ TEST_CASE("a token lives for a time since its last use, and is forgotten afterwa
   CHECK_EQ(tokens.count(), 0);
 }
 
-TEST_CASE("a user loses the tokens that he has, and none that he gets afterwards") {
+TEST_CASE("revoking a user's tokens does not affect tokens issued later") {
   io::sim::Simulation sim(1);
   io::sim::Node& node = sim.add_node("m1");
   SimpleTokens tokens(node.world(), 10s);

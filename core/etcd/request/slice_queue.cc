@@ -8,12 +8,12 @@
 namespace etcd {
 
 namespace {
-// What a share spends before it is the next one's turn. About a slice of what takes many.
+// What a share spends before the next share runs: about one slice of a long read.
 constexpr base::Duration kQuantum = io::kTurnMax / 20;
-// What a turn does when others have spent its budget.
+// The work that a turn does even if other code has spent its budget.
 constexpr base::Duration kLeastWork = io::kTurnMax / 20;
-// Of one connection, which take turns until they are finished. Few answers are in the making then; and those who read the same, as many
-// do after a restart, find in the processor's caches what the one before has read.
+// How many operations of one connection are interleaved. A small number keeps few responses in memory, and lets reads of the same keys,
+// which are common after a restart, reuse the CPU caches.
 constexpr int kSideBySide = 8;
 }  // namespace
 
@@ -37,7 +37,7 @@ void SliceQueue::add(Sliced& operation) {
 }
 
 void SliceQueue::begin(Sliced& operation) {
-  operation.slice_ = 0;  // of the call that it served before
+  operation.slice_ = 0;  // left over from the object's previous call
   if (is_anybody_new() || loop_.budget().is_spent() || loop_.budget().spent() >= at_once_) return add(operation);
   run(operation, false);
 }
@@ -54,7 +54,7 @@ void SliceQueue::on_end_of_turn() {
   const base::Duration before = loop_.budget().spent();
   while (!rotation_.is_empty()) {
     Share& share = rotation_.front();
-    if (share.operations.is_empty()) {  // whoever was there is finished, or has left
+    if (share.operations.is_empty()) {  // its operations have finished or were cancelled
       shares_.erase(Payer(share.payer));
       continue;
     }
@@ -68,7 +68,7 @@ void SliceQueue::on_end_of_turn() {
 void SliceQueue::run_first_of(Share& share) {
   share.credit -= run(share.operations.pop_front(), share.payer.has_begun);
   if (share.credit > base::Duration::zero()) return;
-  // What the last slice took too much is missing the next time.
+  // Overspending is deducted from the next quantum.
   share.credit = std::max(share.credit + kQuantum, kQuantum / 8);
   share.unlink();
   rotation_.push_back(share);

@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 struct SliceFixture {
   SliceFixture() : node(sim.add_node("m1")), queue(node.world().loop) {}
   io::Budget& budget() const { return node.world().loop.budget(); }
-  // Until nothing is left to do. The longest turn.
+  // Runs until the queue is empty. Returns the longest turn.
   base::Duration run() {
     base::Duration longest{};
     for (; sim.step(); ++turns) longest = std::max(longest, node.host().last_turn().spent());
@@ -34,7 +34,7 @@ struct SliceFixture {
   int turns = 0;
 };
 
-// So many slices of 400 us each, or of the work that is given.
+// An operation with a number of slices, each of 400 us or of the given work.
 class Job final : public Sliced {
  public:
   Job(SliceFixture& fixture, std::string name, std::uint64_t connection, int slices, std::uint64_t keys = 5000)
@@ -67,7 +67,7 @@ TEST_CASE("connections have equal shares of the work, however much each asks for
   test.queue.add(alone);
   CHECK_LT(test.run(), 5ms);
   REQUIRE_EQ(test.done.size(), 101);
-  // Next to it the other connection has done as much: its first slices, and then one job after the other.
+  // By then the other connection has done the same amount of work: its first slices, and then one job after the other.
   const auto place = std::find(test.done.begin(), test.done.end(), "alone") - test.done.begin();
   CHECK_LE(place, 5);
 }
@@ -81,7 +81,7 @@ TEST_CASE("within a connection it is first come, first served") {
   CHECK_EQ(test.done, std::vector<std::string>{"a", "b", "c", "d"});
 }
 
-TEST_CASE("what has not begun does not wait for the long work of its connection") {
+TEST_CASE("a new operation does not wait for the long reads of its connection") {
   SliceFixture test;
   std::vector<std::unique_ptr<Job>> exports;
   exports.reserve(20);
@@ -126,7 +126,7 @@ TEST_CASE("a little is done although others spend every turn's budget") {
   CHECK_EQ(test.done.size(), 1);
 }
 
-TEST_CASE("work begins at once if there is time and nobody waits") {
+TEST_CASE("work starts immediately if there is budget and the queue is empty") {
   struct Starter final : io::EndOfTurn {
     explicit Starter(SliceFixture& fixture) : test(fixture) {}
     void on_end_of_turn() override {
@@ -153,7 +153,7 @@ TEST_CASE("work begins at once if there is time and nobody waits") {
   CHECK_EQ(test.done, std::vector<std::string>{"small", "second", "large", "late"});
 }
 
-TEST_CASE("an operation that takes the place of another one in memory has not begun") {
+TEST_CASE("an operation that reuses another one's address counts as new") {
   struct Successor final : Sliced {
     Successor(SliceFixture& fixture, std::optional<Successor>& where, int which) : test(fixture), place(where), number(which) {}
     void run_slice() override {
@@ -183,7 +183,7 @@ TEST_CASE("an operation that takes the place of another one in memory has not be
   test.run();
 }
 
-TEST_CASE("whoever leaves the queue is not called, and the others are") {
+TEST_CASE("an operation that leaves the queue is not called, and the others are") {
   SliceFixture test;
   Job stays(test, "stays", 1, 3);
   Job alone(test, "alone", 2, 3);

@@ -1,5 +1,5 @@
-// core/etcd/request/timed_reads.h: reads among the requests whose duration is measured. Those that go through the log are known there by the kind
-// of their command.
+// core/etcd/request/timed_reads.h: records the latency of reads for the request metrics. Writes are recorded by the kind of their command
+// (log_write.h).
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace etcd {
 
 enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of command has these numbers
 
-// From when the client asked until now. Slow ones count with the slow entries of the log, as they do in etcd.
+// Records the time since the request arrived. As in etcd, slow reads count as slow applies.
 inline void note_read(const ServiceContext& context, TimedRead what, bool is_good, base::Instant asked_at) {
   io::Measures& measures = context.world.observer.measures();
   const base::Duration duration = context.world.clock.moment() - asked_at;

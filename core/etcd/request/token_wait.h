@@ -1,5 +1,7 @@
-// core/etcd/request/token_wait.h: a stream whose client has a token of an entry that this member has not applied yet (callers.h). It waits for a read
-// index, once: what is not known then is no token. Without a read index the token cannot be judged, and the stream ends as unavailable.
+// core/etcd/request/token_wait.h: delays a stream whose token comes from a log entry that this member has not applied yet (callers.h).
+//
+// The stream waits for one read index. A token that is still unknown then is invalid. If the read index fails, the member cannot check the
+// token, and the stream fails as unavailable.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +14,7 @@ namespace etcd {
 class TokenWaitListener {
  public:
   virtual void on_token_settled() = 0;               // on a later turn, or at the end of this one
-  virtual void on_token_undecided(ErrorId why) = 0;  // likewise
+  virtual void on_token_undecided(ErrorId why) = 0;  // called at the same times
 
  protected:
   ~TokenWaitListener() = default;
@@ -22,7 +24,7 @@ class TokenWait final : private ReadIndexWait {
  public:
   TokenWait(ServiceContext& context, TokenWaitListener& listener) : ReadIndexWait(context), listener_(listener) {}
 
-  // True: the stream goes on with one of the two.
+  // Returns true if the stream must wait for one of the listener's two callbacks.
   bool must_wait(const rpc::CallContext& call) {
     if (stage_ == Stage::fresh && context_.callers.is_ahead(call)) {
       stage_ = Stage::waiting;

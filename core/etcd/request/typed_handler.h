@@ -1,4 +1,5 @@
-// core/etcd/request/typed_handler.h: from bytes to a request: the parser, the gates, who asks, then the service (behaviour reference §2.1).
+// core/etcd/request/typed_handler.h: base class of unary handlers. It parses the request, checks the gates and the caller, and then calls
+// the service (behaviour reference §2.1).
 #pragma once
 
 #include <string_view>
@@ -10,9 +11,9 @@
 
 namespace etcd {
 
-// Who may call, while authentication is enabled (§6.5).
+// Which clients may call a method while authentication is enabled (§6.5).
 enum class For : std::uint8_t {
-  anybody,  // or the service finds out by itself
+  anybody,  // no check, or the service does its own
   users,
   admins,
 };
@@ -30,9 +31,9 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
 
  protected:
   ~TypedHandler() = default;
-  // Answers, or keeps the call. `request` may be changed, and is another one after this returns.
+  // Responds, or keeps the call for later. May modify `request`, which is reused after this returns.
   virtual void serve(rpc::UnaryCall& call, Request& request) = 0;
-  // True: a turn cannot parse so much, and whoever says so goes on with the call by himself.
+  // Returns true if the request is too large to parse in one turn, and the subclass has taken over the call.
   virtual bool take_large(rpc::UnaryCall& call, std::string_view bytes) {
     static_cast<void>(call);
     static_cast<void>(bytes);
@@ -47,7 +48,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
     if (refused) call.fail(to_status(*refused));
     return !refused;
   }
-  // What a member without a vote answers as well (§7.6).
+  // Whether a learner serves this request too (§7.6).
   virtual bool is_for_learners(const Request& request) const {
     static_cast<void>(request);
     return false;

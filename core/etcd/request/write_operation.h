@@ -1,4 +1,4 @@
-// core/etcd/request/write_operation.h: one write through the log, answered with what applying it gave.
+// core/etcd/request/write_operation.h: proposes one write, and responds with the result of applying it.
 #pragma once
 
 #include <cstdint>
