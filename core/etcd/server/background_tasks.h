@@ -1,4 +1,4 @@
-// core/etcd/server/background_tasks.h: makes the tasks of background_tasks.inc, and passes on what they have to hear.
+// core/etcd/server/background_tasks.h: creates the tasks listed in background_tasks.inc, and forwards events to them.
 #pragma once
 
 #include <memory>

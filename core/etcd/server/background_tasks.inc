@@ -1,6 +1,6 @@
-// core/etcd/server/background_tasks.inc: the background tasks of a member, one a line, in the order in which they hear of everything.
+// core/etcd/server/background_tasks.inc: the background tasks of a member, one per line, in the order in which they receive events.
 //
-// A new task is a file that defines `std::unique_ptr<BackgroundTask> make_<name>(ServiceContext& context)`, and its line here.
+// To add a task, define `std::unique_ptr<BackgroundTask> make_<name>(ServiceContext& context)` in a new file, and add a line here.
 TASK(version_monitor)
 TASK(level_monitor)
 TASK(auto_compaction)

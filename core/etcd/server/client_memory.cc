@@ -9,10 +9,10 @@ namespace etcd {
 
 namespace {
 
-constexpr std::uint64_t kKeyBytes = 230;                // in the index: one of 48 bytes that was updated
+constexpr std::uint64_t kKeyBytes = 230;                // index memory for a 48-byte key that was updated
 constexpr std::uint64_t kConnectionBytes = 18U << 10U;  // with a stream
 constexpr base::Duration kMemoryLookInterval = std::chrono::seconds(1);
-constexpr base::Duration kQuietTime = std::chrono::seconds(30);  // after it nobody has to give way any more
+constexpr base::Duration kQuietTime = std::chrono::seconds(30);  // without delays, before the member logs the recovery
 
 std::int64_t number(std::uint64_t bytes) { return static_cast<std::int64_t>(std::min<std::uint64_t>(bytes, INT64_MAX)); }
 

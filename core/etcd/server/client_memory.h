@@ -1,11 +1,11 @@
-// core/etcd/server/client_memory.h: how much of a member's memory its clients may have.
+// core/etcd/server/client_memory.h: computes how much memory a member may use for its clients.
 //
-// That is the memory limit, less what the member itself has: fixed shares for the page cache of its store, what the store has not written yet
-// and the log, and one that grows with keys and connections. A quarter of the limit is left to clients in any case. io/memory_ledger.h
-// says who gives way when that is not enough. The log tells the operator when that begins and when it is over.
+// Clients get the memory limit minus the member's own needs: fixed shares for the store's page cache, its unwritten changes and the log,
+// plus a share that grows with keys and connections. They always get at least a quarter of the limit. io/memory_ledger.h describes which
+// requests wait or fail beyond that. The member logs when the limit is reached, and when usage is below it again.
 //
-// gRPC and HTTP have a ledger each, so that neither waits behind the stalled clients of the other. HTTP may have half of what gRPC does not
-// use, and an eighth of the whole in any case. gRPC may have the rest.
+// gRPC and HTTP have separate trackers, so that stalled clients of one do not block the other. HTTP may use half of what gRPC does not use,
+// and at least an eighth of the total. gRPC may use the rest.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace etcd {
 
-// In bytes. Requires: there is a limit.
+// The memory available for clients, in bytes. Requires: a memory limit is set.
 std::uint64_t lent_bytes_max(const ServerConfig& config, std::uint64_t keys, std::uint64_t connections);
 
 class ClientMemory final : private io::Timer {
@@ -36,9 +36,9 @@ class ClientMemory final : private io::Timer {
   const ServiceContext& context_;
   io::MemoryLedger ledger_;
   io::MemoryLedger http_ledger_;
-  std::uint64_t given_way_count_ = 0;  // when it was last looked at
-  base::Instant gave_way_;             // likewise, that it had changed
-  bool is_told_ = false;               // that the limit binds
+  std::uint64_t given_way_count_ = 0;  // delays and rejections, as of the last check
+  base::Instant gave_way_;             // when that count last changed
+  bool is_told_ = false;               // reaching the limit has been logged
 };
 
 }  // namespace etcd

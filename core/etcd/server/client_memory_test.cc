@@ -1,4 +1,4 @@
-// A member whose clients want more memory than it has. That nothing is held in the end it checks itself.
+// A member whose clients need more memory than it has. The member itself asserts that all of it is released in the end.
 #include "core/etcd/server/client_memory.h"
 
 #include <doctest/doctest.h>
@@ -40,7 +40,7 @@ TEST_CASE("clients may have what the member does not need itself, and a quarter 
   CHECK_EQ(lent_bytes_max(config, 1'000'000'000, 0), config.memory_limit_bytes / 4);
 }
 
-TEST_CASE("many read everything at once, and more than there is memory for: all are answered, and puts go on") {
+TEST_CASE("concurrent full reads above the memory limit are all answered, and puts continue") {
   SmallServer small;
   TestServer& test = small.test;
   for (int i = 0; i < 60; ++i) test.put("k" + std::to_string(i), std::string(50'000, 'x'));
@@ -72,7 +72,7 @@ TEST_CASE("many read everything at once, and more than there is memory for: all 
   test.stop();
 }
 
-TEST_CASE("watchers that nobody reads leave room for others, and hear of everything in the end") {
+TEST_CASE("stalled watchers leave memory for others, and receive all events in the end") {
   SmallServer small;
   TestServer& test = small.test;
   std::deque<TestWatch> slow;

@@ -76,7 +76,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
   add<MaintenanceService>(context_, memory_.ledger());
   add<ClusterService>(member.cluster_context());
   auto& watch = add<WatchService>(context_);
-  // What the recipes are made of.
+  // The Lock and Election services are built on these.
   auto& local = make<LocalServices>(kv.range(), kv.txn(), kv.delete_range(), lease.grant(), watch.watch());
   add<LockService>(context_, local);
   add<ElectionService>(context_, local);
@@ -110,7 +110,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
     life.add_to(*server);
     readiness.add_to(*server);
   }
-  // These have keys in them.
+  // These endpoints show key names.
   if (context_.config.has_json_gateway) {
     server_->add_http("/ui/load", make<LoadEndpoint>(context_, watch_, watch));
     server_->add_http("/ui/sizes", make<SizesEndpoint>(context_));

@@ -1,4 +1,4 @@
-// core/etcd/server/client_port.h: the services and pages that clients reach, and the listeners for them.
+// core/etcd/server/client_port.h: the gRPC services and HTTP endpoints for clients, and their listeners.
 #pragma once
 
 #include <memory>
@@ -22,30 +22,31 @@ namespace etcd {
 
 class ClientPort {
  public:
-  // All of them outlive it. `door` is open at the addresses of the configuration.
+  // All arguments must outlive it. `door` is already bound to the configured addresses.
   ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door);
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
   ~ClientPort();
 
-  // On the addresses for metrics and health alone, which say so as well while the member cannot serve yet.
+  // Listens on the addresses that serve only metrics and health. They respond even before the member can serve clients.
   base::Status listen_for_metrics();
-  // On each of the others.
+  // Listens on all other addresses.
   base::Status listen();
-  // Those for calls, with the ports that were chosen.
+  // The gRPC addresses, with the ports that were actually bound.
   const std::vector<io::Address>& addresses() const { return addresses_; }
-  // Those for pages alone, likewise.
+  // The HTTP-only addresses, with the ports that were actually bound.
   const std::vector<io::Address>& http_addresses() const { return http_addresses_; }
 
-  // What stands on /metrics, without the process. Requires: is_open().
+  // The text of /metrics, without the process metrics. Requires: is_open().
   std::string metrics() const;
 
-  // A learner does not even say that it is well (behaviour reference §7.6).
+  // A learner rejects even health checks (behaviour reference §7.6).
   void set_learner(bool is_learner);
 
-  // Takes no new request but for metrics and health; `done` is told when none is left, unless close() comes first. Requires: is_open().
+  // Refuses new requests, except for metrics and health. Completes `done` when none is left, unless close() comes first. Requires:
+  // is_open().
   void drain(io::Completion& done);
-  // Ends what is still open. May come twice.
+  // Ends all open calls. May be called twice.
   void close();
   bool is_open() const { return server_ != nullptr; }
 
@@ -53,7 +54,7 @@ class ClientPort {
   struct Part {
     virtual ~Part() = default;
   };
-  // Makes a service or a page, which stays as long as the port.
+  // Creates a service or an endpoint, which lives as long as the port.
   template <typename T, typename... Args>
   T& make(Args&&... args);
   // Makes a service and registers it.
@@ -66,11 +67,11 @@ class ClientPort {
   RequestObserver watch_;
   std::vector<io::Address> addresses_;
   std::vector<io::Address> http_addresses_;
-  std::vector<std::unique_ptr<Part>> parts_;  // later ones lean on earlier ones
+  std::vector<std::unique_ptr<Part>> parts_;  // later parts depend on earlier ones
   History* history_ = nullptr;                // one of them
   rpc::HealthService health_;
-  std::unique_ptr<rpc::Server> server_;          // first to go: its calls belong to the services
-  std::unique_ptr<rpc::Server> metrics_server_;  // likewise; null: nobody asked for one
+  std::unique_ptr<rpc::Server> server_;          // destroyed first, because its calls refer to the services
+  std::unique_ptr<rpc::Server> metrics_server_;  // also destroyed early; null if not configured
 };
 
 }  // namespace etcd

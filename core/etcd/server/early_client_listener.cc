@@ -8,7 +8,7 @@
 
 namespace etcd {
 
-// A client whose bytes nobody has read yet.
+// An accepted connection that has not been read yet.
 class EarlyClientListener::Waiting final : private io::StreamHandler {
  public:
   explicit Waiting(std::unique_ptr<io::Stream> stream) : stream_(std::move(stream)) {
@@ -16,7 +16,7 @@ class EarlyClientListener::Waiting final : private io::StreamHandler {
     stream_->pause_reading(true);
   }
 
-  // None if the client is gone.
+  // Returns null if the client has disconnected.
   std::unique_ptr<io::Stream> pass_on() {
     if (is_closed_) return nullptr;
     stream_->pause_reading(false);
@@ -74,8 +74,8 @@ class EarlyClientListener::Place final : private io::ListenHandler, private io::
   const io::World& world_;
   const std::size_t waiting_max_;
   std::unique_ptr<io::Listener> listener_;
-  std::vector<std::unique_ptr<Waiting>> waiting_;  // from the oldest
-  io::ListenHandler* handler_ = nullptr;           // of who has taken over
+  std::vector<std::unique_ptr<Waiting>> waiting_;  // oldest first
+  io::ListenHandler* handler_ = nullptr;           // of the server that has taken over
 };
 
 class EarlyClientListener::TakenPlace final : public io::Listener {

@@ -1,9 +1,9 @@
-// core/etcd/server/early_client_listener.h: the client port before anybody serves there.
+// core/etcd/server/early_client_listener.h: holds the client ports open until the member is ready to serve.
 //
-// The port is bound before the member writes anything: one that is in use is found out early, and clients that come while the member
-// starts are let in and wait, as at etcd. To the server that takes over later this is a network whose listeners stand already.
+// The ports are bound before the member writes anything, so a port that is in use is detected early. As in etcd, clients that connect
+// during startup are accepted and wait. The server that takes over later sees this class as a network whose listeners are already bound.
 //
-//   listener:  waiting (clients are kept) <-> taken over (they are passed on)
+//   listener:  waiting (connections are held) <-> taken over (connections are forwarded)
 #pragma once
 
 #include <cstddef>
@@ -23,9 +23,9 @@ class EarlyClientListener final : public io::Network {
   explicit EarlyClientListener(const io::World& world, const Limits& limits = {});
   ~EarlyClientListener() override;
 
-  // Binds each address. What is bound already stays so after an error.
+  // Binds each address. After an error, the addresses bound so far stay bound.
   base::Status open(const std::vector<io::Address>& addresses);
-  // Turns away who still waits, and lets go of what nobody has taken over.
+  // Closes the waiting connections, and the listeners that no server has taken over.
   void close();
 
   // Takes over the listener of an address that open() was given; `handler` gets the waiting clients on a turn of its own. When the

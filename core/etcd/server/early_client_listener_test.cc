@@ -17,7 +17,7 @@ namespace {
 using io::sim::testing::TestPeer;
 using namespace std::chrono_literals;
 
-// Answers whoever comes with a word.
+// Sends a greeting on each new connection.
 struct Greeter final : io::ListenHandler {
   void on_accept(std::unique_ptr<io::Stream> stream) override {
     guests.push_back(std::make_unique<TestPeer>());
@@ -30,7 +30,7 @@ struct Greeter final : io::ListenHandler {
 
 }  // namespace
 
-TEST_CASE("who waits at the door is passed on with all that he said, but for the oldest of very many") {
+TEST_CASE("waiting connections are handed over with their data, and the oldest are dropped above the limit") {
   io::sim::Simulation sim(1);
   io::sim::Node& member = sim.add_node("m1");
   io::sim::Node& client = sim.add_node("client");
@@ -54,7 +54,7 @@ TEST_CASE("who waits at the door is passed on with all that he said, but for the
   CHECK_EQ(clients[1]->received, "");
   CHECK_EQ(clients[2]->received, "hello");
 
-  // From now on they come straight in.
+  // From now on connections are forwarded directly.
   clients.push_back(std::make_unique<TestPeer>());
   clients.back()->stream = client.world().network.connect(address, *clients.back());
   sim.run_for(1s);

@@ -23,7 +23,7 @@ std::vector<rpc::HttpHeader> headers_for(std::string_view origin) {
 
 }  // namespace
 
-// Go's net.SplitHostPort: what has no such form is all host.
+// Like Go's net.SplitHostPort. Text that is not host:port is returned whole.
 std::string_view host_without_port(std::string_view host) {
   const std::size_t colon = host.rfind(':');
   if (colon == std::string_view::npos) return host;

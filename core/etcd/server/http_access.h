@@ -1,11 +1,11 @@
-// core/etcd/server/http_access.h: what a request by HTTP meets before any page, and before the JSON gateway (behaviour reference §10.2).
+// core/etcd/server/http_access.h: the access checks that run before every HTTP endpoint and the JSON gateway (behaviour reference §10.2).
 //
-//   in the clear   its host is not in --host-whitelist                          421
-//   by TLS         a certificate names its user, and the gateway knows none     400
-//   else           the headers for browsers, by --cors; OPTIONS gets nothing else
+//   plain HTTP   the host is not in --host-whitelist                              421
+//   TLS          the certificate names a user, which the gateway cannot honour    400
+//   otherwise    CORS headers are added, by --cors; OPTIONS gets only these
 //
-// The first one is for browsers on this machine or its network: a page of a stranger can have them ask us by a name of his own, whose address he
-// has changed to ours. Who uses TLS would notice that.
+// The first check prevents DNS rebinding, in which a malicious web page points its own host name at this member's address and has a local
+// browser send requests to it. With TLS the browser would reject the certificate.
 #pragma once
 
 #include <string>
@@ -28,10 +28,10 @@ class HttpAccess final : public rpc::HttpAccess {
   void tell(std::string_view host);
 
   const ServiceContext& context_;
-  base::Instant quiet_until_{};  // no line of the log before that
+  base::Instant quiet_until_{};  // rate limit for the log message
 };
 
-// What stands before the port, without the brackets of an IPv6 address.
+// Removes the port, and the brackets of an IPv6 address.
 std::string_view host_without_port(std::string_view host);
 
 }  // namespace etcd

@@ -1,4 +1,4 @@
-// Doors for pages alone, for calls alone and for metrics, and who may ask there.
+// The HTTP-only, gRPC-only and metrics listeners, and their access checks.
 #include "core/etcd/server/http_access.h"
 
 #include <doctest/doctest.h>
@@ -15,7 +15,7 @@ using namespace etcd::testing;
 
 namespace {
 
-// All that is answered to this request; `head` ends with a line end.
+// Returns the whole response to this request. `head` ends with a line end.
 std::string ask_door(TestServer& server, std::uint16_t port, const std::string& head) {
   io::sim::testing::TestPeer peer;
   peer.stream = server.client.world().network.connect({"m1", port}, peer);
@@ -32,7 +32,7 @@ bool mentions(const std::string& answer, std::string_view text) { return answer.
 
 }  // namespace
 
-TEST_CASE("a host is what stands before the port") {
+TEST_CASE("the host is the part before the port") {
   struct Case {
     std::string_view header, host;
   };
@@ -53,7 +53,7 @@ TEST_CASE("a host is what stands before the port") {
   }
 }
 
-TEST_CASE("any browser may ask for anything, unless somebody says who may") {
+TEST_CASE("all origins and hosts are allowed by default") {
   TestServer server;
   server.start();
   CHECK(mentions(get_page(server, 2379, "/version", "Host: a\r\nOrigin: http://b.example:80\r\n"), "Access-Control-Allow-Origin: *\r\n"));
@@ -63,13 +63,13 @@ TEST_CASE("any browser may ask for anything, unless somebody says who may") {
   CHECK(mentions(options, "Access-Control-Allow-Headers: accept, content-type, authorization\r\n"));
 }
 
-TEST_CASE("a browser is told whether the page that asks is one of --cors") {
+TEST_CASE("CORS headers allow only the origins in --cors") {
   TestServer server;
   server.config.cors_origins = {"http://a.example:80", "https://b.example:443"};
   server.start();
   const std::string known = get_page(server, 2379, "/version", "Host: a\r\nOrigin: https://b.example:443\r\n");
   CHECK(mentions(known, "Access-Control-Allow-Origin: https://b.example:443\r\n"));
-  // The answer is the same. It is the browser that keeps it from the page.
+  // The response is the same. The browser withholds it from the page.
   for (const char* const origin : {"Origin: http://b.example:443\r\n", "Origin: https://b.example\r\n", ""}) {
     const std::string other = get_page(server, 2379, "/version", "Host: a\r\n" + std::string(origin));
     CHECK(other.starts_with("HTTP/1.1 200 "));
@@ -79,7 +79,7 @@ TEST_CASE("a browser is told whether the page that asks is one of --cors") {
                  "Access-Control-Allow-Origin: http://a.example:80\r\n"));
 }
 
-TEST_CASE("a request in the clear is for a host of the whitelist, or refused before any page") {
+TEST_CASE("a plain HTTP request for a host outside the whitelist is refused before any endpoint") {
   TestServer server;
   server.config.host_whitelist = {"a.example", "::1"};
   server.start();
@@ -111,7 +111,7 @@ TEST_CASE("the whitelist judges the host of an absolute target instead of the Ho
   CHECK(ask_door(server, 2379, "GET /version HTTP/1.0\r\n").starts_with("HTTP/1.0 421 "));
 }
 
-TEST_CASE("with ports for HTTP the others have calls alone, and metrics have a port of their own") {
+TEST_CASE("with HTTP-only ports the others serve only gRPC, and metrics have their own port") {
   TestServer server;
   server.config.listen_http = {{"m1", 2381}};
   server.config.listen_metrics = {{"m1", 2382}};
@@ -134,7 +134,7 @@ TEST_CASE("with ports for HTTP the others have calls alone, and metrics have a p
   server.stop();
 }
 
-TEST_CASE("a member without a majority says so on its port for metrics") {
+TEST_CASE("a member without a quorum reports that on its metrics port") {
   TestServer server;
   server.config.listen_metrics = {{"m1", 2382}};
   server.config.listen_peer = {{"m1", 2380}};

@@ -1,6 +1,6 @@
-// core/etcd/server/membership_notifier.h: notes that the group has changed, and tells it on a turn of its own.
+// core/etcd/server/membership_notifier.h: defers notifications of membership changes to a separate turn.
 //
-// Changes are heard of within calls of the replica and of the state machine, where nothing may be asked of either.
+// Changes are detected within calls into the replica and the state machine, and neither is reentrant.
 #pragma once
 
 #include "io/clock.h"
@@ -27,9 +27,9 @@ class MembershipNotifier final : private io::EndOfTurn, private io::Timer {
   MembershipNotifier& operator=(const MembershipNotifier&) = delete;
   ~MembershipNotifier() { forget(); }
 
-  // Told once, however often it is noted in a turn.
+  // Notifies the listener once, however often it is called in a turn.
   void note();
-  // This member was removed. It goes on for a moment, so that whoever asked for that is answered.
+  // This member was removed. It keeps running briefly, so that the client that removed it gets its response.
   void note_removal();
   void forget();
 

@@ -49,7 +49,7 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.scrub_rest = tuning.store_scrub_rest;
   options.freed_changes = tuning.limits.freed_changes;
   options.recent_rows = tuning.limits.recent_rows;
-  options.free_bytes_min = 2 * tuning.log_segment_bytes;  // the log's next one, and a start's
+  options.free_bytes_min = 2 * tuning.log_segment_bytes;  // for the next WAL segment, and for one at a restart
   return options;
 }
 
@@ -61,7 +61,7 @@ wal::Options log_options(const Tuning& tuning) {
 }
 
 CompactionPace compaction_pace(const ServerConfig& config) {
-  constexpr std::uint64_t kKeysPerVersion = 4;    // to look at a key costs less than to drop a version
+  constexpr std::uint64_t kKeysPerVersion = 4;    // visiting a key costs less than dropping a version
   constexpr std::uint64_t kVersionsMax = 10'000;  // a slice is one turn, and nothing else happens meanwhile
   CompactionPace pace;
   pace.slice.versions = std::clamp<std::uint64_t>(config.compaction_batch_limit, 1, kVersionsMax);

@@ -1,4 +1,4 @@
-// core/etcd/server/options.h: what a member's configuration means to each of the libraries below it.
+// core/etcd/server/options.h: derives the options of each lower-level library from a member's configuration.
 #pragma once
 
 #include "core/etcd/config.h"
@@ -10,13 +10,13 @@
 
 namespace etcd {
 
-// Of the client port.
+// The options of the client-facing server.
 rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
                                   rpc::HttpAccess& access, rpc::CallObserver* watch);
 sqlite::BackendOptions store_options(const Tuning& tuning);
 wal::Options log_options(const Tuning& tuning);
 CompactionPace compaction_pace(const ServerConfig& config);
-// Without the identity and the group that a member without a log begins with.
+// Leaves out the identity and the initial configuration, which only a member without a WAL needs.
 replica::Options replica_options(const ServerConfig& config);
 
 }  // namespace etcd

@@ -81,7 +81,7 @@ void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*
 
 void PeerService::change_member(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerChangeMemberPath);
-  // Of no effect, but who asked cannot tell whether it was this or the answer that changed.
+  // Nothing was changed, but the sender cannot tell whether the request or the response was corrupted.
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   std::optional<MemberChange> change = decode_change(*bytes);
   if (!change) return call.fail(to_status(ErrorId::unmarshal_failed));

@@ -6,7 +6,7 @@ namespace etcd {
 
 namespace {
 
-// Who was removed is known to the others for so long, so that it hears of it (etcd server.go).
+// Peers keep the connection to a removed member for this long, so that it learns of its removal (etcd server.go).
 constexpr base::Duration kRemovedPatience = std::chrono::seconds(3);
 
 bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
@@ -14,7 +14,7 @@ bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
   return member != nullptr && member->is_learner;
 }
 
-// Ids are odd, and this leaves so many of them.
+// Client stream IDs are odd. Returns the first ID such that `calls` IDs remain.
 std::int32_t first_stream_id(std::uint64_t calls) {
   return static_cast<std::int32_t>(INT32_MAX - 2 * (static_cast<std::int64_t>(calls) - 1));
 }

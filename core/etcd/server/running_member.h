@@ -1,6 +1,6 @@
-// core/etcd/server/running_member.h: what a member consists of while its replica runs, whether it serves clients yet or not.
+// core/etcd/server/running_member.h: the parts of a member that exist while its replica runs, even before it serves clients.
 //
-// It is made when the replica has started. The services work with its contexts, so it outlives them.
+// It is created once the replica has started. The services use its contexts, so it must outlive them.
 #pragma once
 
 #include "core/etcd/cluster/group_watch.h"
@@ -28,7 +28,7 @@ class RunningMember final : private GroupWatchListener {
  public:
   class Listener : public ReadFailure {
    public:
-    // Other members say so; once.
+    // Other members report that this member was removed. Called once.
     virtual void on_removed_elsewhere() = 0;
 
    protected:
@@ -43,9 +43,9 @@ class RunningMember final : private GroupWatchListener {
 
   void on_leader(base::MemberId leader);
   void on_group();
-  // The member does nothing by itself any more; requests in flight may still end. May come twice.
+  // Stops the background work; requests in flight may still finish. May be called twice.
   void stop();
-  // Requests that wait are refused, and so are new ones: the replica takes none any more. Likewise.
+  // Refuses waiting and new requests, because the replica accepts no more. May be called twice.
   void refuse_requests();
 
   ServiceContext& context() { return context_; }
@@ -69,7 +69,7 @@ class RunningMember final : private GroupWatchListener {
   Lessor lessor_;
   LeaderChannel leader_channel_;
   LeaseContext lease_context_;
-  CorruptAlarm alarm_for_others_;  // whose files are damaged
+  CorruptAlarm alarm_for_others_;  // for peers that report corrupt files
   BackgroundTasks tasks_;
 };
 

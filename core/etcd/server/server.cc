@@ -23,9 +23,9 @@
 
 namespace etcd {
 
-// Forward only, and from any stage to stopping:
+// The stage only moves forward, and any stage can go to stopping:
 //   idle -> starting (startup.h) -> booting (the files are opened) -> publishing -> serving -> stopping -> stopped
-// A failure leaves the stage as it is and sets failed_.
+// A failure leaves the stage unchanged and sets failed_.
 class Server::Impl final : private io::EndOfTurn,
                            private StartupListener,
                            private replica::ReplicaListener,
@@ -50,13 +50,13 @@ class Server::Impl final : private io::EndOfTurn,
  private:
   enum class Stage : std::uint8_t { idle, starting, booting, publishing, serving, stopping, stopped };
 
-  // One step of stopping after the other: requests, the group, store.
+  // Runs the steps of a shutdown in order: requests, then Raft, then the store.
   class Stopping final : public io::Completion, public io::Timer {
    public:
     explicit Stopping(Impl& impl) : impl_(impl) {}
     void begin(io::Completion& done);
-    void complete(base::Status status) override;  // of the step under way
-    void on_timer() override;                     // requests have had their time
+    void complete(base::Status status) override;  // the current step has finished
+    void on_timer() override;                     // the grace period for requests has ended
     bool is_asked() const { return done_ != nullptr; }
 
    private:
@@ -98,31 +98,31 @@ class Server::Impl final : private io::EndOfTurn,
   void log_served(const io::Address& address, std::string_view traffic);
 
   const io::World world_;
-  ServerConfig config_;  // as it was given, but for the peer URLs: a member that runs has those of its group
+  ServerConfig config_;  // as given, except that a running member takes its peer URLs from the cluster
   ServerListener& listener_;
   Stage stage_ = Stage::idle;
   std::optional<base::Error> failed_;  // final
-  bool is_removed_ = false;            // and that is why
+  bool is_removed_ = false;            // the failure is this member's removal
   bool had_log_ = false;               // it has run before
-  bool is_news_due_ = false;           // the listener is to hear of stage_ or failed_ on the next turn
+  bool is_news_due_ = false;           // notify the listener of stage_ or failed_ on the next turn
 
-  // In the order in which they lean on each other; destroyed from the last.
+  // In dependency order; destroyed in reverse.
   StateMachine machine_;
   PublishedMembers published_members_{machine_};
   PeerService peer_service_{config_.understood_level};
   Startup startup_;
-  peer::Member member_;  // the handlers of its server belong to those before it
+  peer::Member member_;  // its server's handlers belong to the fields above
   RequestTimeouts timeouts_;
   Leadership leadership_;
   MembershipNotifier group_news_;
   PasswordQueue passwords_;
   std::unique_ptr<RunningMember> running_;       // from publishing on
-  std::unique_ptr<Founding> founding_;           // likewise
-  std::unique_ptr<Publisher> publisher_;         // likewise
-  std::unique_ptr<InitialCheck> initial_check_;  // before that, if it is wanted
-  EarlyClientListener door_;                     // open from the first
-  std::unique_ptr<StartingProbes> probes_;       // while a member without a log boots
-  std::unique_ptr<ClientPort> clients_;          // from publishing on; until the member serves for metrics alone
+  std::unique_ptr<Founding> founding_;           // from publishing on
+  std::unique_ptr<Publisher> publisher_;         // from publishing on
+  std::unique_ptr<InitialCheck> initial_check_;  // before publishing, if enabled
+  EarlyClientListener door_;                     // open from the start
+  std::unique_ptr<StartingProbes> probes_;       // while a member without a WAL boots
+  std::unique_ptr<ClientPort> clients_;          // from publishing on; only for metrics until the member serves
   DamageNotice damage_notice_;
   Stopping stopping_;
 };
@@ -146,7 +146,7 @@ Server::Impl::Impl(const io::World& world, ServerConfig config, ServerListener& 
 }
 
 Server::Impl::~Impl() {
-  if (running_ != nullptr) running_->context().is_stopped = true;  // calls that end now ask for nothing more
+  if (running_ != nullptr) running_->context().is_stopped = true;  // calls that end now must start no new work
   world_.loop.forget(*this);
   world_.clock.disarm(stopping_);
 }
@@ -161,7 +161,7 @@ void Server::Impl::start() {
   startup_.start();
 }
 
-// Peers may ask from now on, before this member has booted, and clients may wait. And a busy port is found out before anything is written.
+// Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
 base::Status Server::Impl::on_flags_checked() {
   for (const std::vector<io::Address>* const addresses : {&config_.listen_client, &config_.listen_http, &config_.listen_metrics}) {
     if (base::Status opened = door_.open(*addresses); !opened) return opened;
@@ -234,7 +234,7 @@ void Server::Impl::on_founded() {
   publisher_->start();
 }
 
-// The flag may have its default, which is another member's on the same machine, or a URL from before an update.
+// The flag may be wrong: its default may be the URL of another member on this machine, or it may predate a member update.
 void Server::Impl::adopt_peer_urls() {
   const raft::Member* const self = member_.replica().configuration().find(member_.replica().identity().member);
   if (self == nullptr) return;
@@ -243,7 +243,7 @@ void Server::Impl::adopt_peer_urls() {
   }
 }
 
-// Whether this server may go on with the cluster that its files tell of.
+// Checks that this server may run in the cluster that its files describe.
 base::Status Server::Impl::check_opened() {
   const std::string& cluster_version = machine_.members().cluster_version();
   const std::optional<Version> version = parse_version(cluster_version);
@@ -308,7 +308,7 @@ const std::vector<io::Address>& Server::Impl::client_addresses() const {
   return clients_->addresses();
 }
 
-// --- the group ---------------------------------------------------------------------------------------
+// --- membership -------------------------------------------------------------------------------------
 
 void Server::Impl::on_group_news() {
   if (running_ == nullptr || running_->context().is_stopped || failed_) return;
@@ -319,9 +319,9 @@ void Server::Impl::on_group_news() {
 
 // --- failure ----------------------------------------------------------------------------------------
 
-// The listener hears of it on a turn of its own: whoever called us is still at work.
+// Notifies the listener on a separate turn, because our caller is still on the stack.
 void Server::Impl::fail(base::Error error) {
-  // Requests that are still let through the gates must not reach a replica that has stopped.
+  // Requests that still pass the gates must not reach a stopped replica.
   if (running_ != nullptr) running_->refuse_requests();
   if (failed_ || stopping_.is_asked()) return;
   failed_ = std::move(error);
@@ -330,7 +330,7 @@ void Server::Impl::fail(base::Error error) {
   world_.loop.on_next_turn(*this);
 }
 
-// The texts of etcd (behaviour reference §7.5).
+// The messages are etcd's (behaviour reference §7.5).
 void Server::Impl::fail_removed() {
   if (failed_ || stopping_.is_asked()) return;
   world_.observer.log(io::Level::warn, "server error", {{"error", "the member has been permanently removed from the cluster"}});
@@ -339,7 +339,7 @@ void Server::Impl::fail_removed() {
   fail({base::Code::invalid, "the member has been permanently removed from the cluster"});
 }
 
-// What this member does by itself ends.
+// Stops this member's background work.
 void Server::Impl::stop_background() {
   group_news_.forget();
   if (initial_check_ != nullptr) initial_check_->stop();
@@ -383,7 +383,7 @@ void Server::Impl::Stopping::begin(io::Completion& done) {
   done_ = &done;
   impl_.stop_background();
   impl_.door_.close();
-  if (!impl_.startup_.stop(*this)) return;  // complete() goes on
+  if (!impl_.startup_.stop(*this)) return;  // complete() continues
   impl_.stage_ = Stage::stopping;
   if (impl_.clients_ == nullptr || !impl_.clients_->is_open()) return leave_group();
   step_ = Step::requests;
@@ -424,14 +424,14 @@ void Server::Impl::Stopping::close_store() {
   impl_.machine_.close(*this);
 }
 
-// Nobody wants them any more, but threads are at work for those who did.
+// The calls have ended, but worker threads may still be hashing their passwords.
 void Server::Impl::Stopping::wait_for_passwords() {
   step_ = Step::passwords;
   if (!impl_.passwords_.is_busy()) return complete({});
   impl_.passwords_.wait(*this);
 }
 
-// --- the door ---------------------------------------------------------------------------------------
+// --- public interface -------------------------------------------------------------------------------
 
 Server::Server(const io::World& world, ServerConfig config, ServerListener& listener, HostNames* names, ClusterFinder* finder)
     : impl_(std::make_unique<Impl>(world, std::move(config), listener, names, finder)) {}

@@ -1,6 +1,7 @@
-// core/etcd/server/starting_probes.h: health probes on the metrics listeners while a member without data waits for its peers.
+// core/etcd/server/starting_probes.h: answers health probes on the metrics listeners while a member without data waits for its peers.
 //
-// That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a liveness probe must not end it.
+// That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a failed liveness probe must not get the
+// process killed meanwhile.
 #pragma once
 
 #include <memory>

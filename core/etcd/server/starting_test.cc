@@ -1,4 +1,4 @@
-// What a member needs to be told at its first start, and what clients see of it meanwhile.
+// The flags that a member needs at its first start, and what clients see during that start.
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -58,7 +58,7 @@ TEST_CASE("a new cluster may have a host name where its member advertises the ad
   }
 }
 
-TEST_CASE("URLs that cannot be the same are refused at once") {
+TEST_CASE("URLs that cannot match are rejected immediately") {
   TestCluster cluster(1);
   cluster[0].config.initial_advertise_peer_urls.push_back("http://m1:2381");
   TestNames names(cluster[0].node.world());
@@ -82,7 +82,7 @@ TEST_CASE("a member may join with an address where the cluster has host names") 
   CHECK_EQ(listed_urls(cluster, 0, "m2"), std::vector<std::string>{"http://m2:2380"});
 }
 
-TEST_CASE("a member that joins need not say again what it advertises") {
+TEST_CASE("a joining member need not repeat its advertised peer URLs") {
   Changing cluster(1);
   cluster.begin();
   REQUIRE(cluster.add(0, "m2").ok());
@@ -92,7 +92,7 @@ TEST_CASE("a member that joins need not say again what it advertises") {
   CHECK(cluster.put(1, "k", "v").ok());
   CHECK_EQ(listed_urls(cluster, 0, "m1"), std::vector<std::string>{"http://m1:2380"});
   CHECK_EQ(listed_urls(cluster, 0, "m2"), std::vector<std::string>{"http://m2:2380"});
-  // It must not come back as somebody who never ran, whatever it says of itself.
+  // It must not restart as a new member, whatever its flags claim.
   joining.crash(io::sim::CrashKind::process_kill);
   ServerConfig config = joining.config;
   config.listen_client = {{"m3", 2379}};
@@ -142,7 +142,7 @@ TEST_CASE("the largest request that validate() allows reaches every member") {
   }
 }
 
-TEST_CASE("a client port that is taken is said before anything is written") {
+TEST_CASE("a client port in use is reported before anything is written") {
   TestServer test;
   struct Nobody final : io::ListenHandler {
     void on_accept(std::unique_ptr<io::Stream>) override {}

@@ -1,9 +1,9 @@
-// core/etcd/server/startup.h: what a member finds out before it opens its files.
+// core/etcd/server/startup.h: determines a member's identity and initial cluster, before it opens its files.
 //
-//   idle -> looking (a job: is there a log?) -> over: the log knows the rest
-//                                           \-> (finding: who is in the cluster, when no flag says it) -> one of these two:
-//                                           \-> (comparing: URLs that two flags spell differently) -> over
-//                                           \-> joining (a cluster that exists: which member is this?) -> over
+//   idle -> looking (a job checks for a WAL) -> over: the WAL has the identity and the cluster
+//                                            \-> (finding: discovery, if no flag lists the members) -> one of these two:
+//                                            \-> (comparing: resolves URLs that two flags spell differently) -> over
+//                                            \-> joining (asks an existing cluster for this member's ID) -> over
 #pragma once
 
 #include <memory>
@@ -22,9 +22,10 @@ namespace etcd {
 
 class StartupListener {
  public:
-  // The flags are in order, and nothing has been written or asked yet. An error ends the startup.
+  // The flags are valid, and nothing has been written or sent yet. Returning an error ends the startup.
   virtual base::Status on_flags_checked() = 0;
-  // Once. `beginning` is what the member is and its group; without an identity where there is a log, which knows better.
+  // Called once. `beginning` has the member's identity and initial configuration. It has no identity if a WAL exists, which takes
+  // precedence.
   virtual void on_startup_over(base::Result<Joined> beginning) = 0;
 
  protected:
@@ -33,18 +34,18 @@ class StartupListener {
 
 class Startup final : private io::Job, private JoinListener, private AddressSearchListener, private FoundClusterListener {
  public:
-  // All but `config` outlive it. Without `names` URLs are the same by their text alone; without `finder` the flags say who is in the cluster.
+  // All arguments but `config` must outlive it. Without `names`, URLs are compared as text. Without `finder`, the flags list the members.
   Startup(const io::World& world, ServerConfig config, HostNames* names, ClusterFinder* finder, StartupListener& listener)
       : world_(world), config_(std::move(config)), names_(names), finder_(finder), listener_(listener) {}
 
-  // Once.
+  // Call it only once.
   void start();
-  // The listener hears nothing from now on. False: a job is under way, which cannot be called back; `done` is told when it has ended.
+  // Stops notifying the listener. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
   bool stop(io::Completion& done);
 
  private:
-  void run() override;       // looking
-  void finished() override;  // likewise
+  void run() override;       // checks for a WAL
+  void finished() override;  // that check has ended
   void on_joined(base::Result<Joined> joined) override;
   void on_addresses_learnt(bool is_over) override;
   void on_cluster_found(base::Result<FoundCluster> found) override;
@@ -53,13 +54,13 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   void begin_new_cluster();
 
   const io::World& world_;
-  ServerConfig config_;  // as it was given, but for a cluster that was found
+  ServerConfig config_;  // as given, plus the result of discovery
   HostNames* const names_;
   ClusterFinder* const finder_;
   StartupListener& listener_;
   std::unique_ptr<io::WorkQueue> queue_;
   bool is_looking_ = false;
-  std::optional<base::Result<bool>> has_log_;  // the job's until it has finished
+  std::optional<base::Result<bool>> has_log_;  // owned by the job until it has finished
   io::Completion* stopped_ = nullptr;
   UrlAddresses addresses_;
   std::unique_ptr<AddressSearch> search_;
