@@ -2,7 +2,7 @@
 
 namespace etcd {
 
-// --- one question ---------------------------------------------------------------------------------------
+// --- single checks --------------------------------------------------------------------------------------
 
 Refusal Access::as_admin() const {
   if (is_free()) return {};
@@ -45,7 +45,7 @@ Refusal Access::covers(Way way, std::string_view key, std::string_view end) cons
   return ranges(*user, way).covers(key, end) ? Refusal() : ErrorId::permission_denied;
 }
 
-// Whoever has the role `root` may, whatever has changed since he was recognised.
+// A user with the role `root` passes, even if the auth revision has changed since it was authenticated.
 Refusal Access::covers_keys_of(Way way, LeaseId id) const {
   const Lease* const lease = leases_->find(id);
   Refusal refused;
@@ -62,7 +62,7 @@ Refusal Access::writes_keys_of(LeaseId id) const { return covers_keys_of(Way::wr
 
 // --- commands -------------------------------------------------------------------------------------------
 
-// Who puts a key on a lease could end it with all its keys.
+// A put with a lease needs write permission for all keys of that lease, because its author could revoke it and so delete them.
 Refusal refused_by(const Access& access, const etcdserverpb::PutRequest& request) {
   if (const Refusal refused = access.writes(request.key(), {})) return refused;
   if (const Refusal refused = access.writes_keys_of(LeaseId{request.lease()})) return refused;

@@ -1,5 +1,7 @@
-// core/etcd/state/access.h: who may do what while authentication is enabled (behaviour reference §6.3): functions of users, roles, leases and
-// whoever asks. Members ask before they answer from their own store, and all of them when a command is applied.
+// core/etcd/state/access.h: permission checks while authentication is enabled (behaviour reference §6.3).
+//
+// They are pure functions of the users, roles, leases and the request's author. A member runs them before it serves a read from its own
+// store, and every member runs them when it applies a command.
 #pragma once
 
 #include <cstdint>
@@ -23,25 +25,25 @@ class Access {
   // Users and leases outlive it.
   Access(const Users& users, const Leases& leases, Author author) : users_(&users), leases_(&leases), author_(std::move(author)) {}
 
-  // Authentication is off, or a member asks by itself: nothing is refused.
+  // Everything is allowed if authentication is off, or if the author is a member.
   bool is_free() const { return author_.is_member || !users_->is_enabled(); }
 
-  // Why not; nullopt: he may.
+  // Each returns the error, or nullopt if the author has the permission.
   Refusal as_admin() const;
   Refusal as_any_user() const;
   Refusal reads(std::string_view key, std::string_view end) const;
   Refusal writes(std::string_view key, std::string_view end) const;
-  // Every key that hangs on the lease. One that is not there has none.
+  // These check every key attached to the lease. A missing lease has no keys.
   Refusal reads_keys_of(LeaseId id) const;
   Refusal writes_keys_of(LeaseId id) const;
-  // The client's revision of users and roles is that of today, or he has none: what he was told since it was asked for may be told.
+  // Passes if the client's auth revision is current or unset, which means that data read since its request may still be returned.
   Refusal is_still_valid() const;
 
   const Credential& who() const { return author_.credential; }
 
  private:
   enum class Way : std::uint8_t { read, write };
-  // What comes before the ranges. Null: that decides, and `refused` says how. Otherwise the ranges of this user do.
+  // The checks that precede the range check. Returns null if they decide, with the result in `refused`; otherwise the user to check.
   const User* find_user(Refusal& refused) const;
   Refusal covers(Way way, std::string_view key, std::string_view end) const;
   Refusal covers_keys_of(Way way, LeaseId id) const;
@@ -52,22 +54,22 @@ class Access {
   Author author_;
 };
 
-// Of a command that is applied.
+// The permission checks of commands that are being applied.
 Refusal refused_by(const Access& access, const etcdserverpb::PutRequest& request);
 Refusal refused_by(const Access& access, const etcdserverpb::DeleteRangeRequest& request);
 Refusal refused_by(const Access& access, const etcdserverpb::LeaseRevokeRequest& request);
-// Decided before they were proposed.
+// These were checked before they were proposed.
 inline Refusal refused_by(const Access& /*access*/, const etcdserverpb::CompactionRequest& /*request*/) { return {}; }
 inline Refusal refused_by(const Access& /*access*/, const etcdserverpb::LeaseGrantRequest& /*request*/) { return {}; }
 inline Refusal refused_by(const Access& /*access*/, const etcdserverpb::LeaseCheckpointRequest& /*request*/) { return {}; }
 
-// All that a transaction may do, whichever branches it takes, over as many turns as it takes to look.
+// Checks the permissions for every branch of a transaction, over several turns if needed.
 class TxnAccess {
  public:
   // The request outlives it.
   explicit TxnAccess(const etcdserverpb::TxnRequest& request) { levels_.push_back({&request, Part::compare, 0}); }
 
-  // One slice. A refusal is the end. Requires: !is_done().
+  // Runs one slice. A refusal ends the check. Requires: !is_done().
   Refusal run(const Access& access, const io::Slice& slice, io::Budget& budget);
   bool is_done() const { return levels_.empty(); }
 

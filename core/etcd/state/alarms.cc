@@ -24,7 +24,7 @@ void Alarms::on_row(const sqlite::RowView& row) {
   rows_.insert(row.id);
 }
 
-// The next row is one above the highest that stands, and no counter: a member that was restarted knows no more than the rows.
+// The new row ID is the highest existing one plus 1. A counter would not do, because a restarted member knows only the rows.
 bool Alarms::activate(Alarm alarm) {
   ASSERT(alarm.first != etcdserverpb::NONE);
   if (alarms_.count(alarm) > 0) return false;

@@ -1,6 +1,6 @@
-// core/etcd/state/alarms.h: the alarms that are active, as the log has it (behaviour reference §8.1).
+// core/etcd/state/alarms.h: the active alarms, as part of the replicated state (behaviour reference §8.1).
 //
-// A row of the bucket `alarm` is a serialized etcdserverpb.AlarmMember; its id is a running number from 1. All of them are in memory.
+// A row of the bucket `alarm` is a serialized etcdserverpb.AlarmMember. Row IDs count from 1. All alarms are kept in memory.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace etcd {
 
 class Alarms {
  public:
-  // The kind first, then whose: listed in this order.
+  // Alarms are sorted by type, then by member.
   using Alarm = std::pair<etcdserverpb::AlarmType, base::MemberId>;
   struct Stored {
     std::uint64_t row = 0;
@@ -27,16 +27,16 @@ class Alarms {
 
   explicit Alarms(sqlite::Backend& backend) : backend_(backend) {}
 
-  // While the store opens. What is wrong with a row is remembered and told by loaded().
+  // Called while the store opens. loaded() reports any invalid row.
   void on_row(const sqlite::RowView& row);
   base::Status loaded() const { return status_; }
 
-  // Within an entry. Whether it was not active yet.
+  // Call it within an entry. Returns false if the alarm was already active.
   bool activate(Alarm alarm);
-  // Within an entry. Whether it was active.
+  // Call it within an entry. Returns false if the alarm was not active.
   bool deactivate(Alarm alarm);
 
-  // Of any member.
+  // Whether any member has an alarm of this type.
   bool is_active(etcdserverpb::AlarmType type) const;
   const std::map<Alarm, Stored>& all() const { return alarms_; }
 
@@ -47,7 +47,7 @@ class Alarms {
   base::Status status_;
 };
 
-// One alarm in a list of etcd's.
+// Appends an alarm to a list in etcd's format.
 void add(google::protobuf::RepeatedPtrField<etcdserverpb::AlarmMember>& list, const Alarms::Alarm& alarm);
 
 }  // namespace etcd

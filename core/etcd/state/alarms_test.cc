@@ -52,7 +52,7 @@ TEST_CASE("an alarm is active until exactly that one is deactivated") {  // beha
   CHECK(test.machine().alarms().all().empty());
 }
 
-TEST_CASE("alarms outlive a restart, and members that were restarted go on as the others do") {
+TEST_CASE("alarms survive a restart, and restarted members stay identical to the others") {
   MachineFixture restarted;
   MachineFixture other;
   for (MachineFixture* const test : {&restarted, &other}) {

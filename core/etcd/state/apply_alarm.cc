@@ -15,7 +15,7 @@ Refusal refused_as_growth(const Alarms& alarms) {
   return alarms.is_active(etcdserverpb::NOSPACE) ? Refusal(ErrorId::no_space) : Refusal();
 }
 
-// In either branch, at any depth: which one is taken does not count.
+// Looks in both branches and at any depth, regardless of which branch is taken.
 bool has_put(const etcdserverpb::TxnRequest& request) {
   const auto is_put = [](const etcdserverpb::RequestOp& operation) {
     return operation.has_request_put() || (operation.has_request_txn() && has_put(operation.request_txn()));

@@ -1,5 +1,4 @@
-// core/etcd/state/apply_alarm.h: the command that changes alarms, and what active ones refuse when a command is applied
-// (behaviour reference §8.1).
+// core/etcd/state/apply_alarm.h: applies the alarm command, and decides which commands an active alarm rejects (behaviour reference §8.1).
 #pragma once
 
 #include <string>
@@ -16,14 +15,14 @@ namespace etcd {
 // One entry of the store: see apply_kv.h.
 void apply(Alarms& alarms, const etcdserverpb::AlarmRequest& request, const Header& header, std::string* answer);
 
-// CORRUPT refuses whatever changes keys or leases; NOSPACE refuses what adds to them.
+// CORRUPT rejects every change to keys or leases. NOSPACE rejects those that add data.
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::PutRequest& request);
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::DeleteRangeRequest& request);
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::TxnRequest& request);
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::CompactionRequest& request);
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseGrantRequest& request);
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseRevokeRequest& request);
-// Bookkeeping of the leader's, and no request of a client.
+// A checkpoint is the leader's bookkeeping, not a client request.
 inline Refusal refused_by(const Alarms& /*alarms*/, const etcdserverpb::LeaseCheckpointRequest& /*request*/) { return {}; }
 
 }  // namespace etcd

@@ -8,7 +8,7 @@
 
 namespace etcd {
 
-// --- the switch -----------------------------------------------------------------------------------------
+// --- enable and disable ---------------------------------------------------------------------------------
 
 Refusal change(Users& users, const etcdserverpb::AuthEnableRequest& /*request*/) {
   if (users.is_enabled()) return {};

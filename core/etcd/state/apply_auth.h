@@ -1,6 +1,7 @@
-// core/etcd/state/apply_auth.h: the commands that change users, roles and the switch of authentication (behaviour reference §6.2), and logins.
+// core/etcd/state/apply_auth.h: applies logins, and the commands that change users, roles and whether authentication is enabled
+// (behaviour reference §6.2).
 //
-// Each is one entry of the store: it changes it, or is refused and changes nothing.
+// Each command is one atomic entry of the store. A refused command changes nothing.
 #pragma once
 
 #include <memory>
@@ -28,12 +29,13 @@ Refusal change(Users& users, const etcdserverpb::AuthRoleAddRequest& request);
 Refusal change(Users& users, const etcdserverpb::AuthRoleGrantPermissionRequest& request);
 Refusal change(Users& users, const etcdserverpb::AuthRoleRevokePermissionRequest& request);
 
-// A role may have any number of permissions and users, so it goes over as many turns as it takes (entry_run.h).
+// A role may have any number of permissions and users, so deleting it may take several turns (entry_run.h).
 Refusal refused_by(const Users& users, const etcdserverpb::AuthRoleDeleteRequest& request);
 std::unique_ptr<KeyEntry> make_entry(OpenStore& store, const etcdserverpb::AuthRoleDeleteRequest& request, const Header& header,
                                      bool is_answered);
 
-// What every member remembers of the login at `at`, into `token`. `auth_old_revision`: users or roles have changed since the password was right.
+// Applies the login at log index `at`, and writes its simple token into `token`. Fails with `auth_old_revision` if users or roles have
+// changed since the password was checked.
 Refusal log_in(const Users& users, const lockstep::records::Login& login, base::LogIndex at, std::string& token);
 
 }  // namespace etcd

@@ -20,12 +20,12 @@ namespace etcd {
 
 namespace {
 
-// A command on its way into the store.
+// A command that is being applied.
 struct Entry {
   const CommandView& command;
   base::EntryId id;
   const Author author;
-  const Header& header;  // of the answer, but for its revision
+  const Header& header;  // of the response, except for its revision
   std::string* answer;
   EntryRun& run;
 
@@ -37,7 +37,7 @@ struct Entry {
   }
 };
 
-// False: the message is not what the kind of command says.
+// Returns false if the message does not match the command's kind.
 using Application = base::Result<bool> (*)(OpenStore& store, const Entry& entry);
 
 Access access_of(const OpenStore& store, const Entry& entry) { return {store.users(), store.leases(), entry.author}; }
@@ -46,7 +46,7 @@ ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
   return {entry.run.limits().write_response_bytes, store.members().level() >= Level::response_limit};
 }
 
-// Of the services KV and Lease: the message is the client's request.
+// For the KV and Lease services, where the message is the client's request.
 template <typename Request>
 base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
   Request request;
@@ -59,7 +59,7 @@ base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
   return true;
 }
 
-// Likewise, of those that may change any number of keys.
+// The same for requests that may change any number of keys.
 template <typename Request>
 base::Result<bool> begin_request(OpenStore& store, const Entry& entry) {
   Request request;
@@ -153,7 +153,7 @@ base::Result<bool> apply_alarm(OpenStore& store, const Entry& entry) {
   return true;
 }
 
-// Of the service Auth. Whether he who asks may do that comes before everything else.
+// For the Auth service. The author's permission is checked first.
 template <typename Request>
 base::Result<bool> apply_auth(OpenStore& store, const Entry& entry) {
   Request request;
@@ -279,7 +279,7 @@ base::Status apply_command(OpenStore& store, const replica::Command& command, Le
       application != nullptr ? application(store, {*view, command.id, author_of(command.requester), header, answer, run}) : false;
   if (!applied) return base::fail(applied.error());
   if (*applied) return {};
-  // Every member would stop here alike: the entry was written by a version that knows more than this one.
+  // A newer version wrote this entry. Every member of this version stops at it.
   return base::fail(base::Code::invalid, "the log entry " + base::to_text(command.id) +
                                              " holds a command that this version does not know; use the version that wrote it");
 }

@@ -1,4 +1,4 @@
-// core/etcd/state/apply_command.h: which function applies a command of the log, by its kind.
+// core/etcd/state/apply_command.h: dispatches a command from the log to the function that applies it.
 #pragma once
 
 #include <string>
@@ -13,9 +13,9 @@
 
 namespace etcd {
 
-// One entry, applied to `store`; apply_kv.h says what becomes of `answer`. `header` is that of the answer, but for its revision. An error
-// ends the member: the disk's, or `invalid` for a command that this version does not know. Those above the level `understood` are unknown.
-// One that may change any number of keys has only begun when this returns: `run` is open.
+// Applies one entry to `store`; apply_kv.h describes `answer` and `header`. An error stops the member. It is a disk error, or `invalid` for
+// an unknown command, which includes those above the level `understood`. A command that may change any number of keys has only started when
+// this returns, and `run` is then open.
 base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
                            EntryRun& run);
 

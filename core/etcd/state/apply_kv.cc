@@ -59,7 +59,7 @@ class DeleteEntry final : public KeyEntry {
   bool is_deleted_ = false;
 };
 
-// A transaction, once it is certain that whoever wants it may do all of it.
+// Checks all of the author's permissions, and then runs the transaction.
 class AllowedTxn {
  public:
   // All references outlive it.
@@ -79,7 +79,7 @@ class AllowedTxn {
  private:
   mvcc::Store& store_;
   const Access access_;
-  std::optional<TxnAccess> check_;  // while there is something to look at
+  std::optional<TxnAccess> check_;  // while the permission check runs
   TxnRun run_;
 };
 
@@ -138,10 +138,10 @@ class LargeTxnEntry final : public KeyEntry {
   const bool is_answered_;
   const ResponseLimit limit_;
   TxnDecoder decoder_;
-  // Freed one by one, a hundred thousand messages would be put together to free memory by whoever allocates next, in one go.
+  // An arena, because after 100 000 separate frees the next allocation would coalesce them all in one long pause.
   google::protobuf::Arena arena_{arena_options()};
   etcdserverpb::TxnRequest& request_;
-  std::optional<AllowedTxn> txn_;  // once it is read
+  std::optional<AllowedTxn> txn_;  // once it is parsed
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
-// core/etcd/state/apply_kv.h: what a command of the service KV does when its log entry is applied.
+// core/etcd/state/apply_kv.h: applies the commands of the KV service.
 //
-// Each is one entry of the store: it changes it or refuses, and puts an answer (answer.h) into `answer` when
-// somebody waits. `header` is that of the answer, but for its revision. An error is the disk's; nothing was changed.
+// Each command is one atomic entry of the store: it takes effect or is refused. If a client is waiting, the result goes into `answer`
+// (answer.h). `header` is the response header, except for its revision. A returned error is a disk error, and nothing was changed.
 #pragma once
 
 #include <memory>
@@ -24,13 +24,13 @@ base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcd
 base::Result<Refusal> apply(mvcc::Store& store, const Leases& leases, const etcdserverpb::CompactionRequest& request, Header header,
                             std::string* answer);
 
-// Those that may change any number of keys. Takes the request over. `is_answered`: somebody waits.
+// For commands that may change any number of keys. Takes the request over. `is_answered`: a client is waiting for the response.
 std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, etcdserverpb::DeleteRangeRequest& request, const Header& header, bool is_answered,
                                      ResponseLimit limit);
-// Refused if `access` allows but one of its operations not.
+// The transaction is refused if `access` denies any of its operations.
 std::unique_ptr<KeyEntry> make_entry(OpenStore& store, etcdserverpb::TxnRequest& request, Access access, const Header& header,
                                      bool is_answered, ResponseLimit limit);
-// The same of a transaction with very many operations: `request` are its bytes, and it is read over as many turns as it takes.
+// The same for a transaction with very many operations. `request` is its serialized form, which is parsed over several turns.
 std::unique_ptr<KeyEntry> make_large_entry(OpenStore& store, std::string request, Access access, const Header& header, bool is_answered,
                                            ResponseLimit limit, std::uint64_t piece_bytes);
 

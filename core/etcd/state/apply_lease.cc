@@ -10,7 +10,7 @@ namespace etcd {
 namespace {
 
 constexpr std::uint32_t kGrantedId = 2;   // etcdserverpb.LeaseGrantResponse
-constexpr std::uint32_t kGrantedTtl = 3;  // likewise
+constexpr std::uint32_t kGrantedTtl = 3;  // etcdserverpb.LeaseGrantResponse
 
 Refusal refuse(std::string* answer, ErrorId why) {
   if (answer != nullptr) append_error(*answer, why);

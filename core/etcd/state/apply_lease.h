@@ -1,6 +1,6 @@
-// core/etcd/state/apply_lease.h: what a command of the service Lease does when its log entry is applied (behaviour reference §5.2).
+// core/etcd/state/apply_lease.h: applies the commands of the Lease service (behaviour reference §5.2).
 //
-// Each is one entry: see apply_kv.h.
+// Each command is one atomic entry of the store, as described in apply_kv.h.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ base::Result<Refusal> apply(mvcc::Store& store, Leases& leases, const etcdserver
                             std::string* answer);
 base::Result<Refusal> apply(mvcc::Store& store, Leases& leases, const etcdserverpb::LeaseCheckpointRequest& request, Header header,
                             std::string* answer);
-// What hangs on the lease is deleted in byte order, all in one revision.
+// Deletes the lease's keys in byte order, all in one revision.
 std::unique_ptr<KeyEntry> make_entry(mvcc::Store& store, Leases& leases, etcdserverpb::LeaseRevokeRequest& request, const Header& header,
                                      bool is_answered);
 

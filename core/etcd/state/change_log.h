@@ -1,6 +1,6 @@
-// core/etcd/state/change_log.h: log lines about applied changes of members, the cluster version, alarms and users, with etcd's texts and fields.
+// core/etcd/state/change_log.h: logs applied changes of members, the cluster version, alarms and users, with etcd's messages and fields.
 //
-// Created before an entry is applied. It only reads the state.
+// A ChangeLog is created before an entry is applied, and compares the state afterwards. It never modifies the state.
 #pragma once
 
 #include <cstddef>

@@ -64,7 +64,7 @@ void Compactor::on_timer() {
   answer_committed();
 }
 
-// In turn: the hash of a compaction, then what that makes superfluous. However many come, both get on.
+// Alternates between hashing a compaction and removing its rows, so that both make progress however many compactions arrive.
 void Compactor::run_slice() { store_.removed() == hashed_ ? hash_some() : remove_some(); }
 
 void Compactor::remove_some() {
@@ -107,7 +107,7 @@ void Compactor::hash_some() {
   if (!scan_) scan_.emplace(store_, backend_, to_hash_.front());
   const base::Result<bool> is_over = scan_->run_slice(pace_.hash_slice);
   if (is_over && !*is_over) return;
-  // Where the store cannot be read somebody else will find out.
+  // A read error is ignored here, because another reader of the store will report it.
   if (is_over) hashes_.push_back(scan_->result());
   if (hashes_.size() > kHashesMax) hashes_.pop_front();
   end_hash();
@@ -135,7 +135,7 @@ void Compactor::answer_committed() {
   if (removed_batch_ <= backend_.stored_batch()) cleared_ = removed_;
   while (!committing_.is_empty() && committing_.front().batch_ <= backend_.stored_batch()) {
     RemovalWait& wait = committing_.pop_front();
-    cleared_ = std::max(cleared_, std::optional(wait.revision_));  // a later one may be on its way
+    cleared_ = std::max(cleared_, std::optional(wait.revision_));  // a later compaction may be in progress
     wait.on_removed();
   }
 }

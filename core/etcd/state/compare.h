@@ -1,4 +1,4 @@
-// core/etcd/state/compare.h: the conditions of a transaction (behaviour reference §3.2).
+// core/etcd/state/compare.h: evaluates the conditions of a transaction (behaviour reference §3.2).
 #pragma once
 
 #include <optional>
@@ -11,17 +11,17 @@
 
 namespace etcd {
 
-// Whether the condition holds for every key of its range, over as many turns as it takes. A key that is not there, or a range without keys,
-// has version, revisions and lease 0; of its value nothing is true, not even that it differs. Only values and leases need a read of the disk.
+// Checks whether a condition holds for every key in its range, over several turns if needed. A missing key or an empty range has version,
+// revisions and lease 0, and fails every value comparison, even NOT_EQUAL. Only comparisons of values and leases read the disk.
 class Comparison {
  public:
-  // Goes on; nullopt: it takes another slice. The same condition and revision go to each call, until there is an answer. Then it can begin
-  // with the next condition. An error is the disk's. Requires: `at` is readable.
+  // Runs one slice, and returns nullopt if it needs another. Pass the same condition and revision until there is a result; then the object
+  // can be reused. An error is a disk error. Requires: `at` is readable.
   base::Result<std::optional<bool>> run(mvcc::Store& store, const etcdserverpb::Compare& compare, mvcc::Revision at,
                                         const io::Slice& slice);
 
  private:
-  std::string next_key_;  // of a range; empty: not begun
+  std::string next_key_;  // where to resume in a range; empty: not started
   bool has_found_ = false;
 };
 

@@ -1,7 +1,7 @@
-// core/etcd/state/downgrade_job.h: whether the cluster is on its way to the version before, as the log has it (behaviour reference §8.5).
+// core/etcd/state/downgrade_job.h: the replicated state of a downgrade to the previous version (behaviour reference §8.5).
 //
-// While it is, a row of the bucket `members` holds the membershippb.DowngradeInfoSetRequest that began it. The row stands in front of that of the
-// feature level: an earlier version finds no member there, goes on, and then says that it does not know the level.
+// During a downgrade, a row of the bucket `members` holds the membershippb.DowngradeInfoSetRequest that started it. That row precedes the
+// feature level's row, so an earlier version first finds an invalid member there, continues, and then reports the unknown level.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ class DowngradeJob {
 
   explicit DowngradeJob(sqlite::Backend& backend) : backend_(backend) {}
 
-  // While the store opens. What is wrong with the row is remembered and told by loaded().
+  // Called while the store opens. loaded() reports an invalid row.
   void on_row(const sqlite::RowView& row);
   base::Status loaded() const { return status_; }
 
-  // nullopt: there is none under way.
+  // nullopt if no downgrade is in progress.
   const std::optional<Version>& target() const { return target_; }
 
-  // Within an entry. A request that ends a downgrade may name the one that it means; it has no effect on another. Requires: parse_version() takes
-  // the version that it names.
+  // Call it within an entry. A request that ends a downgrade may name a target, and then has no effect on a downgrade to another target.
+  // Requires: parse_version() accepts the version that it names.
   void set(const membershippb::DowngradeInfoSetRequest& request);
 
  private:
@@ -40,7 +40,7 @@ class DowngradeJob {
   base::Status status_;
 };
 
-// Why a cluster of this version cannot be brought to `target` now; nullopt: it can. In etcd's order.
+// Returns the error if a cluster of this version cannot be downgraded to `target` now. The checks are in etcd's order.
 std::optional<ErrorId> refused_downgrade(const std::optional<Version>& cluster, const DowngradeJob& job, const Version& target);
 
 }  // namespace etcd

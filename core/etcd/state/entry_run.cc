@@ -59,7 +59,7 @@ base::Status EntryRun::change(const io::Slice& slice) {
   return {};
 }
 
-// Part by part: the replica wants all of it in one piece.
+// The replica needs the response in one string, so copy it there part by part.
 void EntryRun::answer_some(std::string* answer) {
   if (answer != nullptr && entry_->response.is_dropped()) append_error(*answer, ErrorId::response_dropped);
   if (answer != nullptr && answer->empty()) {
@@ -80,7 +80,8 @@ void EntryRun::answer_some(std::string* answer) {
   stage_ = Stage::ending;
 }
 
-// What one slice can end is told to watchers as it is. Of more they read when it is over, so a small entry waits for a slice of its own.
+// Watchers get an entry's changes directly only if one slice ends it; otherwise they read the rows later. So a small entry waits for a
+// whole slice.
 void EntryRun::end_some(const io::Slice& slice, bool has_whole_slice) {
   const std::uint64_t rows_max = slice.left(io::Work::row_kept);
   if (store_->change_count() > rows_max && !has_whole_slice) return;

@@ -1,9 +1,9 @@
-// core/etcd/state/entry_run.h: a log entry that may change any number of keys, over as many turns as it takes.
+// core/etcd/state/entry_run.h: applies a log entry that may change any number of keys, over several turns.
 //
 //   changing -> answering -> ending -> over
-//            \-> abandoning -> over       it is refused, and nothing has happened
+//            \-> abandoning -> over       the entry was refused, and has no effect
 //
-// Until it is over nobody else sees anything of it (storage/mvcc/store.h).
+// Readers see none of the entry's changes until it is finished (storage/mvcc/store.h).
 #pragma once
 
 #include <cstdint>
@@ -21,19 +21,19 @@
 
 namespace etcd {
 
-// What such an entry does.
+// The work of such an entry.
 class KeyEntry {
  public:
   virtual ~KeyEntry() = default;
-  // One slice of it. A refusal or an error is its end. Requires: an entry of the store is open, and !is_changed().
+  // Runs one slice. A refusal or an error ends the entry. Requires: an entry of the store is open, and !is_changed().
   virtual base::Result<Refusal> change(const io::Slice& slice) = 0;
   virtual bool is_changed() const = 0;
-  // Readers see the changes: what else the entry does. At once.
+  // Called when the changes become visible, to apply the entry's other effects in one step.
   virtual void end() {}
-  // Of so many pieces that to free them takes longer than a turn may.
+  // Whether freeing this object takes too long for one turn.
   virtual bool is_large() const { return false; }
 
-  ResponseParts response;  // complete when is_changed(); empty when nobody waits
+  ResponseParts response;  // complete when is_changed(); empty if no client is waiting
 };
 
 class EntryRun {
@@ -42,16 +42,15 @@ class EntryRun {
   EntryRun(OffLoop& off_loop, const Limits& limits) : off_loop_(off_loop), limits_(limits) {}
   const Limits& limits() const { return limits_; }
 
-  // Nothing is done yet. Requires: !is_open().
+  // Does no work until run(). Requires: !is_open().
   void begin(mvcc::Store& store, std::unique_ptr<KeyEntry> entry);
   bool is_open() const { return entry_ != nullptr; }
-  // One slice; to be called again, on later turns, until !is_open(). apply_kv.h says what becomes of `answer`, which is the same each time.
-  // An error is the disk's, and the end.
+  // Runs one slice. Call it again on later turns, with the same `answer` (see apply_kv.h), until !is_open(). A disk error ends the entry.
   base::Status run(const io::Slice& slice, std::string* answer);
-  // The store is of no further use.
+  // Drops the entry in progress. The store must not be used afterwards.
   void leave();
 
-  // Why the last entry had no effect, of any kind of entry, whether somebody waits for it or not.
+  // Records why the last entry had no effect, for every kind of entry, and whether or not a client is waiting.
   void note_refusal(ErrorId why) { refused_ = why; }
   void forget_refusal() { refused_.reset(); }
   const Refusal& refusal() const { return refused_; }
@@ -69,8 +68,8 @@ class EntryRun {
   std::unique_ptr<KeyEntry> entry_;
   Stage stage_ = Stage::changing;
   Refusal refused_;                 // stays when the entry is over
-  std::vector<std::string> parts_;  // answering: of the response,
-  std::size_t next_part_ = 0;       // and which of them comes next
+  std::vector<std::string> parts_;  // answering: the parts of the response
+  std::size_t next_part_ = 0;       // answering: the next part to copy
 };
 
 }  // namespace etcd

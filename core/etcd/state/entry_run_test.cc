@@ -40,7 +40,7 @@ void put_on_lease(MachineFixture& test, std::int64_t lease, int count) {
   }
 }
 
-// Cut anywhere, an entry leaves the same state by the same effect, and answers the same.
+// Wherever an entry is split into slices, it gives the same state, effect and response.
 TEST_CASE("an entry that takes many turns does what it does in one") {
   const auto story = [](std::uint64_t steps) {
     MachineFixture test(steps);
@@ -81,7 +81,7 @@ TEST_CASE("an entry that takes many turns does what it does in one") {
   CHECK_EQ(story(10), at_once);
 }
 
-TEST_CASE("a lease that ends keeps its keys until all of them go") {
+TEST_CASE("a revoked lease keeps its keys until all of them are deleted together") {
   MachineFixture test(2);
   put_on_lease(test, 7, 12);
   bool was_changing = false;
@@ -99,7 +99,7 @@ TEST_CASE("a lease that ends keeps its keys until all of them go") {
 }
 
 // Reads, compactions and crashes between the slices.
-TEST_CASE("whoever reads while a large entry is applied sees all of it or nothing") {
+TEST_CASE("a read during a large entry sees all of it or nothing") {
   TestServer test;
   test.config.tuning.slice_steps_max = 2;
   test.start();
@@ -155,7 +155,7 @@ TEST_CASE("a crash within an entry leaves nothing of it, and the log applies it 
   }
 }
 
-TEST_CASE("a large answer to a write is whole, and its client may go away at any turn") {
+TEST_CASE("a large response to a write is complete, and its client may disconnect at any turn") {
   TestServer test;
   test.config.tuning.slice_steps_max = 1;
   test.start();

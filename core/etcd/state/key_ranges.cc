@@ -13,7 +13,7 @@ namespace {
 std::optional<std::string> end_behind(std::string_view key, std::string_view end) {
   if (end == mvcc::kOpenEnd) return std::nullopt;
   if (!end.empty()) return std::string(end);
-  return std::string(key) + '\0';  // what follows the key
+  return std::string(key) + '\0';  // the key's immediate successor
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ bool KeyRanges::covers(std::string_view key, std::string_view end) const {
   const Range* const range = find(key);
   if (range == nullptr || end.empty()) return range != nullptr;
   if (end == mvcc::kOpenEnd) return !range->end;
-  // One that ends before it begins has no key, and is for whoever has the first.
+  // A range that ends before it begins is empty, and is allowed if its first key is.
   return !range->end || end <= *range->end;
 }
 

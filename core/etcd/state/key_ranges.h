@@ -1,4 +1,5 @@
-// core/etcd/state/key_ranges.h: what a user may read or write: a union of ranges, of which those that touch are one (behaviour reference §6.3).
+// core/etcd/state/key_ranges.h: the set of keys that a user may read or write, as a union of ranges. Adjacent ranges are merged
+// (behaviour reference §6.3).
 #pragma once
 
 #include <optional>
@@ -12,20 +13,20 @@ namespace etcd {
 
 class KeyRanges {
  public:
-  // `end` as requests have it (storage/mvcc/key_range.h). Requires: in ascending order of `key`.
+  // `end` has the format of a request's range_end (storage/mvcc/key_range.h). Requires: calls are in ascending order of `key`.
   void add(std::string_view key, std::string_view end);
 
-  // All of it: a single key, or a range of which every key is in one of ours.
+  // Whether the set contains this key, or this whole range.
   bool covers(std::string_view key, std::string_view end) const;
-  // Looks once at each range, and not at each key.
+  // Takes time proportional to the number of ranges, not of keys.
   bool covers(const LeaseKeys& keys) const;
 
  private:
   struct Range {
     std::string begin;
-    std::optional<std::string> end;  // nothing: there is none
+    std::optional<std::string> end;  // nullopt: unbounded
   };
-  // That holds the key; null: none does.
+  // The range that contains the key, or null.
   const Range* find(std::string_view key) const;
 
   std::vector<Range> ranges_;  // ascending; between two of them there is a gap

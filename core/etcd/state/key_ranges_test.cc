@@ -10,13 +10,13 @@ namespace {
 const std::string kToTheEnd(1, '\0');
 }
 
-TEST_CASE("ranges that touch or overlap are one") {
+TEST_CASE("adjacent and overlapping ranges are merged") {
   KeyRanges ranges;
   ranges.add("a", "b");
   ranges.add("b", "c");
   ranges.add("bb", "bc");
   ranges.add("d", "");
-  ranges.add(std::string("d\0", 2), "e");  // the first key behind d
+  ranges.add(std::string("d\0", 2), "e");  // the first key after d
   ranges.add("x", kToTheEnd);
   CHECK(ranges.covers("a", ""));
   CHECK(ranges.covers("a", "c"));
@@ -29,14 +29,14 @@ TEST_CASE("ranges that touch or overlap are one") {
   CHECK_FALSE(ranges.covers("", ""));
 }
 
-TEST_CASE("nothing covers nothing") {
+TEST_CASE("an empty set covers nothing") {
   const KeyRanges ranges;
   CHECK_FALSE(ranges.covers("a", ""));
   CHECK(ranges.covers(LeaseKeys()));
   CHECK_FALSE(ranges.covers(LeaseKeys{"a"}));
 }
 
-TEST_CASE("a range that ends before it begins is for whoever has its first key") {
+TEST_CASE("a range that ends before it begins is covered if its first key is") {
   KeyRanges ranges;
   ranges.add("b", "m");
   CHECK(ranges.covers("d", "c"));

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint32_t kPutPrevKv = 2;      // etcdserverpb.PutResponse
 constexpr std::uint32_t kDeleted = 2;        // etcdserverpb.DeleteRangeResponse
-constexpr std::uint32_t kDeletePrevKvs = 3;  // likewise
+constexpr std::uint32_t kDeletePrevKvs = 3;  // etcdserverpb.DeleteRangeResponse
 
 bool keeps_something(const PutRequest& request) { return request.ignore_value() || request.ignore_lease(); }
 
@@ -34,12 +34,12 @@ Refusal check_put(const mvcc::Store& store, const Leases& leases, const PutReque
 
 base::Result<Refusal> put(mvcc::Store& store, const PutRequest& request, Header header, std::string* response) {
   const bool wants_previous = response != nullptr && request.prev_kv();
-  const mvcc::KeyVersion* found = nullptr;  // looked for only when it matters
+  const mvcc::KeyVersion* found = nullptr;  // looked up only when needed
   if (keeps_something(request) || wants_previous) found = store.find(request.key(), store.newest());
   if (keeps_something(request) && found == nullptr) return Refusal(ErrorId::key_not_found);
 
   mvcc::Record previous;
-  std::string prev_kv;  // a copy: the put may end the view
+  std::string prev_kv;  // a copy, because the put may invalidate the view
   if (found != nullptr) {
     const base::Result<std::string_view> bytes = store.read(*found);
     if (!bytes) return base::fail(bytes.error());
@@ -69,7 +69,7 @@ void Deletion::begin(const DeleteRangeRequest& request, Header header, ResponseP
 }
 
 base::Result<bool> Deletion::run(mvcc::Store& store, const DeleteRangeRequest& request, const io::Slice& slice) {
-  // The index must not change while it is visited, so that some keys are looked for, and then deleted.
+  // The index must not change during iteration, so collect a batch of keys first, and then delete them.
   constexpr std::uint64_t kKeysAtOnce = 32;
   const mvcc::KeyRange range{request.key(), request.range_end()};
   std::array<mvcc::Found, kKeysAtOnce> doomed;

@@ -1,8 +1,8 @@
-// core/etcd/state/kv_changes.h: Put and DeleteRange within an entry that changes the store, by themselves or as
-// operations of a transaction (behaviour reference §2.3).
+// core/etcd/state/kv_changes.h: executes Put and DeleteRange within an open entry, alone or as part of a transaction
+// (behaviour reference §2.3).
 //
-// `header` is that of the response, but for its revision. The response is appended to `response` when somebody
-// waits; whether somebody does changes nothing else. An error is the disk's: the caller abandons the entry.
+// `header` is the response header, except for its revision. The response is appended to `response` if a client is waiting, which has no
+// other effect on the result. A returned error is a disk error, and the caller must abandon the entry.
 #pragma once
 
 #include <cstdint>
@@ -21,29 +21,29 @@
 
 namespace etcd {
 
-// Why something that its request alone allows is refused by what stands in the store; nullopt: it is not.
+// The error with which the store's state rejects an otherwise valid request, or nullopt.
 using Refusal = std::optional<ErrorId>;
 
-// Of a revision that a request names.
+// The error for a requested revision that cannot be read.
 ErrorId refusal_of(mvcc::RevisionError error);
 
-// Before anything changes: the key is not empty, the lease exists, then the key whose value or lease is to be kept.
+// Checks, in order, that the key is not empty, that the lease exists, and that the key exists if its value or lease is to be kept.
 Refusal check_put(const mvcc::Store& store, const Leases& leases, const etcdserverpb::PutRequest& request);
 
-// Requires: an entry is open. Refuses what check_put() would, if an earlier operation has made it so.
+// Requires: an entry is open. Repeats the checks of check_put(), whose result an earlier operation may have changed.
 base::Result<Refusal> put(mvcc::Store& store, const etcdserverpb::PutRequest& request, Header header, std::string* response);
 
-// A DeleteRange, over as many turns as it takes. Whatever the reader of the response is told of it goes to `response`.
+// Executes a DeleteRange over several turns, and writes its response to `response`.
 class Deletion {
  public:
-  // `header` is that of the response, but for its revision. `response` is null when nobody waits, and outlives this otherwise.
+  // `header` is the response header, except for its revision. `response` is null if no client is waiting, and otherwise outlives this.
   // `is_counted`: previous_bytes() is needed even without a response.
   void begin(const etcdserverpb::DeleteRangeRequest& request, Header header, ResponseParts* response, bool is_counted);
-  // One slice; true: it is done. The same request goes to each call. Requires: an entry is open, the same in all of them.
+  // Runs one slice, and returns true when done. Requires: every call has the same request, and the same entry is open.
   base::Result<bool> run(mvcc::Store& store, const etcdserverpb::DeleteRangeRequest& request, const io::Slice& slice);
   // The size of the records for `prev_kv` so far.
   std::uint64_t previous_bytes() const { return previous_bytes_; }
-  // Goes on without a response.
+  // Continues without building a response.
   void forget_response() {
     response_ = nullptr;
     reads_previous_ = false;
@@ -54,11 +54,11 @@ class Deletion {
   void finish(mvcc::Store& store);
 
   ResponseParts* response_ = nullptr;
-  ResponseParts::Gap totals_;  // what the response begins with
+  ResponseParts::Gap totals_;  // for the fields at the start of the response
   Header header_;
   bool reads_previous_ = false;
   std::uint64_t previous_bytes_ = 0;
-  std::string next_key_;  // of a range
+  std::string next_key_;  // where to resume in a range
   std::int64_t deleted_ = 0;
 };
 

@@ -19,7 +19,7 @@ void OffLoop::add(Work work) {
 
 void OffLoop::submit() {
   io::Job& job = *this;
-  current_ = &work_.front();  // stays where it is, whatever is added
+  current_ = &work_.front();  // adding to a deque does not move its elements
   queue_->submit(job);
 }
 
@@ -28,7 +28,7 @@ void OffLoop::run() {
   current_->garbage.reset();
 }
 
-// The first one stays where it is until it has been told: it may bring further work.
+// The first item stays queued until its finished() has returned, because that may add more work.
 void OffLoop::finished() {
   if (work_.front().task != nullptr) {
     --task_count_;

@@ -1,7 +1,7 @@
-// core/etcd/state/off_loop.h: work that takes longer than a turn of the loop may, and needs nothing of the member: done by a worker, one after
-// the other.
+// core/etcd/state/off_loop.h: a FIFO queue that runs work on a worker thread, if it is too long for one turn and needs none of the member's
+// state.
 //
-// Much of it is to free what had many pieces, such as the index of an old store or a transaction with a hundred thousand operations.
+// Much of that work is freeing large structures, such as the index of a replaced store or a transaction with 100 000 operations.
 #pragma once
 
 #include <cstddef>
@@ -18,29 +18,29 @@ namespace etcd {
 
 class WorkerTask {
  public:
-  virtual ~WorkerTask() = default;  // by the worker
-  virtual void run() = 0;           // by the worker: it touches nothing but what the errand owns
+  virtual ~WorkerTask() = default;  // runs on the worker
+  virtual void run() = 0;           // runs on the worker, and may touch only what the task owns
   virtual void finished() = 0;      // on the loop, on a later turn
 };
 
 class OffLoop final : private io::Job {
  public:
-  // It outlives this.
+  // `workers` must outlive it.
   explicit OffLoop(io::Workers& workers) : workers_(workers) {}
 
   void run(std::unique_ptr<WorkerTask> task) {
     ++task_count_;
     add({std::move(task), nullptr});
   }
-  // Whatever the last pointer to it leads to.
+  // Releases this pointer on the worker.
   void free(std::shared_ptr<void> garbage) { add({nullptr, std::move(garbage)}); }
-  // The parts of an answer that nobody wants any more, however many; they are empty afterwards.
+  // Frees the parts of a discarded response, and leaves the vector empty.
   void free(std::vector<std::string>& parts);
 
   bool is_busy() const { return !work_.empty(); }
-  // That are not finished.
+  // The number of queued and running tasks.
   std::size_t task_count() const { return task_count_; }
-  // Completes when it is busy no more. Requires: it is.
+  // Completes `done` when the queue is idle. Requires: is_busy().
   void wait(io::Completion& done) { waiting_ = &done; }
 
  private:
@@ -55,11 +55,11 @@ class OffLoop final : private io::Job {
   void submit();
 
   io::Workers& workers_;
-  std::deque<Work> work_;  // the first one is under way
+  std::deque<Work> work_;  // the first item is running
   Work* current_ = nullptr;
   std::size_t task_count_ = 0;
   io::Completion* waiting_ = nullptr;
-  std::unique_ptr<io::WorkQueue> queue_;  // from the first one on, so that most members have no thread for it
+  std::unique_ptr<io::WorkQueue> queue_;  // opened on first use, so most members have no thread for it
 };
 
 }  // namespace etcd

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Writes down what becomes of it, and brings another one when it is finished.
+// Records its events, and adds another task when it finishes.
 struct Walker final : WorkerTask {
   Walker(OffLoop& its_off_loop, std::string& its_story, int its_followers)
       : off_loop(its_off_loop), story(its_story), followers(its_followers) {}
@@ -33,7 +33,7 @@ struct OffLoopIdle final : io::Completion {
 
 }  // namespace
 
-TEST_CASE("work off the loop is done in its order, may bring more, and is freed there") {
+TEST_CASE("tasks run in order, may add more tasks, and are freed off the loop") {
   io::sim::Simulation sim(1);
   io::sim::Node& node = sim.add_node("n");
   std::string story;

@@ -1,4 +1,5 @@
-// core/etcd/state/range.h: a Range as an operation of a transaction (behaviour reference §2.2). By itself it is answered by range_operation.h.
+// core/etcd/state/range.h: helpers for a Range inside a transaction (behaviour reference §2.2). kv/range_operation.h serves a standalone
+// Range.
 #pragma once
 
 #include "core/api/kv.pb.h"
@@ -9,11 +10,11 @@
 
 namespace etcd {
 
-// Why the revision cannot be read that a Range of a transaction names; `newest` is what the transaction sees. Stricter than outside of one: a
-// negative revision is not the newest one but one below, which only a store that was never compacted forgives (-1).
+// Returns the error if the Range's revision cannot be read. `newest` is the revision that the transaction sees. Unlike in a standalone
+// Range, a negative revision does not mean the current one. It counts as compacted, except for -1 in a store that was never compacted.
 Refusal check_range(const mvcc::Store& store, const etcdserverpb::RangeRequest& request, mvcc::Revision newest);
 
-// What is left of a slice for a scan.
+// The remaining budget of a slice, as a scan budget.
 ScanBudget scan_budget(const io::Slice& slice);
 
 }  // namespace etcd

@@ -1,4 +1,4 @@
-// core/etcd/state/response_header.h: the header of answers that are put together as messages.
+// core/etcd/state/response_header.h: fills in the header of responses that are built as protobuf messages.
 #pragma once
 
 #include "core/api/header.pb.h"
@@ -6,7 +6,7 @@
 
 namespace etcd {
 
-// Without a revision, which answers about members do not carry (behaviour reference §2.6).
+// Leaves out the revision, which membership responses do not carry (behaviour reference §2.6).
 void fill_header(const StateMachine& machine, etcdserverpb::ResponseHeader& header);
 
 }  // namespace etcd

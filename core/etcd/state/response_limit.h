@@ -1,8 +1,8 @@
 // core/etcd/state/response_limit.h: limits the stored data that one transaction or DeleteRange brings into memory.
 //
-// A request of a few kilobytes can name gigabytes. An enforced limit counts the records that the request returns (ranges, `prev_kv`) or
-// copies (`ignore_value`). That count depends on the request and the store alone, so all members refuse the same log entries, whether or
-// not they build a response.
+// A request of a few kilobytes can refer to gigabytes. An enforced limit counts the records that the request returns (ranges, `prev_kv`) or
+// copies (`ignore_value`). That count depends only on the request and the store, so all members refuse the same log entries, whether or not
+// they build a response.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,7 @@ constexpr std::size_t kSmallBytes = 4U << 10U;
 std::string& ResponseParts::out() {
   if (parts_.back().size() < kPartBytes) return parts_.back();
   before_last_ += parts_.back().size();
-  parts_.emplace_back().reserve(kPartBytes + kPartBytes / 4);  // a slice may go beyond
+  parts_.emplace_back().reserve(kPartBytes + kPartBytes / 4);  // a slice may overshoot
   return parts_.back();
 }
 
@@ -25,7 +25,7 @@ ResponseParts::Gap ResponseParts::leave_gap() {
   return gap;
 }
 
-// Small ones join what comes before them, so that a hundred thousand do not become as many parts.
+// Small parts are merged into the preceding one, so that 100 000 small messages do not become 100 000 parts.
 void ResponseParts::fill(const Gap& gap, std::string text) {
   ASSERT(parts_[gap.part].empty());
   if (size_behind(gap) > kSmallBytes) {

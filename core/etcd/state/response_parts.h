@@ -1,6 +1,7 @@
-// core/etcd/state/response_parts.h: a response that grows over many turns, in parts, so that nothing large is copied again and again.
+// core/etcd/state/response_parts.h: a buffer for a response that is built over many turns. It grows in parts, so that large data is never
+// reallocated.
 //
-// A message within it is written after its length, which is known only when all of it is there: it leaves a gap that is filled then.
+// A nested message is preceded by its length, which is known only at its end. So the writer leaves a gap, and fills it in afterwards.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +20,7 @@ class ResponseParts {
     std::size_t begin = 0;  // size() when it was left
   };
 
-  // What is appended to this comes next. Until the next call of anything here.
+  // The string to append to. Valid until the next call on this object.
   std::string& out();
   std::size_t size() const { return before_last_ + parts_.back().size(); }
 
@@ -28,7 +29,7 @@ class ResponseParts {
   // Requires: gaps that were left later are filled.
   void fill(const Gap& gap, std::string text);
 
-  // All of it, in order; nothing is left. Small neighbours become one.
+  // Returns all parts in order, with small neighbours merged, and leaves the buffer empty.
   std::vector<std::string> take();
   // Frees all of it. Requires: nothing is appended or filled afterwards.
   void drop() {

@@ -1,8 +1,8 @@
-// core/etcd/state/state_hashes.h: what this member's state was at some of the log indices that it has applied.
+// core/etcd/state/state_hashes.h: remembers the hash of this member's state at some of the log indices that it has applied.
 //
-// The same log leaves the same state on all members (sqlite::Backend::state()), but they are never at the same index at the same time. So
-// each remembers its newest states, and of older ones those at indices that 64 divides, 4096 divides, and so on: the same ones everywhere.
-// Members that are up to sixteen million entries apart have some of them in common.
+// The same log gives the same state on all members (sqlite::Backend::state()), but members are rarely at the same index at the same time.
+// So each keeps its latest hashes, and older ones at multiples of 64, of 4096, and so on. Members that are up to sixteen million entries
+// apart then have an index in common.
 #pragma once
 
 #include <array>
@@ -17,9 +17,9 @@ namespace etcd {
 
 class StateHashes {
  public:
-  // After each entry. Requires: the index is above that of the note before, if there was one.
+  // Call it after each entry. Requires: the index is higher than in the previous call.
   void note(base::LogIndex applied, const base::Hash128& state);
-  // The store is another one: what was noted says nothing of it.
+  // Call it when the store has been replaced.
   void forget() { *this = StateHashes(); }
 
   std::map<base::LogIndex, base::Hash128> all() const;
@@ -31,7 +31,7 @@ class StateHashes {
     base::LogIndex index;  // 0: none
     base::Hash128 state;
   };
-  // Row 0 has the newest indices, row 1 the newest that kStride divides, and so on; each by what is left of its index.
+  // Row 0 has the latest indices, row 1 the latest multiples of kStride, and so on. Each row is a ring buffer.
   std::array<std::array<Mark, kStride>, kRows> rows_{};
 };
 

@@ -17,7 +17,7 @@ bool remembers(const StateHashes& marks, std::uint64_t index) {
   return found != all.end() && found->second == state_of(index);
 }
 
-TEST_CASE("a member that is far behind has some of the marks that one in front has") {
+TEST_CASE("a member that is far behind shares some hashes with one that is ahead") {
   StateHashes front;
   note_some(front, 1, 1'000'000);
   CHECK(remembers(front, 1'000'000));
@@ -35,11 +35,11 @@ TEST_CASE("a member that is far behind has some of the marks that one in front h
       CHECK(found->second == state);
       ++common;
     }
-    CHECK((common > 0 || behind == 999'000U));  // nobody remembers the first thousand entries of a million but every 4096th
+    CHECK((common > 0 || behind == 999'000U));  // after a million entries only every 4096th of the early ones is remembered
   }
 }
 
-TEST_CASE("another store begins anew") {
+TEST_CASE("a replaced store starts with no hashes") {
   StateHashes marks;
   note_some(marks, 1, 200);
   marks.forget();

@@ -52,7 +52,7 @@ void StateMachine::open(const base::StoreMark& mark, base::LogIndex first_kept, 
   stores_.open(mark, first_kept, done);
 }
 
-// An entry that is under way is left as it is: nobody has seen anything of it, and the log has it.
+// An entry in progress is dropped. No reader has seen its changes, and the log still has it.
 void StateMachine::close(io::Completion& done) {
   run_.leave();
   stores_.close(done);
@@ -112,7 +112,7 @@ class Sink final : public replica::SnapshotSink {
 }  // namespace
 
 base::Result<std::unique_ptr<replica::SnapshotSource>> StateMachine::take_snapshot() {
-  // Who was just sent one may lead before it is installed.
+  // A member that has just received a snapshot may become leader before it is installed.
   if (stores_.is_switching()) return base::fail(base::Code::overloaded, "a snapshot is being installed");
   base::Result<std::unique_ptr<sqlite::Snapshot>> snapshot = open_store().backend().take_snapshot();
   if (!snapshot) return base::fail(snapshot.error());
@@ -177,7 +177,7 @@ base::Result<replica::Effect> StateMachine::apply(const replica::Command& comman
   return run_.is_open() ? go_on(response) : finish_command();
 }
 
-// Who compacts what was compacted before has it as he wants it, as for etcd.
+// As in etcd, compacting an already compacted revision counts as a success.
 replica::Effect StateMachine::finish_command() {
   const base::Duration duration = world_.clock.moment() - applying_since_;
   const bool is_good = !run_.refusal() || run_.refusal() == ErrorId::compacted;

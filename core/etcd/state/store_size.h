@@ -1,7 +1,7 @@
 // core/etcd/state/store_size.h: the size of a member's store, adjusted to be comparable with etcd's.
 //
-// Quotas of a few pages are set by etcd's own tests, and by people who want to see one met. An empty store of etcd's has 20 KiB, and an empty one
-// of ours nine pages of 8 KiB: a page for each table, and two for SQLite. So these count as 20 KiB, and every page beyond them as it is.
+// etcd's own tests, and operators who try out the alarm, set quotas of a few pages. An empty etcd store has 20 KiB, but ours has nine pages
+// of 8 KiB: one per table, and two for SQLite. So those nine pages count as 20 KiB, and every further page with its real size.
 #pragma once
 
 #include <algorithm>
@@ -17,9 +17,9 @@ constexpr std::int64_t as_etcd_counts(std::uint64_t store_bytes) {
   return static_cast<std::int64_t>(store_bytes - std::min(store_bytes, kEmptyBytes) + kEmptyBytesOfEtcd);
 }
 
-// Of the database file.
+// The size of the database file.
 inline std::int64_t store_size(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_bytes()); }
-// Less free pages.
+// The same without free pages.
 inline std::int64_t store_size_in_use(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_in_use_bytes()); }
 
 }  // namespace etcd

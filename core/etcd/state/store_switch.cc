@@ -7,9 +7,9 @@ namespace etcd {
 
 namespace {
 
-// What an old store had in memory: as many pieces as there are keys and leases.
+// The in-memory data of a replaced store, with an allocation per key and lease.
 struct RetiredStore {
-  // Leaves the store without them. It is of no use but to be destroyed.
+  // Moves that data out of the store, which may only be destroyed afterwards.
   explicit RetiredStore(OpenStore& store) : keys(std::move(store.store())), leases(std::move(store.leases())) {}
   mvcc::Store keys;
   Leases leases;
@@ -35,7 +35,7 @@ void StoreSwitch::close(io::Completion& done) {
   }
   switch (change_) {
     case Change::none: return current().close(part_closed_);
-    case Change::closing_old: return;  // on_old_at_rest() goes on
+    case Change::closing_old: return;  // on_old_at_rest() continues
     case Change::opening_new: return next_->close(part_closed_);
   }
 }
@@ -70,7 +70,7 @@ void StoreSwitch::on_old_at_rest(const base::Status& status) {
 
 void StoreSwitch::on_new_open(const base::Status& status) {
   ASSERT(change_ == Change::opening_new);
-  if (closed_ != nullptr) return;  // its close() was asked for
+  if (closed_ != nullptr) return;  // close() has been called
   const mvcc::Revision old_current = open_->store().current();
   base::Status installed = status ? check_successor() : status;
   if (!installed) return std::exchange(installed_, nullptr)->complete(std::move(installed));
@@ -83,7 +83,7 @@ void StoreSwitch::on_new_open(const base::Status& status) {
   std::exchange(installed_, nullptr)->complete({});
 }
 
-// What no snapshot of this group can be, unless some member is wrong about the group's past.
+// Rejects a snapshot that is possible only if some member's history has diverged.
 base::Status StoreSwitch::check_successor() const {
   if (next_->backend().applied() != installing_.applied) {
     return base::fail(base::Code::damaged, "the received snapshot is at log index " + base::to_text(next_->backend().applied()) +

@@ -1,9 +1,9 @@
-// core/etcd/state/store_switch.h: the store of a member, and the one that takes its place when a raft snapshot is installed.
+// core/etcd/state/store_switch.h: owns a member's store, and replaces it when a Raft snapshot is installed.
 //
-//   open -> closing the old store (its running job ends) -> opening the new one -> open
+//   open -> closing the old store (waits for its running job) -> opening the new one -> open
 //
-// The old store answers reads until the new one is open. Two stores at work share nothing but the queue; what the old one still wrote would
-// go with it.
+// The old store serves reads until the new one is open. The two stores share only the worker queue, and anything that the old one still
+// writes is discarded with it.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +23,9 @@ namespace etcd {
 
 class StoreSwitchListener {
  public:
-  // One that is not open yet, and tells whoever follows the state machine.
+  // Creates a store that is not open yet, and that notifies the state machine's followers of changes.
   virtual std::unique_ptr<OpenStore> make_store() = 0;
-  // current() is the new store. The old one stood at `old_current`.
+  // current() is the new store. The old one was at revision `old_current`.
   virtual void on_store_replaced(mvcc::Revision old_current) = 0;
 
  protected:
@@ -39,11 +39,11 @@ class StoreSwitch {
               StoreSwitchListener& listener)
       : receiver_(world, options), off_loop_(world.workers), backend_listener_(backend_listener), listener_(listener) {}
 
-  // Once, before all else.
+  // Call it once, before any other method.
   void open(const base::StoreMark& mark, base::LogIndex first_kept, io::Completion& done);
   // The store's files are open, and close() is due before this is destroyed.
   bool is_open() const { return open_ != nullptr && open_->is_open(); }
-  // Completes when the files are at rest. Whoever waits for an install waits in vain. Requires: is_open().
+  // Completes `done` when the files are closed. A pending install() never completes. Requires: is_open().
   void close(io::Completion& done);
 
   // Requires: open() was called.
@@ -62,18 +62,18 @@ class StoreSwitch {
     if (next_ != nullptr) visit(*next_);
   }
 
-  // Closing waits for it.
+  // close() waits for its tasks.
   OffLoop& off_loop() { return off_loop_; }
 
-  // Another store takes the place of this one; it changes no more.
+  // The store is being replaced, and no longer changes.
   bool is_switching() const { return change_ != Change::none; }
-  // Where the pieces of a snapshot become a store. Null: not now.
+  // Returns the receiver that builds a store from a snapshot's chunks, or null if no snapshot can be received now.
   sqlite::Receiver::Attempt* receive(const base::StoreMark& mark);
-  // Puts what was received in the place of the current store. Requires: !is_switching().
+  // Replaces the current store with the received one. Requires: !is_switching().
   void install(const base::StoreMark& mark, io::Completion& done);
 
  private:
-  // One step of a change of generations, or of closing.
+  // One step of replacing or closing the store.
   template <void (StoreSwitch::*kHandler)(const base::Status&)>
   class Step final : public io::Completion {
    public:

@@ -18,7 +18,7 @@ using etcdserverpb::TxnRequest;
 namespace {
 
 constexpr std::uint32_t kSucceeded = 2;  // etcdserverpb.TxnResponse
-constexpr std::uint32_t kResponses = 3;  // likewise
+constexpr std::uint32_t kResponses = 3;  // etcdserverpb.TxnResponse
 
 template <typename Test>
 bool all_operations(const TxnRequest& request, Test&& test) {
@@ -67,7 +67,7 @@ void TxnRun::end_stage() {
   ASSERT(stage_ == Stage::choosing || next_choice_ == choices_.size());
   switch (stage_) {
     case Stage::choosing: return begin(Stage::checking);
-    case Stage::checking: return begin(Stage::executing);  // before the first change: a Range sees no revision that is yet to come
+    case Stage::checking: return begin(Stage::executing);  // checked before any change, so a Range cannot name the new revision
     case Stage::executing: break;
     case Stage::done: ASSERT(false && "nothing is left to do"); break;
   }
@@ -112,13 +112,13 @@ base::Result<Refusal> TxnRun::step(const io::Slice& slice) {
     ++level.next;
     if (stage_ == Stage::executing) {
       leave_gap();
-      if (response_ != nullptr) append_header(response_->out(), Header());  // that of a nested one has not even the revision
+      if (response_ != nullptr) append_header(response_->out(), Header());  // a nested header lacks even the revision
     }
     enter(operation.request_txn());
     return Refusal();
   }
   if (stage_ == Stage::choosing) {
-    store_.budget().pay(io::Work::key_seen);  // no more than to pass it over
+    store_.budget().pay(io::Work::key_seen);  // the cost of skipping it
     ++level.next;
     return Refusal();
   }
@@ -134,7 +134,7 @@ base::Result<Refusal> TxnRun::step(const io::Slice& slice) {
   return check_limit();
 }
 
-// A step adds no more than a slice reads, so the limit is passed by little.
+// A step adds at most one slice of data, so the limit is exceeded only slightly.
 Refusal TxnRun::check_limit() {
   const std::uint64_t built = response_ == nullptr ? 0 : response_->size();
   const std::uint64_t bytes = std::max(limit_.is_enforced ? counted_bytes_ : built, scan_.held_bytes_peak());

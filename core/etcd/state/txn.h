@@ -1,9 +1,10 @@
-// core/etcd/state/txn.h: runs a transaction (behaviour reference §3), over as many turns as it takes.
+// core/etcd/state/txn.h: executes a transaction (behaviour reference §3), over several turns if needed.
 //
 //   choosing -> checking -> executing -> done
 //
-// First all conditions of the tree, along the branches that they choose; then what may refuse the operations of those branches; only then the
-// operations, each of which sees what earlier ones changed. It can stop after any key, and nobody else sees what it has done by then.
+// It first evaluates the conditions along the chosen branches, then checks whether any operation of those branches must be refused, and
+// only then executes the operations. Each operation sees the changes of earlier ones. The run can pause after any key, and readers do not
+// see its partial changes.
 #pragma once
 
 #include <cstdint>
@@ -23,26 +24,26 @@
 
 namespace etcd {
 
-// Whether it can change nothing, whichever branches it takes: both are Ranges and nothing else. (A nested
-// transaction makes it a writing one for etcd, whatever it does.) Such a one needs no log entry.
+// Whether both branches contain only Ranges, so that the transaction needs no log entry. As in etcd, a nested transaction always counts as
+// a write.
 bool is_read_only(const etcdserverpb::TxnRequest& request);
 
-// Whether it may be answered from this member as it is: no Range that is not serializable. So a transaction without
-// operations may, whatever it compares. Requires: is_read_only(request).
+// Whether it needs no read index, because all of its Ranges are serializable. That includes a transaction without operations, whatever it
+// compares. Requires: is_read_only(request).
 bool is_serializable(const etcdserverpb::TxnRequest& request);
 
 class TxnRun {
  public:
-  // All references outlive the run. An operation that cannot be executed is refused. `header` is that of the response, but for its revision. The
-  // response goes to `response`, null when nobody waits; whether somebody does changes nothing else. One that only reads sees the store as it
-  // is at `pinned`. Without that an entry is open, the same until the end.
+  // All references must outlive the run. An operation that cannot be executed is refused. `header` is the response header, except for its
+  // revision. `response` is null if no client is waiting, which has no other effect on the result. A read-only transaction sees the store
+  // at `pinned`. Without `pinned`, one entry must be open for the whole run.
   TxnRun(mvcc::Store& store, const Leases& leases, const etcdserverpb::TxnRequest& request, const Header& header, ResponseParts* response,
          std::optional<mvcc::Revision> pinned, ResponseLimit limit);
   TxnRun(const TxnRun&) = delete;
   TxnRun& operator=(const TxnRun&) = delete;
 
-  // One slice. When it is refused or the disk fails that is the end, and the caller abandons the entry. Requires: !is_done(), and what is
-  // pinned is not compacted.
+  // Runs one slice. A refusal or a disk error ends the run, and the caller must abandon the entry. Requires: !is_done(), and the pinned
+  // revision is not compacted.
   base::Result<Refusal> run(const io::Slice& slice);
   bool is_done() const { return stage_ == Stage::done; }
 
@@ -53,9 +54,9 @@ class TxnRun {
   // A transaction of the tree that is being walked; those below it in the stack are its parents.
   struct Level {
     const etcdserverpb::TxnRequest* request = nullptr;
-    const Operations* branch = nullptr;  // null: its conditions are being asked
+    const Operations* branch = nullptr;  // null while its conditions are evaluated
     int next = 0;                        // condition or operation
-    ResponseParts::Gap gap;              // executing: for what stands before its response
+    ResponseParts::Gap gap;              // executing: for the tag and length of its response
   };
 
   mvcc::Revision seen() const { return pinned_ ? *pinned_ : store_.newest(); }
@@ -83,16 +84,16 @@ class TxnRun {
 
   Stage stage_ = Stage::choosing;
   std::vector<Level> levels_;
-  // Which branch each transaction of the tree takes: a parent before its children, children in the order of the operations, and only those on
-  // a branch that is taken. Whoever walks the operations of the taken branches in order finds the choices in order.
+  // The branch that each transaction takes, in preorder, and only for transactions on a taken branch. So the later stages, which walk the
+  // taken branches in order, read the choices sequentially.
   std::vector<bool> choices_;
   std::size_t next_choice_ = 0;  // checking, executing
   Refusal refused_;
   std::uint64_t executed_ = 0;       // operations
   std::uint64_t counted_bytes_ = 0;  // towards limit_
 
-  Comparison comparison_;  // of the condition whose turn it is
-  // Of the operation whose turn it is, once it has begun.
+  Comparison comparison_;  // of the current condition
+  // State of the current operation.
   bool has_begun_ = false;
   ResponseParts::Gap gap_;
   RangeScan scan_;

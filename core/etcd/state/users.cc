@@ -22,7 +22,7 @@ void Users::on_row(const sqlite::RowView& row) {
   load(record, {row.id, hash(row)});
 }
 
-// A role may stand behind its permissions: rows that were free are used again.
+// A role's row may come after its permissions, because free row IDs are reused.
 void Users::load(const lockstep::records::AuthRecord& record, const AuthRow& row) {
   switch (record.record_case()) {
     case lockstep::records::AuthRecord::kSettings:
@@ -60,7 +60,7 @@ base::Status Users::loaded() const {
   return base::fail(base::Code::damaged, "the bucket `auth` holds an invalid user, role or permission");
 }
 
-// --- who there is ---------------------------------------------------------------------------------------
+// --- lookups --------------------------------------------------------------------------------------------
 
 const User* Users::find_user(std::string_view name) const {
   const auto found = users_.find(name);
@@ -81,7 +81,7 @@ const UserRanges& Users::ranges_of(const RoleNames& roles) const {
   std::vector<Granted> granted;
   for (const std::string& role_name : roles) {
     const Role* const role = find_role(role_name);
-    if (role == nullptr) continue;  // `root` can be granted without being there
+    if (role == nullptr) continue;  // the role `root` can be granted without existing
     const auto middle = static_cast<std::ptrdiff_t>(granted.size());
     for (const auto& [place, permission] : role->permissions) granted.emplace_back(place.first, &permission);
     std::inplace_merge(granted.begin(), granted.begin() + middle, granted.end(),
@@ -97,7 +97,7 @@ const UserRanges& Users::ranges_of(const RoleNames& roles) const {
 
 // --- rows -----------------------------------------------------------------------------------------------
 
-// One above the highest that stands, and no counter: a member that was restarted knows no more than the rows.
+// The highest existing row ID plus 1. A counter would not do, because a restarted member knows only the rows.
 std::uint64_t Users::new_row() {
   const std::uint64_t id = rows_.empty() ? 1 : *rows_.rbegin() + 1;
   rows_.insert(id);

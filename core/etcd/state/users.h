@@ -1,10 +1,10 @@
-// core/etcd/state/users.h: users, roles and the switch of authentication, as the log has them (behaviour reference §6.1, §6.2).
+// core/etcd/state/users.h: the replicated users, roles and auth switch (behaviour reference §6.1, §6.2).
 //
-// The rules of what may be changed are in apply_auth.h, and who may do what in access.h. Here is what stands. Each change raises the revision,
-// within an entry.
+// This file only stores them: apply_auth.h has the rules for changes, and access.h the permission checks. Each change happens within an
+// entry, and raises the auth revision.
 //
-// A row of the bucket `auth` is a lockstep.records.AuthRecord; its id is a running number from 1. A permission has a row of its own, so that a role with
-// ten thousand of them is not written anew for each.
+// A row of the bucket `auth` is a lockstep.records.AuthRecord. Row IDs count from 1. Each permission has its own row, so that a grant does
+// not rewrite a role with thousands of permissions.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ namespace etcd {
 
 inline constexpr std::string_view kRoot = "root";  // the user, and the role that may do everything
 
-// Where something stands in the bucket, and what stands there.
+// The ID and the hash of a row in the bucket.
 struct AuthRow {
   std::uint64_t id = 0;
   base::Hash128 hash;
@@ -41,12 +41,12 @@ struct GrantedRange {
 };
 
 struct Role {
-  // By key; among those of one key the first that was granted comes first, which the row's number says.
+  // Sorted by key, then by row ID, which is the order of granting.
   std::map<std::pair<std::string, std::uint64_t>, GrantedRange> permissions;
   AuthRow row;
 };
 
-// What the roles of a user give together.
+// The union of the permissions of a user's roles.
 struct UserRanges {
   KeyRanges readable;
   KeyRanges writable;
@@ -63,11 +63,11 @@ struct User {
   bool is_root() const { return roles.count(kRoot) > 0; }
 };
 
-// Told within an entry which tokens count. No token is state: a member that was restarted knows none.
+// Notified within an entry when tokens become valid or invalid. Tokens are not persistent state, so a restarted member knows none.
 class LoginListener {
  public:
   virtual void on_login(const std::string& user, const std::string& token) = 0;
-  virtual void on_tokens_void(const std::string& user) = 0;  // those that he has
+  virtual void on_tokens_void(const std::string& user) = 0;  // the user's existing tokens
   virtual void on_all_tokens_void() = 0;
 
  protected:
@@ -78,10 +78,10 @@ class Users {
  public:
   explicit Users(sqlite::Backend& backend) : backend_(backend) {}
 
-  // Null: nobody.
+  // `listener` may be null.
   void set_listener(LoginListener* listener) { listener_ = listener; }
 
-  // While the store opens. What is wrong with a row is remembered and told by loaded().
+  // Called while the store opens. loaded() reports any invalid row.
   void on_row(const sqlite::RowView& row);
   base::Status loaded() const;
 
@@ -91,23 +91,24 @@ class Users {
   const std::map<std::string, Role, std::less<>>& roles() const { return roles_; }
   const User* find_user(std::string_view name) const;
   const Role* find_role(std::string_view name) const;
-  // Put together when somebody with these roles asks, and kept until users or roles change.
+  // Computed on first use, and cached until users or roles change.
   const UserRanges& ranges_of(const RoleNames& roles) const;
 
-  // Within an entry. All but enable() raise the revision.
+  // Call these within an entry. All but enable() raise the revision.
   void enable();
   void disable();
-  void put_user(const std::string& name, User user);  // a new one, or in the place of another one, whose row it keeps
-  void erase_user(const std::string& name);           // requires that there is one, and so below
-  void add_role(const std::string& name);             // requires that there is none
-  // A role may have any number of permissions and users. All stands as it was until end_erasing(), though the rows go bit by bit.
+  void put_user(const std::string& name, User user);  // adds a user, or replaces one and keeps its row
+  void erase_user(const std::string& name);           // here and below, the user or role must exist
+  void add_role(const std::string& name);             // the role must not exist
+  // Deletes a role, which may have any number of permissions and users. The rows are deleted in slices, but the role stays visible until
+  // end_erasing().
   void begin_erasing(std::string_view role);
   bool erase_some(const io::Slice& slice);  // true: all rows are gone
   void end_erasing();
   void put_permission(std::string_view role, const authpb::Permission& permission);
   // False: the role has no such permission, and nothing has changed.
   bool erase_permission(std::string_view role, std::string_view key, std::string_view end);
-  // Whoever is logged in as this user has to do it again.
+  // Invalidates the user's tokens, so that its clients must log in again.
   void void_tokens_of(const std::string& user);
   void tell_login(const std::string& user, const std::string& token) const;
 
@@ -123,18 +124,18 @@ class Users {
   sqlite::Backend& backend_;
   LoginListener* listener_ = nullptr;
   bool is_enabled_ = false;
-  std::uint64_t revision_ = 1;  // of a store without users and roles
+  std::uint64_t revision_ = 1;  // 1 in a store without users and roles
   AuthRow settings_;            // id 0: there is none yet
   std::map<std::string, User, std::less<>> users_;
   std::map<std::string, Role, std::less<>> roles_;
   std::set<std::uint64_t> rows_;
   std::string erased_role_;
-  std::vector<AuthRow> erased_rows_;        // of a role that goes
-  std::vector<std::string> changed_users_;  // who had it
+  std::vector<AuthRow> erased_rows_;        // of the role being deleted
+  std::vector<std::string> changed_users_;  // users who had that role
   bool is_damaged_ = false;
 
-  mutable std::map<RoleNames, UserRanges> ranges_;  // of those who asked,
-  mutable std::uint64_t ranges_revision_ = 0;       // since this revision
+  mutable std::map<RoleNames, UserRanges> ranges_;  // the cache of ranges_of()
+  mutable std::uint64_t ranges_revision_ = 0;       // the revision for which the cache is valid
 };
 
 }  // namespace etcd
