@@ -1,4 +1,4 @@
-// core/etcd/testing/test_auth.h: users who call a member of the simulated world.
+// core/etcd/testing/test_auth.h: test helpers that call a simulated member as authenticated users.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -21,12 +21,12 @@ std::string said(const Answer<Response>& answer) {
   return answer.ok() ? "OK" : answer.status.message;
 }
 
-// A member on which users log in. Passwords are the names.
+// A member with helpers for users. Each user's password is its name.
 class TestAuth {
  public:
   TestAuth() { server.config.auth.bcrypt_cost = 4; }
 
-  // With a token, or without.
+  // `token` may be empty.
   template <typename Response, typename Request>
   Answer<Response> call(const std::string& token, std::string_view path, const Request& request) {
     rpc::CallOptions options;
@@ -35,7 +35,7 @@ class TestAuth {
   }
   template <typename Request>
   std::string change(const std::string& token, const std::string& method, const Request& request) {
-    return said(call<etcdserverpb::AuthEnableResponse>(token, "/etcdserverpb.Auth/" + method, request));  // all have but a header
+    return said(call<etcdserverpb::AuthEnableResponse>(token, "/etcdserverpb.Auth/" + method, request));  // each response has only a header
   }
   std::string add_user(const std::string& token, const std::string& name) {
     etcdserverpb::AuthUserAddRequest request;
@@ -74,14 +74,14 @@ class TestAuth {
     REQUIRE_MESSAGE(answer.ok(), answer.status.message);
     return answer.body.token();
   }
-  // `root` with its role, and whoever else is there by then; the token of root.
+  // Adds `root` with its role, enables authentication, and returns root's token.
   std::string enable() {
     REQUIRE_EQ(add_user({}, "root"), "OK");
     REQUIRE_EQ(grant_role({}, "root", "root"), "OK");
     REQUIRE_EQ(change({}, "AuthEnable", etcdserverpb::AuthEnableRequest()), "OK");
     return log_in("root");
   }
-  // A user with a role of the same name that may do this.
+  // Adds a user, and a role of the same name with this permission.
   void add_user_who_may(authpb::Permission::Type type, const std::string& name, const std::string& key, const std::string& end = {}) {
     REQUIRE_EQ(add_user({}, name), "OK");
     REQUIRE_EQ(add_role({}, name), "OK");

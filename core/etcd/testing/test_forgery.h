@@ -1,4 +1,4 @@
-// core/etcd/testing/test_forgery.h: a member whose store has not what its log says, as after a mistake in the code or a bit that changed in memory.
+// core/etcd/testing/test_forgery.h: makes a member's store diverge from its log, as a bug or a bit flip in memory would.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -15,8 +15,9 @@
 
 namespace etcd::testing {
 
-// Opens the store of a machine on which no member runs, passes over the next entry of the log, and closes it again. Every checksum and sum is right.
-// With a key it puts that instead, as if the entry had done so. Requires: the machine is up, and the store stands behind the log, in generation 1.
+// Opens the store of a stopped member, marks the next log entry as applied without applying it, and closes the store. All checksums stay
+// valid. If `key` is given, it is put in place of the entry's effect. Requires: the machine is up, and the store is behind the log, in
+// generation 1.
 class EntryPassedOver final : private sqlite::RowVisitor, private sqlite::BackendListener, private io::Completion {
  public:
   EntryPassedOver(io::sim::Simulation& sim, io::sim::Node& node, std::string_view key = {})

@@ -1,4 +1,4 @@
-// core/etcd/testing/test_names.h: host names in the simulated world, where nobody else resolves them.
+// core/etcd/testing/test_names.h: a fake resolver of host names for the simulated world.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ class TestNames final : public HostNames, private io::EndOfTurn {
     std::erase_if(waiting_, [&answer](const auto& one) { return one.first == &answer; });
   }
 
-  std::map<std::string, std::vector<std::string>> addresses;  // by host; others lead nowhere
+  std::map<std::string, std::vector<std::string>> addresses;  // by host; other names do not resolve
   int look_ups = 0;
 
  private:
@@ -34,7 +34,7 @@ class TestNames final : public HostNames, private io::EndOfTurn {
     const auto [answer, host] = waiting_.front();
     waiting_.erase(waiting_.begin());
     if (!waiting_.empty()) world_.loop.on_next_turn(*this);
-    answer->on_addresses(addresses[host]);  // last: it may ask again
+    answer->on_addresses(addresses[host]);  // last, because it may start another lookup
   }
 
   const io::World& world_;
