@@ -1,9 +1,9 @@
-// core/etcd/tracing/busy_groups.h: which groups of keys are asked for most, found by a sample of the requests in a bounded room.
+// core/etcd/tracing/busy_groups.h: finds the most requested key groups from a sample of the requests, in bounded memory.
 //
-// The sample has one request of thirty-two, at irregular distances, so that a client that asks for several things in turn does not hide some of them. Of each
-// level of groups a hundred are counted: a new one takes the place of the one with the fewest requests, and goes on from its count (Metwally,
-// Agrawal, El Abbadi: "Efficient computation of frequent and top-k elements in data streams"). So no group has fewer than it should, and one that
-// has a hundredth of all requests is there. Counts halve each ten minutes: what is long ago does not matter.
+// One request in 32 is sampled, at random intervals, so that a client's regular access pattern cannot hide a group. Each level of groups
+// has 100 counters. A new group replaces the one with the lowest count, and inherits that count (Metwally, Agrawal, El Abbadi: "Efficient
+// computation of frequent and top-k elements in data streams"). So no group is undercounted, and every group with 1 % of the requests is
+// present. Counts halve every ten minutes, so old traffic fades out.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ class BusyGroups {
   };
   using Level = std::map<std::string, Requests, std::less<>>;
 
-  // Whether the request that begins now is one of the sample.
+  // Whether to sample the request that starts now.
   bool draws() { return --until_next_ == 0 && draw_next(); }
   void add(std::string_view key, bool is_write, base::Instant now);
 
@@ -41,7 +41,7 @@ class BusyGroups {
   void age(base::Instant now);
 
   std::uint32_t until_next_ = 1;
-  std::uint64_t state_ = 0;  // of the generator of distances
+  std::uint64_t state_ = 0;  // of the random interval generator
   std::array<Level, kGroupLevels> levels_;
   Requests total_;
   base::Instant halved_at_;

@@ -12,7 +12,7 @@ namespace etcd {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("one request of thirty-two is drawn, and a client that asks in turns hides nothing") {
+TEST_CASE("one request in 32 is sampled, and a regular access pattern hides no group") {
   BusyGroups groups;
   int drawn[2] = {0, 0};
   for (int at = 0; at < 640'000; ++at) drawn[at % 2] += groups.draws() ? 1 : 0;
@@ -22,7 +22,7 @@ TEST_CASE("one request of thirty-two is drawn, and a client that asks in turns h
   CHECK(drawn[1] > 9'000);
 }
 
-TEST_CASE("what is asked for often is found among any number of others, in a bounded room") {
+TEST_CASE("frequent groups are found among any number of others, in bounded memory") {
   BusyGroups groups;
   for (int at = 0; at < 30'000; ++at) {
     const bool is_often = at % 3 == 0;
@@ -50,7 +50,7 @@ TEST_CASE("counts halve each ten minutes until nothing is left") {
   CHECK_EQ(groups.levels()[0].count("a/"), 0);
 }
 
-TEST_CASE("a request is counted for the key that it names first, though its end is missing") {
+TEST_CASE("a request is counted for its first key, even if it is truncated") {
   etcdserverpb::PutRequest put;
   put.set_key("k");
   put.set_value(std::string(5000, 'v'));

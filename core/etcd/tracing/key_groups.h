@@ -1,10 +1,10 @@
-// core/etcd/tracing/key_groups.h: to which groups a key belongs, by its name alone.
+// core/etcd/tracing/key_groups.h: derives a key's groups, which are its prefixes up to each separator.
 //
 //   /registry/pods/default/a   /registry/   /registry/pods/   /registry/pods/default/
 //   user:17:name               user:        user:17:
 //   greeting                   none
 //
-// The first `/`, `:` or `.` behind the first byte separates the parts of a key; in one that begins with `/` only that does.
+// The separator is the first `/`, `:` or `.` after the first byte. In a key that starts with `/` it is always `/`.
 #pragma once
 
 #include <array>
@@ -17,10 +17,10 @@ namespace etcd {
 inline constexpr std::size_t kGroupLevels = 3;
 inline constexpr std::size_t kGroupBytesMax = 200;  // longer names make no group
 
-using GroupNames = std::array<std::string_view, kGroupLevels>;  // views into the key; those behind the last one are empty
+using GroupNames = std::array<std::string_view, kGroupLevels>;  // views into the key; unused levels are empty
 GroupNames groups_of(std::string_view key);
 
-// The range of all keys that begin so: what follows it, as mvcc::KeyRange has it.
+// The end of the range of all keys with this prefix, in the format of mvcc::KeyRange.
 std::string end_of_group(std::string_view name);
 
 }  // namespace etcd

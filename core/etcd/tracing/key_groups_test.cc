@@ -30,7 +30,7 @@ TEST_CASE("a key belongs to the groups that its separators name") {
   }
 }
 
-TEST_CASE("a group ends behind all keys that begin so") {
+TEST_CASE("a group ends after all keys with its prefix") {
   CHECK_EQ(end_of_group("/a/"), "/a0");
   CHECK_EQ(end_of_group("a\xff"), "b");
   CHECK_EQ(end_of_group("\xff"), std::string(1, '\0'));

@@ -11,7 +11,7 @@ namespace {
 
 using etcdserverpb::RequestOp;
 
-// What was read before the end of the bytes is there, however that came.
+// A parse error is ignored, because the fields before the truncation are still set.
 template <typename Request>
 std::string first_key(std::string_view bytes) {
   Request request;

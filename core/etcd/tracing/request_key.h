@@ -1,4 +1,4 @@
-// core/etcd/tracing/request_key.h: the key that a request names first.
+// core/etcd/tracing/request_key.h: extracts the first key from a serialized request.
 #pragma once
 
 #include <optional>
@@ -8,11 +8,11 @@
 namespace etcd {
 
 struct RequestKey {
-  std::string name;  // of a range its begin
+  std::string name;  // for a range, its first key
   bool is_write = false;
 };
 
-// `bytes` may be the begin of the request alone. Nothing: it is none for keys, or names none in there.
+// `bytes` may be a truncated request. Returns nullopt if the method has no keys, or if `bytes` contains none.
 std::optional<RequestKey> asked_key(std::string_view path, std::string_view bytes);
 
 }  // namespace etcd

@@ -13,7 +13,7 @@ namespace etcd {
 
 namespace {
 
-// What a line says of the answer.
+// How a log line shows the response.
 std::string answer_text(const RequestSummary& figures, const rpc::EndedCall& call) {
   if (call.status.code != rpc::StatusCode::ok) return {};
   const std::string size = "size:" + std::to_string(call.answer_size);
@@ -25,7 +25,7 @@ std::string request_of(const RequestSummary& figures, std::string_view path) {
   return figures.is_read_only ? figures.text : std::string(figures.kind) + ":<" + figures.text + ">";
 }
 
-// Who wants a lock or an office has it when somebody else leaves: that is no slowness.
+// Lock and Campaign wait for another client by design, so they do not count as slow.
 bool waits_for_others(std::string_view path) { return path == "/v3lockpb.Lock/Lock" || path == "/v3electionpb.Election/Campaign"; }
 
 }  // namespace

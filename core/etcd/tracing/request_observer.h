@@ -1,10 +1,10 @@
-// core/etcd/tracing/request_observer.h: what is told of requests once they have ended: slow ones in the log, traced ones to a collector.
+// core/etcd/tracing/request_observer.h: reports finished requests: slow ones to the log, and traced ones to a collector.
 //
-// The lines are etcd's (behaviour reference §9, §11.7): `apply request took too long` for reads and for what went through the log, and `request stats`
-// for any call. Each has the way of the request behind etcd's fields (request_steps.h). At --log-level debug every request has its `request stats`.
-// No second has more than a hundred lines; the first one of a later second says how many were left out.
+// The log messages are etcd's (behaviour reference §9, §11.7): `apply request took too long` for reads and proposals, and `request stats`
+// for any call. After etcd's fields, each line has the request's steps (request_steps.h). At --log-level debug every request logs `request
+// stats`. At most 100 lines are logged per second, and a later line reports how many were dropped.
 //
-// For the page at /ui the slowest ones are kept, whether or not they are logged, and a sample says for which keys clients ask.
+// For /ui the observer also keeps the slowest requests, whether or not they were logged, and samples the requested keys.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +30,7 @@ class RequestObserver final : public rpc::CallObserver {
            (groups_.draws() ? kSampled : 0U);
   }
   void on_ended(const rpc::EndedCall& call) override;
-  // What waits for the collector leaves.
+  // Sends the buffered spans to the collector.
   void flush() {
     if (tracer_) tracer_->exporter().flush();
   }
@@ -50,7 +50,7 @@ class RequestObserver final : public rpc::CallObserver {
 
   ServiceContext& context_;
   std::optional<Tracer> tracer_;
-  base::Duration slow_;  // what takes longer may have a line
+  base::Duration slow_;  // requests that take longer may be logged
   BusyGroups groups_;
   SlowestRequests slowest_;
   base::Instant second_;  // in which lines are counted

@@ -1,10 +1,10 @@
-// core/etcd/tracing/request_steps.h: which way a request took through this member, and when.
+// core/etcd/tracing/request_steps.h: the steps that a request went through in this member, and their times.
 //
 //   a write      appended, write begun, synced, committed, applied, answered
 //   a read       agreed, reading, answered
 //
-// Others may commit an entry before this member has it on its disk, and a write whose caller is not known here yet is `agreed` first.
-// So the order is that of the times.
+// The steps are sorted by time, because their order varies. Other members may commit an entry before this member has synced it, and a write
+// whose token is not known here yet starts with `agreed`, the read index.
 #pragma once
 
 #include <string>

@@ -19,7 +19,7 @@ using etcdserverpb::RangeRequest;
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;
 
-constexpr int kShownDepthMax = 8;  // of transactions in each other
+constexpr int kShownDepthMax = 8;  // of nested transactions
 
 // Fields with other values than their defaults, with a space between them.
 class Fields {
@@ -112,7 +112,7 @@ std::string shown(const TxnRequest& request, int depth) {
   return "compare:<" + compare + "> success:<" + success + "> failure:<" + failure + ">";
 }
 
-// The begin of a put that is longer: its key comes first, and then how long the value is.
+// Formats a truncated put, whose prefix has the key and the length of the value.
 std::string shown_begin_of_put(std::string_view bytes) {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
   PutRequest request;

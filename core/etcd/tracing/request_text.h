@@ -1,6 +1,6 @@
-// core/etcd/tracing/request_text.h: requests as the log shows them: their keys, and of values the size alone.
+// core/etcd/tracing/request_text.h: formats requests for the log, with their keys but only the sizes of their values.
 //
-// The forms are etcd's: a put is `key:"foo" value_size:3 `, a range `key:"a" range_end:"b" limit:3`.
+// The format is etcd's: a put is `key:"foo" value_size:3 `, and a range is `key:"a" range_end:"b" limit:3`.
 #pragma once
 
 #include <cstddef>
@@ -14,16 +14,16 @@
 namespace etcd {
 
 struct RequestSummary {
-  std::string text;       // empty for requests to other services than KV, which may have passwords in them
-  std::string_view kind;  // `put`, `range` and so on; empty: none of KV
-  // As `request stats` has them; -1: it says nothing.
+  std::string text;       // empty for services other than KV, whose requests may contain passwords
+  std::string_view kind;  // `put`, `range` and so on; empty if not a KV request
+  // The fields of `request stats`; -1 if not applicable.
   std::int64_t count = -1;
   std::int64_t size = -1;
   std::int64_t answer_count = -1;
   bool is_read_only = false;
 };
 
-// `bytes` are the begin of a request with `size` bytes. Of one that is longer there may be less to say. `answer` may be empty, as if unknown.
+// `bytes` is a prefix of a request of `size` bytes, and a truncated request gives a shorter summary. `answer` is empty if it is unknown.
 RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
 
 using base::duration_text;

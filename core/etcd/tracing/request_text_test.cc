@@ -59,7 +59,7 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   CHECK(figures_of("Txn", txn, succeeded.SerializeAsString()).count == 2);
 }
 
-TEST_CASE("of a long put the begin says the key and the size") {
+TEST_CASE("a truncated put shows its key and the size of its value") {
   etcdserverpb::PutRequest put;
   put.set_key("key");
   put.set_value(std::string(100'000, 'x'));

@@ -1,4 +1,4 @@
-// Lines of requests that took too long.
+// Log lines about slow requests.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ using namespace etcd::testing;
 
 namespace {
 
-// The line that begins so, without what differs from run to run; empty: there is none.
+// The line with this message, without the parts that vary between runs; empty if there is none.
 std::string line_of(const TestServer& server, std::string_view message, std::string_view with) {
   for (const io::sim::LogLine& line : server.member.observation().log) {
     if (line.text.starts_with(message) && line.text.find(with) != std::string::npos) return line.text;
@@ -39,7 +39,7 @@ bool has_all(std::string_view text, std::initializer_list<std::string_view> part
 
 }  // namespace
 
-TEST_CASE("a slow write says which way it went, and not its value") {
+TEST_CASE("a slow write logs its steps, but not its value") {
   TestServer server;
   server.config.warning_apply_duration = base::Duration(1);
   server.config.warning_unary_request_duration = base::Duration(1);
@@ -57,14 +57,14 @@ TEST_CASE("a slow write says which way it went, and not its value") {
   CHECK(line_of(server, "", "secret").empty());
 }
 
-TEST_CASE("a slow read says how many keys it found") {
+TEST_CASE("a slow read logs how many keys it found") {
   TestServer server;
   server.config.warning_apply_duration = base::Duration(0);
   server.config.warning_unary_request_duration = base::Duration(0);
   server.start();
   REQUIRE(server.put("a", "1").ok());
   REQUIRE(server.put("b", "2").ok());
-  // Only a turn of its own makes it last: the clock stands still within one.
+  // The read must take more than one turn, because the clock does not advance within a turn.
   etcdserverpb::RangeRequest request;
   request.set_key("a");
   request.set_range_end("z");
@@ -90,7 +90,7 @@ TEST_CASE("a write that waited for the others before it was proposed has its ste
   CHECK_EQ(way_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
 }
 
-TEST_CASE("nothing is said of requests that are quick enough") {
+TEST_CASE("fast requests are not logged") {
   TestServer server;
   server.start();
   for (int i = 0; i < 20; ++i) REQUIRE(server.put("k", "v").ok());
@@ -98,7 +98,7 @@ TEST_CASE("nothing is said of requests that are quick enough") {
   CHECK(count_of(server, "request stats") == 0);
 }
 
-TEST_CASE("a second has a bounded number of lines, and the next one says how many are missing") {
+TEST_CASE("lines per second are limited, and a later line reports how many were dropped") {
   TestServer server;
   server.config.warning_apply_duration = base::Duration(1);
   server.start();

@@ -8,7 +8,7 @@
 namespace etcd {
 namespace {
 
-// Of the same second; nothing: there is none.
+// Finds the request that ended in the same second, or returns end().
 std::vector<SlowRequest>::iterator find_beside(std::vector<SlowRequest>& slowest, base::Instant ended) {
   const base::Duration second = std::chrono::floor<std::chrono::seconds>(ended.since_start());
   return std::find_if(slowest.begin(), slowest.end(), [second](const SlowRequest& one) {

@@ -1,7 +1,8 @@
-// core/etcd/tracing/slowest_requests.h: the requests of the last hour that took longest, with their steps, whatever an operator calls slow.
+// core/etcd/tracing/slowest_requests.h: keeps the slowest requests of the last hour with their steps, regardless of the thresholds for
+// logging.
 //
-// What holds one request up holds up others: of those that ended within the same second the slowest stands for all. Of each ten minutes there are ten.
-// A request that is quicker than those costs a comparison. Some 40 KB.
+// One stall usually delays many requests, so only the slowest of those that ended in the same second is kept. Ten requests are kept for
+// each ten minutes, about 40 KB in total. A faster request costs one comparison.
 #pragma once
 
 #include <chrono>
@@ -21,24 +22,24 @@ struct SlowRequest {
   std::string method;        // `Put`
   std::string content;       // its keys, and no values; empty for what may be secret
   std::string steps;         // request_steps.h
-  std::string failure;       // empty: it went well
-  std::uint64_t others = 0;  // for which it stands
+  std::string failure;       // empty on success
+  std::uint64_t others = 0;  // further slow requests that ended in the same second
 };
 
 class SlowestRequests {
  public:
   static constexpr std::size_t kOfEach = 10;
-  static constexpr base::Duration kLeast = std::chrono::milliseconds(1);  // what is no longer is never slow
+  static constexpr base::Duration kLeast = std::chrono::milliseconds(1);  // a request up to this long is never slow
   static constexpr base::Duration kPart = std::chrono::minutes(10);
   static constexpr std::size_t kParts = 6;
   static constexpr std::size_t kTextBytesMax = 300;  // of each text
 
-  // Only a request that took longer is among them.
+  // Only a request that takes longer than this can be kept.
   base::Duration bound(base::Instant now) {
     if (now >= part_ends_) begin_part(now);
     return bound_;
   }
-  // Whether it has a place. If not it may count as one of the others.
+  // Whether the request would be kept. If not, it may still be counted in another request's `others`.
   bool wants(base::Instant ended, base::Duration took);
   // Requires: wants().
   void add(SlowRequest request);
@@ -54,7 +55,7 @@ class SlowestRequests {
   void forget(base::Instant now);
 
   std::deque<Part> parts_;   // the oldest first
-  base::Instant part_ends_;  // the last one; before the first there is none
+  base::Instant part_ends_;  // end of the newest part
   base::Duration bound_ = kLeast;
 };
 

@@ -32,7 +32,7 @@ TEST_CASE("the ten slowest of ten minutes stay") {
   CHECK(requests.bound(base::Instant(9min)) == 490ms);
 }
 
-TEST_CASE("after an hour they are forgotten, and quicker ones of the next ten minutes stand beside slow ones of the last") {
+TEST_CASE("requests are dropped after an hour, and each ten minutes has its own list") {
   SlowestRequests requests;
   for (int at = 1; at <= 10; ++at) offer(requests, base::Instant(1s * at), 100ms * at);
   CHECK(requests.bound(base::Instant(10min)) == 100ms);
@@ -43,7 +43,7 @@ TEST_CASE("after an hour they are forgotten, and quicker ones of the next ten mi
   CHECK(durations(requests, base::Instant(3h)).empty());
 }
 
-TEST_CASE("one stands for all that ended within the same second") {
+TEST_CASE("one request represents all that ended in the same second") {
   SlowestRequests requests;
   for (const base::Duration took : {5ms, 9ms, 7ms, 12ms, 12ms}) offer(requests, base::Instant(1500ms), took);
   offer(requests, base::Instant(2s), 2ms);

@@ -51,7 +51,7 @@ void SpanExporter::add(std::string spans, std::size_t count) {
   waiting_spans_ += count;
   waiting_bytes_ += spans.size();
   waiting_.push_back({std::move(spans), count});
-  if (sent_ > 0) return;  // its answer goes on
+  if (sent_ > 0) return;  // the response continues the export
   if (!is_failing_ && waiting_spans_ >= kBatchSpans) return world_.clock.arm(*this, world_.clock.now());
   if (!is_armed()) arm();
 }

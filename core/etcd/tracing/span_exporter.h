@@ -1,8 +1,8 @@
-// core/etcd/tracing/span_exporter.h: spans on their way to a collector, by OpenTelemetry's protocol over gRPC.
+// core/etcd/tracing/span_exporter.h: sends spans to a collector with OTLP over gRPC.
 //
-// They leave in batches, one at a time, after some seconds at the latest. A collector that is down, slow or refuses costs nobody anything but the
-// memory for what waits, which is bounded as in etcd: what comes beyond is dropped. A batch that could not be delivered is sent again while the
-// collector is unavailable, and dropped for any other reason.
+// Spans are sent in batches, one batch at a time, after at most a few seconds. A collector that is down, slow or rejecting spans costs only
+// the memory of the queue. As in etcd the queue is limited, and further spans are dropped. A batch is retried while the collector is
+// unavailable, and dropped after any other error.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,8 @@ namespace etcd {
 
 class SpanExporter final : private io::Timer, private rpc::ClientCall {
  public:
-  static constexpr std::size_t kSpansMax = 2048;           // that wait
-  static constexpr std::size_t kSpanBytesMax = 4U << 20U;  // of them
+  static constexpr std::size_t kSpansMax = 2048;           // in the queue
+  static constexpr std::size_t kSpanBytesMax = 4U << 20U;  // in the queue
   static constexpr std::size_t kBatchSpans = 512;
   static constexpr base::Duration kDelay = std::chrono::seconds(5);
   static constexpr base::Duration kTimeout = std::chrono::seconds(10);
@@ -32,9 +32,9 @@ class SpanExporter final : private io::Timer, private rpc::ClientCall {
   SpanExporter(const SpanExporter&) = delete;
   SpanExporter& operator=(const SpanExporter&) = delete;
 
-  // Encoded as ScopeSpans has them: with tag and length.
+  // `spans` is encoded as fields of ScopeSpans, each with its tag and length.
   void add(std::string spans, std::size_t count);
-  // What waits leaves now, as far as one batch goes.
+  // Sends up to one batch of queued spans now.
   void flush();
 
   std::uint64_t dropped() const { return dropped_; }
@@ -57,9 +57,9 @@ class SpanExporter final : private io::Timer, private rpc::ClientCall {
   std::deque<Spans> waiting_;
   std::size_t waiting_spans_ = 0;
   std::size_t waiting_bytes_ = 0;
-  std::size_t sent_ = 0;  // the first of them, which are under way; 0: none are
+  std::size_t sent_ = 0;  // how many of the first items are in flight
   std::uint64_t dropped_ = 0;
-  bool is_failing_ = false;                // and that was told
+  bool is_failing_ = false;                // the failure has been logged
   std::unique_ptr<rpc::Channel> channel_;  // from the first batch on
 };
 

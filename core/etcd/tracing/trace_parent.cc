@@ -6,7 +6,7 @@ namespace etcd {
 
 namespace {
 
-// Of lower-case digits alone. Empty: there are others, or not `size` of them up to the next dash or the end.
+// Takes `size` lower-case hex digits, up to the next dash or the end. Returns an empty string for anything else.
 std::string take_hex(std::string_view& text, std::size_t size) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   const std::string_view part = text.substr(0, std::min(text.find('-'), text.size()));

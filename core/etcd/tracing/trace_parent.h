@@ -1,7 +1,7 @@
-// core/etcd/tracing/trace_parent.h: the span that a client says its call belongs to (W3C Trace Context, `traceparent`).
+// core/etcd/tracing/trace_parent.h: parses the `traceparent` header, in which a client names its call's parent span (W3C Trace Context).
 //
 //   00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
-//   version, trace, span, and flags, whose lowest bit says that the trace is recorded
+//   version, trace ID, span ID, and flags, whose lowest bit means that the trace is sampled
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct TraceParent {
   bool is_sampled() const { return (flags & 1U) != 0; }
 };
 
-// nullopt: it is malformed, and counts as if it were not there.
+// Returns nullopt for a malformed header, which callers treat as absent.
 std::optional<TraceParent> parse_trace_parent(std::string_view text);
 
 }  // namespace etcd

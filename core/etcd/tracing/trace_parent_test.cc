@@ -7,7 +7,7 @@
 
 namespace etcd {
 
-TEST_CASE("a parent is what the recommendation calls one, and anything else is none") {
+TEST_CASE("traceparent is parsed as the W3C recommendation specifies") {
   const std::string trace = "4bf92f3577b34da6a3ce929d0e0e4736";
   const std::string span = "00f067aa0ba902b7";
   const auto parent = parse_trace_parent("00-" + trace + "-" + span + "-01");

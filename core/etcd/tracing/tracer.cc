@@ -34,7 +34,7 @@ bool describe_operation(std::string_view path, std::string_view bytes, Span& spa
   if (path == "/etcdserverpb.KV/Put") {
     span.set_name("put");
     etcdserverpb::PutRequest request;
-    parse(request, bytes);  // of a long one the key is there all the same, as it comes first
+    parse(request, bytes);  // a truncated request still has the key, which comes first
     add_attribute(span, "key").set_string_value(request.key());
   } else if (path == "/etcdserverpb.KV/Range") {
     span.set_name("range");
@@ -53,7 +53,7 @@ bool describe_operation(std::string_view path, std::string_view bytes, Span& spa
   } else if (path == "/etcdserverpb.KV/Txn") {
     span.set_name("txn");
     etcdserverpb::TxnRequest request;
-    if (!parse(request, bytes)) return true;  // a long one
+    if (!parse(request, bytes)) return true;  // truncated
     add_attribute(span, "compare_len").set_int_value(request.compare_size());
     add_attribute(span, "success_len").set_int_value(request.success_size());
     add_attribute(span, "failure_len").set_int_value(request.failure_size());
@@ -81,7 +81,7 @@ bool describe_operation(std::string_view path, std::string_view bytes, Span& spa
   return true;
 }
 
-// Whose fault it is decides (OpenTelemetry's conventions for gRPC, "Server").
+// Only codes that indicate a server fault count (OpenTelemetry's conventions for gRPC, "Server").
 bool is_server_error(rpc::StatusCode code) {
   using rpc::StatusCode;
   return code == StatusCode::unknown || code == StatusCode::deadline_exceeded || code == StatusCode::unimplemented ||
@@ -97,7 +97,7 @@ Tracer::Tracer(const io::World& world, const TracingConfig& config, const replic
       state_(world.random.draw("traces", {})),
       exporter_(world, config) {}
 
-// SplitMix64: ids have to differ, and nobody gains by guessing them.
+// SplitMix64 is enough: IDs must be unique, but need not be unpredictable.
 std::uint64_t Tracer::next_number() {
   state_ += 0x9e3779b97f4a7c15U;
   std::uint64_t number = state_;

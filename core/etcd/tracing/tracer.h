@@ -1,8 +1,8 @@
-// core/etcd/tracing/tracer.h: which calls are traced, and their spans (behaviour reference §11.1).
+// core/etcd/tracing/tracer.h: decides which calls to trace, and builds their spans (behaviour reference §11.1).
 //
-// A client may say by `traceparent` that its call belongs to a trace: then it is traced if that is recorded, and not if it is not. Of all others so
-// many in a million are. A traced call has two spans, as in etcd: `etcdserverpb.KV/Put`, and within it `put` with the keys. The second has the way
-// of the request as events.
+// A call with a `traceparent` header is traced if its parent is sampled. Other calls are sampled at the configured rate per million. As in
+// etcd, a traced call has two spans: `etcdserverpb.KV/Put`, and inside it `put` with the keys. The inner span has the request's steps as
+// events.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ class Tracer {
 
   const io::World& world_;
   const replica::Timeline& log_;
-  const std::uint64_t bound_;  // of 2^63: as large a part of it as calls are traced
+  const std::uint64_t bound_;  // the sampling rate times 2^63
   std::uint64_t state_;        // of the generator
   SpanExporter exporter_;
   lockstep::records::ScopeSpans spans_;  // of one call; reused, so that its fields keep their memory

@@ -1,4 +1,4 @@
-// Traces of calls, and collectors that do what they should not.
+// Tracing of calls, and misbehaving collectors.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -101,7 +101,7 @@ std::string attribute(const lockstep::records::Span& span, std::string_view key)
 
 }  // namespace
 
-TEST_CASE("a traced call has a span, and one within it with the keys and the way that it took") {
+TEST_CASE("a traced call has a span, and an inner span with its keys and steps") {
   Traced traced(0);
   MockCollector collector(traced.node);
   REQUIRE(traced.put(kParent).ok());
@@ -128,7 +128,7 @@ TEST_CASE("a traced call has a span, and one within it with the keys and the way
   CHECK(way == "appended,write begun,synced,committed,applied,answered,");
 }
 
-TEST_CASE("of calls without a parent as many are traced as were asked for") {
+TEST_CASE("calls without a parent are sampled at the configured rate") {
   Traced traced(300'000);
   MockCollector collector(traced.node);
   constexpr int kCount = 400;
@@ -148,7 +148,7 @@ TEST_CASE("whatever a collector does, clients see the same") {
     seen = traced.use();
   }
   {
-    Traced without(1'000'000);  // nobody listens
+    Traced without(1'000'000);  // no collector is listening
     CHECK(without.use() == seen);
     without.server.sim.run_for(60s);
     CHECK(without.server.has_logged("traces cannot be exported"));
@@ -198,7 +198,7 @@ TEST_CASE("a collector that is cut off, and one that crashes, change nothing eit
   CHECK_MESSAGE(answers == seen, "they differ");
 }
 
-TEST_CASE("spans that nobody takes are bounded") {
+TEST_CASE("the queue of unsent spans is limited") {
   TestServer server;
   const TracingConfig config{true, {"nobody", 1}, "etcd", "", 1};
   SpanExporter exporter(server.client.world(), config);
