@@ -30,7 +30,7 @@ bool CatchUp::let_join(io::Slice& slice) {
   return true;
 }
 
-// The first revision of which it was not told everything: what was gathered was not told yet.
+// The first revision that the watcher has not fully received. Collected events do not count as received.
 mvcc::Revision CatchUp::wanted_by(const Watcher& watcher) const {
   return watcher.news.empty() ? std::max(watcher.next, position_) : news_.first_for(watcher);
 }
@@ -44,7 +44,7 @@ void CatchUp::leave(Watcher& watcher) {
   WatchIndex::ignore(watcher);
 }
 
-// Of what is compacted a part may still be there: it is not told. More may be compacted while members are looked at: that is the next look's.
+// Part of a compacted revision may still be stored, but must not be sent. A compaction during this pass is handled by the next pass.
 bool CatchUp::drop_overtaken(io::Slice& slice) {
   for (;;) {
     const mvcc::Revision compacted = context_.machine.store().compacted().value_or(mvcc::Revision());
@@ -61,7 +61,7 @@ bool CatchUp::drop_overtaken(io::Slice& slice) {
         listener_.on_overtaken(watcher, *compacted_);
       }
     }
-    if (!news_.clear(slice)) return false;  // whoever wanted some of it has gone
+    if (!news_.clear(slice)) return false;  // every watcher that needed them has left
     members_.take_all(kept_);
     position_ = *compacted_;
     compacted_.reset();
@@ -90,9 +90,9 @@ void CatchUp::walk(io::Slice& slice) {
   for (;;) {
     const auto row = scan_.peek(backend);
     if (!row) return fail(row.error());
-    if (!row->has_value() || (*row)->main > context_.machine.store().current()) break;  // what comes next may be a half of an entry
+    if (!row->has_value() || (*row)->main > context_.machine.store().current()) break;  // later rows may be of an unfinished entry
     const bool is_new_revision = (*row)->main > position_;
-    // A thousand that want the same are sent a copy each.
+    // Count the bytes to send too, because each matching watcher gets its own copy.
     const bool is_enough =
         rows >= tuning.watch_slice_rows || std::max(bytes, news_.noted_size() - noted_before) >= tuning.watch_slice_bytes;
     const bool is_over = rows > 0 && (is_enough || reading.is_over());
@@ -103,7 +103,7 @@ void CatchUp::walk(io::Slice& slice) {
       tell(slice);
       return;
     }
-    if (is_over) return;  // the rest of the revision is another slice's
+    if (is_over) return;  // the next slice reads the rest of the revision
     ++rows;
     bytes += (*row)->record.size();
     scan_.skip();
@@ -113,7 +113,7 @@ void CatchUp::walk(io::Slice& slice) {
     if (!record) return fail(record.error());
     if (!index_.is_watched(record->key)) continue;
     news_.add((*row)->kind, (*row)->main, *record, (*row)->record);
-    if (!find_watchers(slice)) return;  // those who are many hear of many changes at a time
+    if (!find_watchers(slice)) return;  // with many watchers, each gets many changes per response
   }
   position_ = context_.machine.store().current().next();
   is_telling_ = true;
@@ -131,7 +131,7 @@ void CatchUp::fail(const base::Error& error) {
   listener_.on_read_failed(error);
 }
 
-// They know everything. The others hear first what this turn and later ones change.
+// Releases some watchers, which are up to date. The remaining ones first receive the changes of this and later turns.
 void CatchUp::let_go(io::Slice& slice) {
   while (!members_.is_empty() && slice.take(io::Work::watcher_seen)) {
     auto& watcher = static_cast<Watcher&>(members_.front());
@@ -144,7 +144,7 @@ bool CatchUp::find_watchers(io::Slice& slice) {
   return news_.find(index_, to_, slice, [](const Watcher&) { return false; });
 }
 
-// What was gathered below position_ is complete.
+// The collected revisions below position_ are complete.
 bool CatchUp::tell(io::Slice& slice) {
   if (!is_telling_) return true;
   const mvcc::Revision current = context_.machine.store().current();

@@ -1,13 +1,14 @@
-// core/etcd/watch/catch_up.h: watchers that are behind, led through history together, slice by slice, until they are where the store is.
+// core/etcd/watch/catch_up.h: replays history from the store to a batch of lagging watchers, in slices, until they reach the current
+// revision.
 //
-// One walk over the rows serves all of them, from the revision that the furthest behind wants on. Whoever has less to learn skips what he
-// knows. All events of a revision go into one response; a revision that is larger than a slice is gathered over several.
+// One scan of the rows serves the whole batch. It starts at the oldest revision that any watcher needs, and the other watchers skip what
+// they already have. All events of a revision go into one response, so a revision larger than a slice is collected over several slices.
 //
 //   joining -> members -> caught up
 //
-// There may be a hundred thousand of them, and no turn looks at all. They join bit by bit, before the walk begins. A change looks for those who
-// want it, and they are told what was gathered, likewise. At its end they go bit by bit, and before each bit the walk goes on to what was changed
-// meanwhile: so who goes knows everything, and nothing twice.
+// A batch may have 100 000 watchers, so no turn visits all of them. They join incrementally before the scan starts, and matching and
+// sending are incremental too. At the end they leave in groups, and before each group the scan covers the changes made meanwhile. So a
+// watcher that leaves has received every event exactly once.
 #pragma once
 
 #include <cstdint>
@@ -29,17 +30,17 @@ class CatchUp;
 
 class CatchUpListener {
  public:
-  // It knows everything that can be read, and is not a member any more.
+  // The watcher has received all readable events. In this and the next three callbacks, it has left the batch.
   virtual void on_caught_up(Watcher& watcher) = 0;
-  // What its stream would not take it still wants: watcher.next says from where on. It is not a member any more.
+  // The watcher's stream is full. watcher.next is the first revision that it still needs.
   virtual void on_no_room(Watcher& watcher) = 0;
-  // What it wants next is compacted. Likewise.
+  // The next revision that the watcher needs is compacted.
   virtual void on_overtaken(Watcher& watcher, mvcc::Revision compacted) = 0;
-  // The events of this revision do not fit into memory. Likewise.
+  // The events of this revision do not fit into memory.
   virtual void on_too_large(Watcher& watcher, mvcc::Revision revision) = 0;
   // A file of the store cannot be read: the member stops.
   virtual void on_read_failed(const base::Error& error) = 0;
-  // All have gone. It is of no further use, and may be destroyed within this.
+  // All watchers have left. The listener may destroy `catch_up` within this call.
   virtual void on_over(CatchUp& catch_up) = 0;
 
  protected:
@@ -48,19 +49,20 @@ class CatchUpListener {
 
 class CatchUp final : private Sliced {
  public:
-  // The watchers are in `index`, where nobody else listens to the same walk.
+  // The watchers are in `index`, and no other batch uses the same `to`.
   CatchUp(ServiceContext& context, WatchIndex& index, Listening to, SliceQueue& queue, CatchUpListener& listener)
       : context_(context), index_(index), to_(to), queue_(queue), listener_(listener) {}
 
-  // Takes all of these, which are waiting until they have joined; their `next` says what each wants. Goes on by itself, on later turns.
+  // Takes over these watchers, which stay in the waiting state until they have joined. Each needs the revisions from its `next` on. The
+  // work continues on later turns.
   void begin(base::IntrusiveList<WatchTurn>& watchers);
-  // It leaves, and its `next` says what it wants. Requires: it is a member.
+  // Removes the watcher, and sets its `next` to the first revision that it still needs. Requires: it is a member of the batch.
   void leave(Watcher& watcher);
 
  private:
   void run_slice() override;
   mvcc::Revision wanted_by(const Watcher& watcher) const;
-  // False: there is more for a later slice.
+  // These return false if work remains for a later slice.
   bool let_join(io::Slice& slice);
   bool drop_overtaken(io::Slice& slice);
   bool find_watchers(io::Slice& slice);
@@ -77,15 +79,15 @@ class CatchUp final : private Sliced {
   CatchUpListener& listener_;
   base::IntrusiveList<WatchTurn> joining_;
   base::IntrusiveList<WatchTurn> members_;
-  std::optional<mvcc::Revision> compacted_;  // members are compared with it, some each turn,
-  base::IntrusiveList<WatchTurn> kept_;      // and these have passed
+  std::optional<mvcc::Revision> compacted_;  // being checked against the members, a few per turn
+  base::IntrusiveList<WatchTurn> kept_;      // members that have passed that check
   mvcc::HistoryScan scan_;
-  PendingEvents news_;       // gathered, and not told yet
-  bool is_telling_ = false;  // them: nothing is gathered meanwhile
-  bool is_due_ = false;      // it is told before another revision is read
-  bool has_begun_ = false;   // scan_ has
-  bool has_failed_ = false;  // the disk has
-  mvcc::Revision position_;  // members know, or have gathered, everything below it; of itself perhaps a part
+  PendingEvents news_;       // collected, and not sent yet
+  bool is_telling_ = false;  // they are being sent, and nothing is collected meanwhile
+  bool is_due_ = false;      // they must be sent before another revision is read
+  bool has_begun_ = false;   // scan_ has started
+  bool has_failed_ = false;  // a disk read has failed
+  mvcc::Revision position_;  // all earlier revisions are sent or collected, and this one perhaps in part
 };
 
 }  // namespace etcd

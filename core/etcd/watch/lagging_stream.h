@@ -1,4 +1,4 @@
-// core/etcd/watch/lagging_stream.h: a stream of watchers of which some were not told everything yet.
+// core/etcd/watch/lagging_stream.h: describes a watch stream on which some watchers are behind.
 #pragma once
 
 #include <cstddef>
@@ -10,9 +10,9 @@ namespace etcd {
 struct LaggingStream {
   std::string client;  // its address
   std::size_t watchers = 0;
-  std::size_t behind = 0;      // of them
-  std::int64_t revisions = 0;  // that the slowest of those that were looked at has still to be told
-  std::string key;             // where that one's range begins
+  std::size_t behind = 0;      // how many of them lag
+  std::int64_t revisions = 0;  // how far the slowest inspected watcher is behind
+  std::string key;             // the start of that watcher's range
 };
 
 }  // namespace etcd

@@ -1,4 +1,4 @@
-// Watchers that are too many for one turn of the loop: they come back together, are told of the same change, and go with their stream.
+// More watchers than one turn can handle: they reconnect together, receive the same change, and end with their stream.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -74,7 +74,7 @@ struct ManyOfOneKey {
     request.set_value(value);
     test.channel->unary("/etcdserverpb.KV/Put", request.SerializeAsString(), {}, calls.emplace_back());
   }
-  // Each was told of every revision in [first, last] once, in their order.
+  // Checks that each watcher received every revision in [first, last] once, in order.
   void check(std::int64_t first, std::int64_t last, std::size_t watchers) {
     std::size_t seen = 0;
     for (TestWatch& stream : streams) {
@@ -101,7 +101,7 @@ base::Duration longest_turn_of_one_change(int watchers) {
   many.longest = {};
   many.put("1");
   many.run(5ms);
-  many.put("2");  // while the first one is told
+  many.put("2");  // while the first put is being delivered
   while (!many.calls.back().status) many.run(1ms);
   for (TestWatch& stream : many.streams) stream.ask_for_progress();
   many.run(5s);
@@ -123,7 +123,7 @@ TEST_CASE("no turn is longer when ten times as many watchers come back and go") 
   CHECK_LT(many, io::kTurnMax);
 }
 
-TEST_CASE("no turn is longer when ten times as many watch the key that changes, and each is told once") {
+TEST_CASE("no turn is longer when ten times as many watch the key that changes, and each is notified once") {
   const base::Duration few = longest_turn_of_one_change(2'000);
   const base::Duration many = longest_turn_of_one_change(20'000);
   CHECK_GT(few, 2ms);  // it takes more than one turn
@@ -131,7 +131,7 @@ TEST_CASE("no turn is longer when ten times as many watch the key that changes, 
   CHECK_LT(many, io::kTurnMax);
 }
 
-TEST_CASE("changes that come faster than they can be told are told a few at a time") {
+TEST_CASE("changes that come faster than they can be delivered are sent in batches") {
   constexpr int kWatchers = 10'000;
   constexpr int kPuts = 100;
   ManyOfOneKey many(kWatchers, 0);
@@ -146,8 +146,8 @@ TEST_CASE("changes that come faster than they can be told are told a few at a ti
   CHECK_LT(stream.responses.size(), kWatchers / ManyOfOneKey::kStreams * kPuts / 2);
 }
 
-// Each previous value is a row to be read. Once all of them were read in one turn.
-TEST_CASE("who wants to know what was there before is told of thousands of deleted keys, and no turn is long") {
+// Each previous value is a row read, and those reads must not all fall into one turn.
+TEST_CASE("a watcher with prev_kv receives thousands of deleted keys without a long turn") {
   static constexpr int kKeys = 6'000;
   constexpr int kTxnOperations = 100;
   TestServer test;
@@ -186,7 +186,7 @@ TEST_CASE("who wants to know what was there before is told of thousands of delet
   run();
   REQUIRE(erase.status.has_value());
   check(watch);
-  wanted.mutable_create_request()->set_start_revision(2 + kKeys / kTxnOperations);  // and one who learns it from history
+  wanted.mutable_create_request()->set_start_revision(2 + kKeys / kTxnOperations);  // and one that catches up from history
   TestWatch late(*test.channel);
   late.send(wanted);
   run();

@@ -70,7 +70,7 @@ base::Result<const EventBatch*> PendingEvents::events_for(mvcc::Store& store, co
   joined_.clear();
   for (const std::uint32_t at : watcher.news) {
     Change& change = changes_[at];
-    if (!with_previous) {  // to encode it is no more work than to copy it
+    if (!with_previous) {  // encoding costs no more than copying
       joined_.append(change.kind, change.record, change.revision, {});
       continue;
     }

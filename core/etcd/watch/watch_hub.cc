@@ -9,8 +9,8 @@
 namespace etcd {
 
 namespace {
-// Clients that come back after a failure come together, and one walk can serve all of them. It also gives those a moment who listen to a watcher
-// only when they know that it is there, as users of stock clients do: etcd looks for the past no sooner than that either.
+// Clients reconnect together after a failure, and the delay lets one scan serve them all. It also helps users of standard clients who start
+// listening only after the watcher is created. etcd does not send past events any sooner.
 constexpr base::Duration kGatherDelay = std::chrono::milliseconds(10);
 }  // namespace
 
@@ -22,7 +22,7 @@ WatchHub::~WatchHub() {
   context_.world.clock.disarm(*this);
 }
 
-// --- who is where -----------------------------------------------------------------------------------
+// --- watcher states ---------------------------------------------------------------------------------
 
 void WatchHub::add(Watcher& watcher) {
   ASSERT(watcher.state == Watcher::State::fresh);
@@ -114,7 +114,7 @@ void WatchHub::ask() {
   context_.loop.at_end_of_turn(*this);
 }
 
-// The connections send what they were given before more comes: they asked to be called behind this, and it asks again.
+// Lets the connections send before more is queued: their end-of-turn callbacks run after this one, which then registers itself again.
 void WatchHub::on_end_of_turn() {
   is_asked_ = false;
   if (!std::exchange(is_within_turn_, false)) {
@@ -142,7 +142,7 @@ void WatchHub::on_end_of_turn() {
   context_.loop.on_next_turn(*this);
 }
 
-// The first one is being told.
+// The first queued entry is the one being delivered.
 bool WatchHub::is_too_late() const {
   const Limits& limits = context_.config.tuning.limits;
   return entries_.size() > 1 &&
@@ -158,7 +158,7 @@ bool WatchHub::flush() {
   return entries_.empty() || is_broken_;
 }
 
-// An entry is told to everybody before the next one is looked at.
+// An entry is sent to all of its watchers before the next entry is started.
 void WatchHub::tell_some(io::Slice& slice, std::size_t bytes_max) {
   std::size_t bytes = 0;
   while (!entries_.empty() && !is_broken_) {
@@ -222,7 +222,7 @@ void WatchHub::on_read_failed(const base::Error& error) {
   context_.failure.on_read_failed(error);
 }
 
-// --- the past ---------------------------------------------------------------------------------------
+// --- catching up ------------------------------------------------------------------------------------
 
 void WatchHub::catch_up_waiting() {
   const auto free = std::find(catch_ups_.begin(), catch_ups_.end(), nullptr);
@@ -245,7 +245,7 @@ void WatchHub::on_overtaken(Watcher& watcher, mvcc::Revision compacted) {
   watcher.sink.send_compacted(watcher, compacted);
 }
 
-// Clients recover from a compaction by reading the keys again. After any other error they would ask for the same revision for ever.
+// Clients recover from a compaction by reading the keys again. After any other error they would request the same revision forever.
 void WatchHub::on_too_large(Watcher& watcher, mvcc::Revision revision) {
   context_.world.observer.log(io::Level::warn,
                               "cancelled a watcher as compacted: one revision with prev_kv is too large; see --memory-limit",
@@ -253,9 +253,9 @@ void WatchHub::on_too_large(Watcher& watcher, mvcc::Revision revision) {
   on_overtaken(watcher, revision.next());
 }
 
-// Who catches up goes on where he is: rows have the same numbers on all members. So does who had notes of an entry that was not told yet.
+// A watcher that is catching up continues where it is, because row IDs are equal on all members. So does one with notes of an unsent entry.
 void WatchHub::leave_to_history(mvcc::Revision first, mvcc::Revision first_told) {
-  if (is_broken_) return;  // on_changes() has passed over what came before `first`, and nobody is to hear what follows
+  if (is_broken_) return;  // on_changes() skipped changes before `first`, so nothing later may be sent
   first_told_ = first_told;
   if (synced_.is_empty() && entries_.empty()) return;
   if (!entries_.empty()) {
@@ -269,7 +269,7 @@ void WatchHub::leave_to_history(mvcc::Revision first, mvcc::Revision first_told)
   if (!mover_.is_linked()) slices_.add(mover_);
 }
 
-// Who begins in the future still does.
+// A watcher whose start revision is in the future keeps it.
 void WatchHub::move_outdated() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
   while (!outdated_.empty() && slice.take(io::Work::watcher_seen)) {

@@ -1,15 +1,14 @@
-// core/etcd/watch/watch_hub.h: tells the watchers of a member what changes, each exactly once and in order (behaviour reference §4.4, §4.6).
+// core/etcd/watch/watch_hub.h: delivers changes to a member's watchers, exactly once and in order (behaviour reference §4.4, §4.6).
 //
-// Who is up to date is *synced*: a change finds him by its key, and he is told when the turn ends. Who begins in the past, or was too slow,
-// *catches up* from the rows of the store, together with the others that do (catch_up.h). Nothing is ever dropped, and nobody waits for a slow
-// client: one whose stream has no room is told later, from the rows, of what he missed.
+// A watcher that is up to date is *synced*: each change finds it by key, and is sent at the end of the turn. A watcher that starts in the
+// past, or was too slow, *catches up* from the store's rows together with other such watchers (catch_up.h). No event is dropped, and a slow
+// client blocks nothing: if its stream is full, it later gets the missed events from the rows.
 //
-// However many want a change, or change their state at once, a turn tells or moves only some of them. Changes wait for each other, so that each
-// watcher hears of them in their order. When they wait too long history goes on without those who are up to date, as it does when a snapshot is
-// installed: who reads the rows hears of many changes at a time. He is *outdated* until he is moved: he hears of no change, and catches up from
-// where he was.
+// A turn notifies or moves only a limited number of watchers. Changes are queued, so that each watcher receives them in order. If they wait
+// too long, or a snapshot is installed, the synced watchers switch to reading the rows, which delivers many changes per response. Until the
+// hub has moved it, such a watcher is *outdated*: it receives no new change, and later catches up from where it was.
 //
-// The numbers of etcd for this (responses in a queue, watchers in a pass) have bytes and slices in their place.
+// Where etcd limits the responses per queue and the watchers per pass, the hub limits bytes and slices.
 #pragma once
 
 #include <array>
@@ -42,44 +41,45 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   explicit WatchHub(ServiceContext& context);
   ~WatchHub();
 
-  // From here on the watcher is told of changes at watcher.next and later, on later turns than this. Requires: it is fresh.
+  // Delivers the changes from watcher.next on, starting on a later turn. Requires: the watcher is fresh.
   void add(Watcher& watcher);
-  // No more of it. At any time, in any state. The stream may go at once.
+  // Removes a watcher, at any time and in any state. Its stream may be destroyed immediately afterwards.
   void remove(std::unique_ptr<Watcher> watcher);
-  // The stream of these has room again; it was told to keep them.
+  // The stream of these watchers can accept data again. It has held them since WatchSink::keep_behind().
   void on_room(base::IntrusiveList<WatchTurn>& behind);
-  // Tells those who are synced what this turn has time for. Whoever tells a client how far it is calls this first. False: there is more, and
-  // nobody knows how far he is.
+  // Sends synced watchers as many events as this turn's budget allows. Call it before sending a progress notification. Returns false if
+  // events remain, in which case no watcher's progress is known.
   bool flush();
 
-  // The header of a response that says `at`, encoded; until the next call. Those of one entry share it.
+  // The encoded response header for revision `at`. Valid until the next call, and shared by the responses of one entry.
   std::string_view header_at(mvcc::Revision at);
 
-  // He has been told of everything up to the current revision, and that is not below where he begins. Requires: flush() was true in this turn.
+  // Whether the watcher has received everything up to the current revision, which is not below its start revision. Requires: flush()
+  // returned true in this turn.
   bool is_up_to_date(const Watcher& watcher) const;
-  // The same of all `count` watchers of a stream, of which the last to begin does so at `start`; without looking at each.
+  // The same for all `count` watchers of a stream, without visiting each. `start` is their highest start revision.
   bool are_up_to_date(const WatchSink& sink, std::size_t count, std::int64_t start) const;
 
-  // on_changes() was not told of everything in [first, first_told), and that can be read: whoever is up to date reads it from the rows, in its
-  // turn. Whoever watches something else comes back with nothing.
+  // on_changes() did not get all changes in [first, first_told), but they are in the store. So every synced watcher catches up from the
+  // rows, even one that turns out to match none of them.
   void leave_to_history(mvcc::Revision first, mvcc::Revision first_told);
 
-  // Where watchers and their streams do long work.
+  // The queue for long work of watchers and their streams.
   SliceQueue& slices() { return slices_; }
 
  private:
-  // What one entry of the log has changed, where somebody watches.
+  // The changes of one log entry to watched keys.
   struct Entry {
     Entry(mvcc::Revision its_revision, std::uint64_t its_slice) : revision(its_revision), slice(its_slice) {}
     mvcc::Revision revision;
-    std::uint64_t slice;  // the last one before it came
+    std::uint64_t slice;  // the last slice before it was queued
     PendingEvents news;
   };
-  // Those who were up to date when history went on without them, and know everything below `first`.
+  // Watchers that were synced when the hub switched to the rows. They have received everything below `first`.
   struct Outdated {
     explicit Outdated(mvcc::Revision from) : first(from) {}
     mvcc::Revision first;
-    std::deque<Entry> entries;  // that some of them were still to be told: they have notes of these
+    std::deque<Entry> entries;  // not yet sent to all of them; their notes refer to these
     base::IntrusiveList<WatchTurn> watchers;
   };
   class Mover final : public Sliced {
@@ -109,7 +109,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void on_timer() override { catch_up_waiting(); }
   void ask();
   void tell_some(io::Slice& slice, std::size_t bytes_max);
-  std::size_t tell(Entry& entry, Watcher& watcher);  // how many bytes of events
+  std::size_t tell(Entry& entry, Watcher& watcher);  // returns the bytes of events sent
   bool is_too_late() const;
   void place(Watcher& watcher);
   void gather_waiting();
@@ -124,20 +124,20 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   SliceQueue slices_;
   WatchIndex index_;  // of all watchers
   base::IntrusiveList<WatchTurn> synced_;
-  mvcc::Revision first_told_;  // on_changes() was told of everything from here on
+  mvcc::Revision first_told_;  // on_changes() has received every change from this revision on
   std::deque<Outdated> outdated_;
   Mover mover_{*this};
   base::IntrusiveList<WatchTurn> waiting_;
-  std::array<std::unique_ptr<CatchUp>, kWalksMax> catch_ups_;  // null: not under way
-  std::deque<Entry> entries_;                                  // that not everybody was told yet, oldest first
+  std::array<std::unique_ptr<CatchUp>, kWalksMax> catch_ups_;  // null: not running
+  std::deque<Entry> entries_;                                  // not yet sent to all watchers, oldest first
   std::uint64_t entries_bytes_ = 0;                            // of their changes
-  std::optional<io::Slice> slice_;                             // of this turn, or the last one, for telling them
-  std::uint64_t told_slices_ = 0;                              // so many there were
-  Header header_;                                              // which header_bytes_ is
+  std::optional<io::Slice> slice_;                             // the delivery budget of this turn or the last one
+  std::uint64_t told_slices_ = 0;                              // delivery slices so far
+  Header header_;                                              // the header that header_bytes_ encodes
   std::string header_bytes_;                                   // empty: none yet
-  bool is_asked_ = false;                                      // the loop will call,
-  bool is_within_turn_ = false;                                // for more of the same slice
-  bool is_broken_ = false;  // something could not be told: nothing that comes after it is, until the member stops
+  bool is_asked_ = false;                                      // an end-of-turn callback is pending
+  bool is_within_turn_ = false;                                // that callback continues the same slice
+  bool is_broken_ = false;                                     // a delivery failed, so nothing later is sent until the member stops
 };
 
 }  // namespace etcd

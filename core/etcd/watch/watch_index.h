@@ -1,13 +1,13 @@
-// core/etcd/watch/watch_index.h: which watchers a key concerns.
+// core/etcd/watch/watch_index.h: an index that finds the watchers of a key.
 //
-// Watchers of one range lie in one node; nodes form a treap by (key, end), and each knows which of those below it reaches furthest (an
-// interval tree), so that a key finds its ranges without looking at the others. Single keys are looked up by themselves. Whoever is
-// visited comes in an order that depends on the ranges and the order of coming alone.
+// Watchers of the same range share a node. The nodes form an interval tree: a treap ordered by (key, end), in which each node knows the
+// furthest end in its subtree. Single keys are in a separate map. The order in which watchers are visited depends only on their ranges and
+// on the order in which they were added.
 //
-// To find a range takes microseconds, so a watcher keeps its place as long as it lives. Whether it is told of changes, led through history or left
-// alone is a matter of some lists there, and changes at once.
+// Finding a range takes microseconds, so a watcher stays in its node for its whole life. Lists within the node record whether it receives
+// live changes, history or nothing, and it moves between them in constant time.
 //
-// A key may concern a hundred thousand watchers. A WatchSearch comes to all of them over several turns, while others come and go.
+// A key may have 100 000 watchers. A WatchSearch visits them over several turns, while watchers are added and removed.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -26,13 +26,13 @@
 
 namespace etcd {
 
-// How many walks over history go on at a time: whoever is a little behind does not wait for those who begin a million revisions ago.
+// The number of concurrent history scans, so that a watcher slightly behind does not wait for one that starts a million revisions back.
 inline constexpr std::size_t kWalksMax = 4;
 
-// Who is asked for.
+// Which events a watcher is listening for.
 enum class Listening : std::uint8_t {
-  to_changes,  // as they come
-  to_history,  // while catching up, in the first walk; those of the others follow
+  to_changes,  // live changes
+  to_history,  // the first history scan; the other scans have the following values
 };
 constexpr Listening to_walk(std::size_t walk) { return static_cast<Listening>(static_cast<std::size_t>(Listening::to_history) + walk); }
 
@@ -41,17 +41,17 @@ struct WatchRangeNode {
   std::string end;
   std::uint64_t priority = 0;
   std::size_t count = 0;                                                // of the watchers of this range; never 0
-  std::array<base::IntrusiveList<WatchPlace>, 1 + kWalksMax> watchers;  // of them, those that are Listening
-  // Of the treap; nothing for a single key.
+  std::array<base::IntrusiveList<WatchPlace>, 1 + kWalksMax> watchers;  // the listening ones, indexed by Listening
+  // Treap links; unused for a single key.
   std::unique_ptr<WatchRangeNode> left;
   std::unique_ptr<WatchRangeNode> right;
-  const WatchRangeNode* furthest = nullptr;  // among this one and those below it
+  const WatchRangeNode* furthest = nullptr;  // the node in this subtree whose range ends last
 
   mvcc::KeyRange range() const { return {key, end}; }
   base::IntrusiveList<WatchPlace>& that_listen(Listening to) { return watchers[static_cast<std::size_t>(to)]; }
 };
 
-// How far the search for the watchers of a key has come.
+// The position of a search for the watchers of a key.
 class WatchSearch {
  public:
   WatchSearch() = default;
@@ -59,7 +59,7 @@ class WatchSearch {
   WatchSearch(const WatchSearch&) = delete;
   WatchSearch& operator=(const WatchSearch&) = delete;
 
-  // As new. Those it has not come to are left alone.
+  // Resets the search. The remaining watchers are not visited.
   void stop() {
     if (!left_.is_empty()) node_->that_listen(to_).take_all(left_);
     node_ = nullptr;
@@ -76,7 +76,7 @@ class WatchSearch {
     to_ = to;
     left_.take_all(node.that_listen(to));
   }
-  // Leaves the range as well, which may be gone on a later turn.
+  // Remembers the range by value, because its node may be gone on a later turn.
   void note_range() {
     key_ = node_->key;
     end_ = node_->end;
@@ -85,9 +85,9 @@ class WatchSearch {
   Place place_ = Place::before_all;
   Listening to_ = Listening::to_changes;
   std::string key_;                       // of the range where the last turn has ended
-  std::string end_;                       // likewise
-  WatchRangeNode* node_ = nullptr;        // that has those in `left_`; it may be gone when these are none
-  base::IntrusiveList<WatchPlace> left_;  // of its watchers, those that are still to be looked at
+  std::string end_;                       // the end of that range
+  WatchRangeNode* node_ = nullptr;        // the node of the watchers in `left_`; may dangle if that is empty
+  base::IntrusiveList<WatchPlace> left_;  // its watchers that are not visited yet
 };
 
 class WatchIndex {
@@ -105,15 +105,15 @@ class WatchIndex {
 
   // Requires: it is in this index, and does not listen.
   static void listen(Watcher& watcher, Listening to) { watcher.node->watchers[static_cast<std::size_t>(to)].push_back(watcher); }
-  // It listens no more.
+  // The watcher stops listening.
   static void ignore(Watcher& watcher) { watcher.WatchPlace::unlink(); }
 
-  // There is a range that has the key, whether anybody listens there or not.
+  // Whether any range contains the key, even if none of its watchers is listening.
   bool is_watched(std::string_view key) const { return singles_.contains(key) || is_watched_below(root_.get(), key); }
 
-  // Calls visit(watcher) for each watcher that listens and whose range has the key: those that did so when the search began, and have not
-  // stopped since. Who comes meanwhile may be among them. Within a visit nobody may come, go or change. False: the slice is over, and the same
-  // search goes on with a later turn. True: that were all, and it is as new.
+  // Calls visit(watcher) for each watcher of the key that has been listening since the search began. Watchers added meanwhile may be
+  // visited too. `visit` must not add, remove or change watchers. Returns false if the slice is spent, and the search continues on a later
+  // turn. Returns true when it is complete, and resets `search`.
   template <typename Visit>
   bool visit(WatchSearch& search, Listening to, std::string_view key, io::Slice& slice, const Visit& visit) {
     if (!visit_left(search, slice, visit)) return false;
@@ -145,7 +145,7 @@ class WatchIndex {
     }
     return true;
   }
-  // `goes_on`: without the ranges up to the one that the search was at when the turn began.
+  // `goes_on`: skip the ranges up to the one where the search was at the start of this turn.
   template <typename Visit>
   static bool visit_below(WatchRangeNode* node, bool goes_on, WatchSearch& search, Listening to, std::string_view key, io::Slice& slice,
                           const Visit& visit) {

@@ -1,5 +1,5 @@
-// Property: whatever was added and removed, and whoever listens to what, a key finds exactly those whose ranges have it.
-// Method: few keys, so that ranges meet and share ends; every watcher is asked by itself as well.
+// Property: after any additions, removals and changes of listening, a key finds exactly the watchers whose ranges contain it.
+// Method: few keys, so that ranges overlap and share ends; the result is compared with testing each watcher directly.
 #include "core/etcd/watch/watch_index.h"
 
 #include <doctest/doctest.h>
@@ -90,7 +90,7 @@ TEST_CASE("a key finds the watchers of its ranges and no others") {
   }
 }
 
-// Whoever listens all the time is found once, whoever never does is not, and nobody is found twice.
+// A watcher that listens throughout is found once, one that never listens is not found, and none is found twice.
 TEST_CASE("a search goes on over many turns while watchers come, go and change") {
   const std::vector<std::string> ends = {"", "n", "o", "z", std::string(mvcc::kOpenEnd)};
   const std::vector<std::string> begins = {"a", "b", "m"};
@@ -132,7 +132,7 @@ TEST_CASE("a search goes on over many turns while watchers come, go and change")
     }
     for (const std::int64_t id : steady) CHECK_EQ(found.count(id), 1);
     for (const std::int64_t id : found) CHECK_EQ(found.count(id), 1);
-    // A search that is given up leaves everybody where he was.
+    // An abandoned search leaves every watcher in its list.
     const auto all_found = [&] {
       std::multiset<std::int64_t> all;
       visit_all(index, Listening::to_changes, "m", [&](Watcher& watcher) { all.insert(watcher.id); });
@@ -149,7 +149,7 @@ TEST_CASE("a search goes on over many turns while watchers come, go and change")
   CHECK_GT(slices, 300);
 }
 
-TEST_CASE("watchers are found in the same order however they came, those of one range as they came") {
+TEST_CASE("the order of ranges does not depend on insertion order, and watchers of one range keep theirs") {
   NoSink sink;
   const auto order_of = [&sink](const std::vector<std::pair<std::string, std::string>>& ranges) {
     WatchIndex index;

@@ -20,7 +20,7 @@ rpc::StreamReceiver* WatchService::open(rpc::StreamCall& call) {
 }
 
 std::vector<LaggingStream> WatchService::lagging(std::size_t streams_max) const {
-  constexpr std::size_t kWatchersSeenMax = 100;  // of each
+  constexpr std::size_t kWatchersSeenMax = 100;  // per stream
   constexpr std::size_t kFoundMax = 100;
   std::vector<LaggingStream> found;
   io::Slice slice = io::Slice::of_the_rest(context_.loop.budget());

@@ -16,10 +16,10 @@ namespace {
 
 constexpr std::string_view kEmptyRange = "mvcc: watcher range is empty";
 constexpr std::string_view kDuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
-constexpr std::size_t kSharedBytes = 4U << 10U;  // of events: to copy fewer is cheaper than a part of its own in the stream's queue
+constexpr std::size_t kSharedBytes = 4U << 10U;                // of events: copying fewer bytes is cheaper than sharing a buffer
 constexpr std::uint64_t kFragmentOverheadBytes = 512U << 10U;  // what a response may exceed a request by
 
-// etcd puts the whole status there when somebody may not watch (behaviour reference, Watch §4.1).
+// When a watch is denied, etcd puts the whole gRPC status into the cancel reason (behaviour reference, Watch §4.1).
 std::string in_words_of_go(ErrorId refused) {
   const auto& error = wire_error(refused);
   const std::string_view code = error.code == rpc::StatusCode::unauthenticated    ? "Unauthenticated"
@@ -43,7 +43,7 @@ WatchStream::~WatchStream() {
   context_.world.clock.disarm(*this);
 }
 
-// --- what the client asks ---------------------------------------------------------------------------
+// --- requests ---------------------------------------------------------------------------------------
 
 void WatchStream::on_message(std::string_view message) {
   const base::Instant now = context_.world.clock.now();
@@ -77,7 +77,7 @@ bool WatchStream::serve(std::string_view message) {
     case etcdserverpb::WatchRequest::kCreateRequest: create(request_.create_request()); break;
     case etcdserverpb::WatchRequest::kCancelRequest: cancel(request_.cancel_request().watch_id()); break;
     case etcdserverpb::WatchRequest::kProgressRequest: tell_progress(); break;
-    case etcdserverpb::WatchRequest::REQUEST_UNION_NOT_SET: break;  // of a later version perhaps
+    case etcdserverpb::WatchRequest::REQUEST_UNION_NOT_SET: break;  // perhaps a request type of a later version
   }
   measures.add(io::Timed::watch_control, context_.world.clock.moment() - began);
   return true;
@@ -138,7 +138,7 @@ void WatchStream::refuse(std::string_view reason) {
 void WatchStream::cancel(std::int64_t id) {
   const auto found = watchers_.find(id);
   if (found == watchers_.end()) return;
-  hub_.flush();  // what it was to hear of comes before, unless that takes longer than this turn
+  hub_.flush();  // send its pending events first, if this turn has time for them
   remove(found);
   WatchWords words;
   words.watch_id = id;
@@ -154,8 +154,8 @@ void WatchStream::remove(std::map<std::int64_t, std::unique_ptr<Watcher>>::itera
 
 // --- progress ---------------------------------------------------------------------------------------
 
-// Behind everything that the client has been sent, so it may take the revision for known. Where there is still something to be told the answer
-// waits for it, and who asks again meanwhile gets the same one.
+// A progress response must follow all events up to its revision, so it waits while events are pending. Progress requests that arrive
+// meanwhile share one response.
 void WatchStream::tell_progress() {
   is_progress_owed_ = false;
   if (watchers_.empty()) return;
@@ -171,7 +171,7 @@ void WatchStream::tell_progress() {
 
 void WatchStream::arm() {
   const base::Duration interval = context_.config.watch_progress_notify_interval;
-  const auto more = static_cast<std::uint64_t>(interval.count() / 10 + 1);  // so that not all streams speak at once
+  const auto more = static_cast<std::uint64_t>(interval.count() / 10 + 1);  // jitter, so that streams do not notify together
   const std::uint64_t drawn = io::below(context_.world.random.draw("watch-progress", {number_}), more);
   context_.world.clock.arm(*this, context_.world.clock.now() + interval + base::Duration(static_cast<base::Duration::rep>(drawn)));
 }
@@ -218,9 +218,9 @@ void WatchStream::run_slice() {
   if (!requests_.empty() && !token_wait_.must_wait(*call_)) serve_some();
 }
 
-// --- what it is told --------------------------------------------------------------------------------
+// --- responses --------------------------------------------------------------------------------------
 
-// Of a stream that is over some watchers may still be there: whatever they are told goes nowhere.
+// A closed stream may still have watchers, whose events are discarded.
 bool WatchStream::has_room() const { return call_ == nullptr || call_->has_room(context_.config.tuning.stream_queued_bytes_max); }
 
 void WatchStream::keep_behind(Watcher& watcher) {
@@ -249,7 +249,7 @@ void WatchStream::send_events(const Watcher& watcher, mvcc::Revision at, const E
     }
     const std::string_view events_bytes = events.bytes(first, first + count);
     first += count;
-    // Nothing is encoded here: this happens for each event and watcher.
+    // This runs for each event and watcher, so it encodes nothing.
     first < events.count() ? call_->send({header, watcher.words, kIsFragmentWords, events_bytes})
                            : call_->send({header, watcher.words, events_bytes});
   }

@@ -1,10 +1,10 @@
-// core/etcd/watch/watch_stream.h: one stream of the Watch service, with the watchers that its client has made on it (behaviour reference §4).
+// core/etcd/watch/watch_stream.h: one stream of the Watch service, with the watchers that its client has created (behaviour reference §4).
 //
-// It answers what the client asks at once and in order; events come from the hub. A response leaves whole before the next one, so pieces of
-// a fragmented one lie together.
+// The stream answers the client's requests in order, and the hub sends the events. Responses are never interleaved, so the fragments of one
+// response are adjacent.
 //
-// A stream may have any number of watchers. What concerns all of them, such as its end, takes as many turns as it needs. So do requests that come in
-// their thousands: one is served in any turn, and more while the turn has time for them.
+// A stream may have any number of watchers, so work on all of them, such as closing the stream, may take several turns. So may a burst of
+// requests: each turn serves at least one, and more while its budget lasts.
 #pragma once
 
 #include <cstdint>
@@ -44,18 +44,18 @@ class WatchStream final : public rpc::StreamReceiver,
                           private io::Timer,
                           private TokenWaitListener {
  public:
-  // `number` tells the streams of a member apart.
+  // `number` is unique among this member's streams.
   WatchStream(ServiceContext& context, WatchHub& hub, LedStreams& led, rpc::StreamCall& call, std::uint64_t number,
               WatchStreamOwner& owner);
   ~WatchStream();
 
-  // Of its first `watchers_max` watchers, and no more than the slice has time for. Nothing: they know everything.
+  // Inspects up to `watchers_max` watchers, within the slice's budget. Returns nullopt if they are all up to date.
   std::optional<LaggingStream> lag(std::size_t watchers_max, io::Slice& slice) const;
 
  private:
   // rpc::StreamReceiver
   void on_message(std::string_view message) override;
-  void on_half_close() override {}  // it goes on; what cannot send any more may well listen
+  void on_half_close() override {}  // a client that has stopped sending may still receive
   void on_room() override;
   void on_cancelled() override { end(); }
   // WatchSink
@@ -79,7 +79,7 @@ class WatchStream final : public rpc::StreamReceiver,
   void refuse(std::string_view reason);
   void cancel(std::int64_t id);
   void tell_progress();
-  void notify_some();  // who wants progress and has heard nothing?
+  void notify_some();  // sends progress notifications to idle watchers that asked for them
   void remove_some();
   void remove(std::map<std::int64_t, std::unique_ptr<Watcher>>::iterator at);
   std::int64_t free_id();
@@ -90,21 +90,21 @@ class WatchStream final : public rpc::StreamReceiver,
 
   ServiceContext& context_;
   WatchHub& hub_;
-  rpc::StreamCall* call_;  // null: it is over
+  rpc::StreamCall* call_;  // null: the stream has ended
   const std::uint64_t number_;
   WatchStreamOwner& owner_;
-  std::map<std::int64_t, std::unique_ptr<Watcher>> watchers_;  // by id; the dead ones keep theirs
-  base::IntrusiveList<WatchTurn> behind_;                      // of them, those for whom there was no room
-  std::multiset<std::int64_t> starts_;                         // of those that began in the future
-  std::optional<std::int64_t> notify_from_;                    // from this id on they are still to be looked at
-  bool is_progress_wanted_ = false;                            // by one of those that were
-  bool is_progress_owed_ = false;                              // the client has asked how far it is, and was not answered yet
+  std::map<std::int64_t, std::unique_ptr<Watcher>> watchers_;  // by ID; dead watchers keep theirs
+  base::IntrusiveList<WatchTurn> behind_;                      // those that found the stream full
+  std::multiset<std::int64_t> starts_;                         // start revisions that were in the future
+  std::optional<std::int64_t> notify_from_;                    // the next ID that notify_some() visits
+  bool is_progress_wanted_ = false;                            // by a watcher visited so far
+  bool is_progress_owed_ = false;                              // a progress request is not answered yet
   std::int64_t next_id_ = 0;
-  std::deque<std::string> requests_;    // that wait for a later turn; nothing more is received until then
-  TokenWait token_wait_;                // until it is over no request is served
-  base::Instant served_at_;             // the turn that served one last
+  std::deque<std::string> requests_;    // queued for a later turn; receiving is paused until then
+  TokenWait token_wait_;                // no request is served while it waits
+  base::Instant served_at_;             // the last turn that served a request
   etcdserverpb::WatchRequest request_;  // reused
-  std::string head_;                    // likewise
+  std::string head_;                    // reused
 };
 
 }  // namespace etcd
