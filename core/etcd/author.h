@@ -1,4 +1,4 @@
-// core/etcd/author.h: who wants a command: a client, who may be nobody in particular, or a member by itself.
+// core/etcd/author.h: the origin of a command, which is either a client (possibly anonymous) or a member acting on its own.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ struct Author {
   bool is_member = false;
 };
 
-// As the log has it beside the command (docs/formats/command.md).
+// The auth revision that marks a member's own command in the log (docs/formats/command.md).
 inline constexpr std::uint64_t kMemberRevision = UINT64_MAX;
 inline Author author_of(const replica::Requester& requester) {
   if (requester.user.empty() && requester.auth_revision == kMemberRevision) return {{}, true};

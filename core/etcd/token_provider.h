@@ -1,5 +1,6 @@
-// core/etcd/token_provider.h: tokens that say by themselves whose they are, such as signed ones. What a member does by itself, without a
-// provider, are simple tokens, which all members remember (behaviour reference §6.4).
+// core/etcd/token_provider.h: the interface for self-contained auth tokens, such as JWTs.
+//
+// Without a provider a member issues simple tokens, which all members remember (behaviour reference §6.4).
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@
 
 namespace etcd {
 
-// Who asks, and the revision of users and roles at which the cluster recognised him. Without a name: nobody.
+// A user, and the auth revision at which the cluster authenticated that user. An empty name means an anonymous client.
 struct Credential {
   std::string user;
   std::uint64_t auth_revision = 0;
@@ -24,13 +25,13 @@ struct TokenClaims {
   base::WallTime expires;
 };
 
-// Neither function looks at a clock or at anything that changes, for they are called by several threads at once.
+// Several threads call both functions concurrently, so neither may read a clock or any mutable state.
 class TokenProvider {
  public:
   virtual ~TokenProvider() = default;
-  // A token for a user whose password was right, into `token`; or why there is none. By a worker: it may take its time.
+  // Writes a token for an authenticated user into `token`, or returns the error. Runs on a worker thread, so it may be slow.
   virtual std::optional<ErrorId> issue(const Credential& credential, base::WallTime now, std::string& token) const = 0;
-  // What it says, if it is one of ours and its time has neither passed nor is still to come. On the loop, which remembers the answer.
+  // Returns the claims if this provider issued the token and it is valid at `now`. Runs on the event loop, which caches the result.
   virtual std::optional<TokenClaims> read(std::string_view token, base::WallTime now) const = 0;
 };
 

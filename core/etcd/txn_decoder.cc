@@ -18,11 +18,11 @@ namespace {
 
 struct Field {
   std::uint64_t number = 0;
-  bool is_nested = false;  // a message of the tree
+  bool is_nested = false;  // a nested transaction or operation
   std::string_view payload = {};
 };
 
-// Takes the next field off the front. nullopt: there is none, or one that only protobuf can judge.
+// Removes the next field from `in`. Returns nullopt at the end, or at a field that must be left to protobuf.
 std::optional<Field> take_field(std::string_view& in, bool is_in_txn) {
   std::string_view rest = in;
   const std::optional<std::uint64_t> tag = base::take_varint(rest);
@@ -79,7 +79,7 @@ TxnDecoder::Outcome TxnDecoder::run(const io::Slice& slice, io::Budget& budget) 
   return levels_.empty() ? Outcome::whole : Outcome::more;
 }
 
-// Parses a piece, enters a message or leaves it. False: it is malformed.
+// Parses a piece, enters a message or leaves one. Returns false if the input is malformed.
 bool TxnDecoder::step() {
   Level& level = levels_.back();
   if (level.rest.empty()) {
@@ -90,12 +90,12 @@ bool TxnDecoder::step() {
   while (before.size() - level.rest.size() < piece_bytes_) {
     std::string_view rest = level.rest;
     const std::optional<Field> field = take_field(rest, level.txn != nullptr);
-    if (!field) {  // a group, which nobody sends, or damaged
+    if (!field) {  // a protobuf group, which no client sends, or malformed input
       level.rest = {};
       break;
     }
     if (field->is_nested && field->payload.size() > piece_bytes_) {
-      if (level.rest.size() < before.size()) break;  // first what comes before it
+      if (level.rest.size() < before.size()) break;  // parse the preceding fields first
       if (levels_.size() > static_cast<std::size_t>(kTxnDepthMax)) return false;
       level.rest = rest;
       Level next{field->payload, nullptr, nullptr};

@@ -1,8 +1,8 @@
-// core/etcd/txn_decoder.h: a transaction with very many operations from its bytes, over as many turns as it takes.
+// core/etcd/txn_decoder.h: parses a very large TxnRequest incrementally, over several turns.
 //
-// A transaction may have others in it, and so a hundred thousand operations in a megabyte. Neighbours in the bytes of a message may be parsed one
-// after the other (Protocol Buffers, "Encoding": last one wins, and repeated fields go on). So small pieces are left to protobuf, some at a time,
-// and only what is too large for that is entered.
+// With nested transactions, one megabyte can hold 100 000 operations. Adjacent fields of a message can be parsed separately and merged
+// (Protocol Buffers, "Encoding": the last value wins, and repeated fields are appended). So the decoder hands small pieces to protobuf, a
+// few per slice, and descends only into messages that are too large for one piece.
 #pragma once
 
 #include <cstdint>
@@ -21,16 +21,16 @@ class TxnDecoder {
 
   explicit TxnDecoder(std::uint64_t piece_bytes = Limits().large_txn_piece_bytes) : piece_bytes_(piece_bytes) {}
 
-  // Too large for parse(), which does it in one go. Looks at no more than `few_fields`.
+  // Whether the request is too large to parse() in one step. Inspects at most `few_fields` fields.
   static bool is_large(std::string_view bytes, std::uint64_t few_fields = Limits().large_txn_fields);
 
-  // Both outlive the parser's work. Requires: `request` is empty.
+  // Both arguments must outlive the decoding. Requires: `request` is empty.
   void begin(std::string_view bytes, etcdserverpb::TxnRequest& request);
-  // One slice. What it accepts is what parse() accepts.
+  // Runs one slice. Accepts exactly the inputs that parse() accepts.
   Outcome run(const io::Slice& slice, io::Budget& budget);
 
  private:
-  // A message that was entered: one of the two.
+  // A message that the decoder has descended into. One of the two pointers is set.
   struct Level {
     std::string_view rest;
     etcdserverpb::TxnRequest* txn = nullptr;

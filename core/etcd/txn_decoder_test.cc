@@ -1,4 +1,4 @@
-// Property: read slice by slice, bytes become the transaction that parse() makes of them, or are refused as it refuses them.
+// Property: decoding in slices gives the same transaction as parse(), and rejects the same inputs.
 // Method: random trees of several kilobytes; then the same with bytes cut off, changed and repeated.
 #include "core/etcd/txn_decoder.h"
 
@@ -64,7 +64,7 @@ std::optional<std::string> read_at_once(std::string_view bytes) {
 
 }  // namespace
 
-TEST_CASE("a transaction is read in slices as it is at once") {
+TEST_CASE("decoding in slices gives the same transaction as decoding in one step") {
   int slices = 0;
   int refused = 0;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
@@ -90,7 +90,7 @@ TEST_CASE("a transaction is read in slices as it is at once") {
   CHECK_GT(refused, 200);
 }
 
-TEST_CASE("what is large is known by its operations, not by its bytes") {
+TEST_CASE("a transaction is large by its number of operations, not by its bytes") {
   TxnRequest request;
   request.add_success()->mutable_request_put()->set_value(std::string(1'000'000, 'x'));
   CHECK_FALSE(TxnDecoder::is_large(request.SerializeAsString()));
