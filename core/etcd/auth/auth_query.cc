@@ -4,16 +4,16 @@
 
 namespace etcd {
 
-Refusal tell(const Users& users, const Access& /*asker*/, const etcdserverpb::AuthStatusRequest& /*request*/,
-             etcdserverpb::AuthStatusResponse& response) {
+Refusal fill_response(const Users& users, const Access& /*asker*/, const etcdserverpb::AuthStatusRequest& /*request*/,
+                      etcdserverpb::AuthStatusResponse& response) {
   response.set_enabled(users.is_enabled());
   response.set_authrevision(users.revision());
   return {};
 }
 
 // Every user may read its own record.
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
-             etcdserverpb::AuthUserGetResponse& response) {
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
+                      etcdserverpb::AuthUserGetResponse& response) {
   const Refusal refused = asker.as_admin();
   if (refused && request.name() != asker.who().user) return refused;
   const User* const user = users.find_user(request.name());
@@ -22,16 +22,16 @@ Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUs
   return {};
 }
 
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& /*request*/,
-             etcdserverpb::AuthUserListResponse& response) {
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& /*request*/,
+                      etcdserverpb::AuthUserListResponse& response) {
   if (const Refusal refused = asker.as_admin()) return refused;
   for (const auto& [name, user] : users.users()) response.add_users(name);
   return {};
 }
 
 // Every user may read the roles that it has.
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
-             etcdserverpb::AuthRoleGetResponse& response) {
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
+                      etcdserverpb::AuthRoleGetResponse& response) {
   if (const Refusal refused = asker.as_admin()) {
     const User* const user = users.find_user(asker.who().user);
     if (user == nullptr || user->roles.count(request.role()) == 0) return refused;
@@ -53,8 +53,8 @@ Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRo
   return {};
 }
 
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& /*request*/,
-             etcdserverpb::AuthRoleListResponse& response) {
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& /*request*/,
+                      etcdserverpb::AuthRoleListResponse& response) {
   if (const Refusal refused = asker.as_admin()) return refused;
   for (const auto& [name, role] : users.roles()) response.add_roles(name);
   return {};

@@ -16,16 +16,16 @@
 namespace etcd {
 
 // Each fills in `response`, except for its header, or returns the error.
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
-             etcdserverpb::AuthStatusResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
-             etcdserverpb::AuthUserGetResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& request,
-             etcdserverpb::AuthUserListResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
-             etcdserverpb::AuthRoleGetResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& request,
-             etcdserverpb::AuthRoleListResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
+                      etcdserverpb::AuthStatusResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
+                      etcdserverpb::AuthUserGetResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& request,
+                      etcdserverpb::AuthUserListResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
+                      etcdserverpb::AuthRoleGetResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& request,
+                      etcdserverpb::AuthRoleListResponse& response);
 
 template <typename Request, typename Response>
 class AuthQuery final : private LinearizableRead {
@@ -43,7 +43,7 @@ class AuthQuery final : private LinearizableRead {
     const tl::expected<Access, ErrorId> asker = context_.callers.access_of(call);
     if (!asker) return call.fail(to_status(asker.error()));
     Response response;
-    if (const Refusal refused = tell(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
+    if (const Refusal refused = fill_response(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
     std::string bytes;
     append_header(bytes, context_.machine.header());
     response.AppendToString(&bytes);

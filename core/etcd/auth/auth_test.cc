@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::string kDenied = "etcdserver: permission denied";
-const std::string kNobody = "etcdserver: user name is empty";
+const std::string kAnonymous = "etcdserver: user name is empty";
 const std::string kBadToken = "etcdserver: invalid auth token";
 
 }  // namespace
@@ -45,7 +45,7 @@ TEST_CASE("authentication can be enabled once the root user has the root role") 
   CHECK_EQ(test.change({}, "AuthEnable", enable), "etcdserver: root user does not have root role");
   CHECK_EQ(test.grant_role({}, "root", "root"), "OK");
   CHECK_EQ(test.change({}, "AuthEnable", enable), "OK");
-  CHECK_EQ(test.change({}, "AuthEnable", enable), kNobody);
+  CHECK_EQ(test.change({}, "AuthEnable", enable), kAnonymous);
   const std::string root = test.log_in("root");
   CHECK_EQ(root.find('.'), 16);
   CHECK_EQ(test.change(root, "AuthEnable", enable), "OK");
@@ -64,8 +64,8 @@ TEST_CASE("wrong passwords and unknown tokens are rejected") {
   CHECK_EQ(said(test.authenticate("nobody", "root")), "etcdserver: authentication failed, invalid user ID or password");
   CHECK_EQ(test.put(root, "k"), "OK");
   CHECK_EQ(test.put("Bearer " + root, "k"), "OK");
-  CHECK_EQ(test.put({}, "k"), kNobody);
-  CHECK_EQ(test.get({}, "k"), kNobody);
+  CHECK_EQ(test.put({}, "k"), kAnonymous);
+  CHECK_EQ(test.get({}, "k"), kAnonymous);
   for (const std::string token : {"garbage", "abcdefghijklmnop.5", "a.b.c", "a.99999999999999999999", ".", "abcdefghijklmnop.123456789"}) {
     CAPTURE(token);
     CHECK_EQ(test.put(token, "k"), kBadToken);
@@ -78,7 +78,7 @@ TEST_CASE("a password that is too long is rejected before the permission check")
   test.server.start();
   test.enable();
   CHECK_EQ(test.add_user({}, std::string(73, 'x')), "bcrypt: password length exceeds 72 bytes");
-  CHECK_EQ(test.add_user({}, std::string(72, 'x')), kNobody);
+  CHECK_EQ(test.add_user({}, std::string(72, 'x')), kAnonymous);
 }
 
 TEST_CASE("a user without a password authenticates by certificate only") {
@@ -125,7 +125,7 @@ TEST_CASE("a token ends when it expires, the password changes, the user is delet
   test.server.crash(io::sim::CrashKind::power_loss);
   test.server.member.restart();
   test.server.start();
-  CHECK_EQ(test.put({}, "a"), kNobody);
+  CHECK_EQ(test.put({}, "a"), kAnonymous);
   CHECK_EQ(test.put(test.log_in("root"), "a"), "OK");
 }
 
@@ -178,7 +178,7 @@ TEST_CASE("a put with a lease needs write permission for all keys attached to it
   etcdserverpb::LeaseGrantRequest grant;
   grant.set_ttl(100);
   grant.set_id(7);
-  CHECK_EQ(said(test.call<etcdserverpb::LeaseGrantResponse>({}, "/etcdserverpb.Lease/LeaseGrant", grant)), kNobody);
+  CHECK_EQ(said(test.call<etcdserverpb::LeaseGrantResponse>({}, "/etcdserverpb.Lease/LeaseGrant", grant)), kAnonymous);
   CHECK_EQ(said(test.call<etcdserverpb::LeaseGrantResponse>(ann, "/etcdserverpb.Lease/LeaseGrant", grant)), "OK");
   CHECK_EQ(test.put(ann, "a", false, 7), "OK");
   CHECK_EQ(test.put(root, "b", false, 7), "OK");
@@ -237,7 +237,7 @@ TEST_CASE("cluster operations need root, except for a few that any user may call
     const bool is_for_users = one.second;
     CAPTURE(path);
     const etcdserverpb::AuthEnableRequest empty;  // an empty message is valid for every method
-    CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>({}, path, empty)), kNobody);
+    CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>({}, path, empty)), kAnonymous);
     CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>("garbage", path, empty)), kBadToken);
     CHECK_EQ(said(test.call<etcdserverpb::AuthEnableResponse>(ann, path, empty)), is_for_users ? "OK" : kDenied);
     CHECK_NE(said(test.call<etcdserverpb::AuthEnableResponse>(root, path, empty)), kDenied);
@@ -279,7 +279,7 @@ TEST_CASE("an invalid membership change is rejected before the permission check"
   const auto add = [&] { return said(test.call<etcdserverpb::MemberAddResponse>({}, "/etcdserverpb.Cluster/MemberAdd", request)); };
   CHECK_EQ(add(), "etcdserver: given member URLs are invalid");
   request.add_peerurls("http://m2:2380");
-  CHECK_EQ(add(), kNobody);
+  CHECK_EQ(add(), kAnonymous);
 }
 
 TEST_CASE("a user may read its own record and its roles") {

@@ -43,11 +43,11 @@ void DowngradeWatch::on_timer() {
   context_.world.clock.arm(*this, context_.world.clock.now() + kWatchInterval);
   const std::optional<Version>& target = context_.machine.downgrade().target();
   const bool is_ready = target && parse_version(context_.machine.members().cluster_version()) == target;
-  if (!is_ready || told_ == target) {
-    if (!target) told_.reset();
+  if (!is_ready || logged_target_ == target) {
+    if (!target) logged_target_.reset();
     return;
   }
-  told_ = target;
+  logged_target_ = target;
   const std::string version = to_cluster_version(*target);
   context_.world.observer.log(io::Level::info, "The server is ready to downgrade",
                               {{"target-version", std::string_view(version)}, {"server-version", kEtcdVersion}});

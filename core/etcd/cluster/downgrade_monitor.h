@@ -33,7 +33,7 @@ class DowngradeWatch final : public BackgroundTask, private io::Timer {
   void on_timer() override;
 
   ServiceContext& context_;
-  std::optional<Version> told_;  // the last target that was logged
+  std::optional<Version> logged_target_;  // the last target that was logged
 };
 
 }  // namespace etcd

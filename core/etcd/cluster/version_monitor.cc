@@ -31,19 +31,19 @@ bool VersionMonitor::is_reached() const {
 
 std::optional<std::string> VersionMonitor::next(const std::vector<std::optional<std::string>>& answers) {
   Version lowest = *parse_version(kEtcdVersion);
-  bool is_somebody_silent = false;
+  bool has_silent_member = false;
   for (const std::optional<std::string>& answer : answers) {
     const std::optional<Version> version = answer ? parse_version(*answer) : std::nullopt;
     if (version) lowest = std::min(lowest, *version);
-    else is_somebody_silent = true;
+    else has_silent_member = true;
   }
   const std::optional<Version> current = parse_version(machine_.members().cluster_version());
   if (const std::optional<Version>& target = machine_.downgrade().target()) {
     // Lower the version only if every member can go to the target in one step.
-    const bool can_follow = !is_somebody_silent && lowest.major == target->major && lowest.minor == target->minor + 1;
+    const bool can_follow = !has_silent_member && lowest.major == target->major && lowest.minor == target->minor + 1;
     return can_follow ? std::optional(to_command(to_cluster_version(*target))) : std::nullopt;
   }
-  const std::string next = is_somebody_silent ? std::string(kFirstClusterVersion) : to_cluster_version(lowest);
+  const std::string next = has_silent_member ? std::string(kFirstClusterVersion) : to_cluster_version(lowest);
   if (current && *parse_version(next) <= *current) return std::nullopt;
   return to_command(next);
 }

@@ -51,11 +51,11 @@ void DamageNotice::on_timer() {
   ask();
 }
 
-void DamageNotice::end(bool is_told) {
+void DamageNotice::end(bool is_reported) {
   stop();
-  world_.observer.log(io::Level::error, is_told ? "another member has raised the CORRUPT alarm for this member"
-                                                : "no other member could raise the CORRUPT alarm for this member");
-  listener_.on_damage_told();
+  world_.observer.log(io::Level::error, is_reported ? "another member has raised the CORRUPT alarm for this member"
+                                                    : "no other member could raise the CORRUPT alarm for this member");
+  listener_.on_damage_reported();
 }
 
 }  // namespace etcd

@@ -20,7 +20,7 @@ namespace etcd {
 class DamageNoticeListener {
  public:
   // Called on a separate turn.
-  virtual void on_damage_told() = 0;
+  virtual void on_damage_reported() = 0;
 
  protected:
   ~DamageNoticeListener() = default;
@@ -39,7 +39,7 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
   void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
   void on_timer() override;
   void ask();
-  void end(bool is_told);
+  void end(bool is_reported);
 
   const io::World& world_;
   DamageNoticeListener& listener_;

@@ -10,7 +10,7 @@
 namespace etcd {
 
 namespace {
-constexpr base::Duration kDefragmentPatience = std::chrono::seconds(4);  // etcdctl times out after 5 s
+constexpr base::Duration kDefragmentTimeout = std::chrono::seconds(4);  // etcdctl times out after 5 s
 }
 
 void DefragmentOperation::start(rpc::UnaryCall& call) {
@@ -21,7 +21,7 @@ void DefragmentOperation::start(rpc::UnaryCall& call) {
   log("defragmenting");
   began_at_ = context_.world.clock.now();
   context_.world.observer.measures().come(io::Present::defragmentations);
-  context_.world.clock.arm(*this, context_.world.clock.now() + kDefragmentPatience);
+  context_.world.clock.arm(*this, context_.world.clock.now() + kDefragmentTimeout);
   if (context_.machine.is_removing()) context_.machine.wait_for_removal(*this);
   else on_removed();
 }

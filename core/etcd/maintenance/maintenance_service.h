@@ -21,13 +21,13 @@ class MaintenanceService {
   // `memory` tracks the memory held for clients.
   MaintenanceService(ServiceContext& context, io::MemoryLedger& memory)
       : slices_(context.loop),
-        room_{memory},
+        reader_pool_{memory},
         alarm_(context),
         status_(context),
         defragment_(context),
-        hash_(context, room_),
+        hash_(context, reader_pool_),
         hash_kv_(context, slices_),
-        snapshot_(context, room_, slices_),
+        snapshot_(context, reader_pool_, slices_),
         move_leader_(context),
         downgrade_(context) {}
   void add_to(rpc::Server& server);
@@ -70,14 +70,14 @@ class MaintenanceService {
 
   class Hash final : public TypedHandler<etcdserverpb::HashRequest> {
    public:
-    Hash(ServiceContext& context, StoreReaderPool& room) : TypedHandler(context), room_(room) {}
+    Hash(ServiceContext& context, StoreReaderPool& reader_pool) : TypedHandler(context), reader_pool_(reader_pool) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashRequest& /*request*/) override {
-      operations_.take(context_, room_, operations_).start(call);
+      operations_.take(context_, reader_pool_, operations_).start(call);
     }
     For who_may_call(const etcdserverpb::HashRequest& /*request*/) const override { return For::admins; }
-    StoreReaderPool& room_;
+    StoreReaderPool& reader_pool_;
     Pool<StoreHashOperation> operations_;
   };
 
@@ -116,7 +116,7 @@ class MaintenanceService {
   };
 
   SliceQueue slices_;
-  StoreReaderPool room_;
+  StoreReaderPool reader_pool_;
   Alarm alarm_;
   Status status_;
   Defragment defragment_;

@@ -33,7 +33,7 @@ rpc::StreamReceiver* SnapshotHandler::open(rpc::StreamCall& call) {
     call.finish(to_status(*refused));
     return nullptr;
   }
-  SnapshotOperation& operation = operations_.take(context_, room_, slices_, operations_);
+  SnapshotOperation& operation = operations_.take(context_, reader_pool_, slices_, operations_);
   operation.start(call);
   return &operation;
 }
@@ -92,7 +92,7 @@ void SnapshotOperation::on_worked() {
 
 void SnapshotOperation::run_slice() {
   if (!call_->has_room(context_.config.tuning.stream_queued_bytes_max)) {
-    untaken_ = call_->queued_bytes();
+    unread_ = call_->queued_bytes();
     waits_since_ = context_.world.clock.now();
     context_.world.clock.arm(*this, waits_since_ + kLookInterval);
     return call_->want_room();
@@ -140,11 +140,11 @@ void SnapshotOperation::on_room() {
 void SnapshotOperation::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (context_.is_stopping) return on_unreadable(to_status(ErrorId::stopped));
-  const std::size_t untaken = call_->queued_bytes();
-  if (untaken < untaken_ || untaken == 0) waits_since_ = now;  // 0: the wait is for the member's memory, not for the client
-  untaken_ = untaken;
-  const std::chrono::seconds patience(context_.config.tuning.limits.backup_untaken_seconds);
-  if (now - waits_since_ < patience) return context_.world.clock.arm(*this, now + kLookInterval);
+  const std::size_t unread = call_->queued_bytes();
+  if (unread < unread_ || unread == 0) waits_since_ = now;  // 0: the wait is for the member's memory, not for the client
+  unread_ = unread;
+  const std::chrono::seconds timeout(context_.config.tuning.limits.backup_untaken_seconds);
+  if (now - waits_since_ < timeout) return context_.world.clock.arm(*this, now + kLookInterval);
   context_.world.observer.reached(base::Mark::backup_untaken);
   on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: snapshot aborted: the client has not read any data for a minute"});
 }

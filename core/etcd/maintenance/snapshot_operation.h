@@ -22,8 +22,8 @@ namespace etcd {
 
 class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced, private io::Timer {
  public:
-  SnapshotOperation(ServiceContext& context, StoreReaderPool& room, SliceQueue& slices, Pool<SnapshotOperation>& pool)
-      : StoreReading(context, room), ReadIndexWait(context), slices_(slices), pool_(pool) {}
+  SnapshotOperation(ServiceContext& context, StoreReaderPool& reader_pool, SliceQueue& slices, Pool<SnapshotOperation>& pool)
+      : StoreReading(context, reader_pool), ReadIndexWait(context), slices_(slices), pool_(pool) {}
   ~SnapshotOperation() { context_.world.clock.disarm(*this); }
 
   // Receives the call's messages until the call ends.
@@ -68,19 +68,20 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   bool has_more_ = false;      // to measure, or to write
   std::string bytes_;          // the bytes of the file that are not sent yet
   std::uint64_t sent_ = 0;     // bytes sent so far
-  std::size_t untaken_ = 0;    // unread bytes at the last check, while the stream is full
+  std::size_t unread_ = 0;     // unread bytes at the last check, while the stream is full
   base::Instant waits_since_;  // when that number last decreased
 };
 
 class SnapshotHandler final : public rpc::StreamHandler {
  public:
-  SnapshotHandler(ServiceContext& context, StoreReaderPool& room, SliceQueue& slices) : context_(context), room_(room), slices_(slices) {}
+  SnapshotHandler(ServiceContext& context, StoreReaderPool& reader_pool, SliceQueue& slices)
+      : context_(context), reader_pool_(reader_pool), slices_(slices) {}
 
  private:
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
 
   ServiceContext& context_;
-  StoreReaderPool& room_;
+  StoreReaderPool& reader_pool_;
   SliceQueue& slices_;
   Pool<SnapshotOperation> operations_;
 };

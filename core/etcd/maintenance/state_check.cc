@@ -20,7 +20,7 @@ constexpr int kUndecidedMax = 3;
 
 std::unique_ptr<BackgroundTask> make_state_check(ServiceContext& context) { return std::make_unique<StateCheck>(context); }
 
-std::string state_marks_message(const StateMachine& machine) {
+std::string state_hashes_message(const StateMachine& machine) {
   const Header header = machine.header();
   lockstep::records::StateMarks message;
   message.set_cluster_id(header.cluster.value());
@@ -60,7 +60,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
   const std::optional<StateDifference> difference =
-      recorded_refusal(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
+      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;

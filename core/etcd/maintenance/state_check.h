@@ -15,7 +15,7 @@
 namespace etcd {
 
 // Serializes this member's recent state hashes. The caller seals the message.
-std::string state_marks_message(const StateMachine& machine);
+std::string state_hashes_message(const StateMachine& machine);
 
 class StateCheck final : public LeaderCheck {
  public:

@@ -52,7 +52,7 @@ std::optional<StateDifference> find_difference(const MemberStates& states, std::
   return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size));
 }
 
-std::optional<StateDifference> recorded_refusal(io::ReplayHook& replay_hook, std::optional<StateDifference> found) {
+std::optional<StateDifference> recorded_difference(io::ReplayHook& replay_hook, std::optional<StateDifference> found) {
   if (!replay_hook.verdict(found.has_value())) return std::nullopt;
   if (!found) found.emplace();
   found->index = base::LogIndex(replay_hook.number(found->index.value()));

@@ -28,6 +28,6 @@ struct StateDifference {
 std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known);
 
 // A replay of a redacted recording has a different state than its peers, so it uses the result that the recorded member found.
-std::optional<StateDifference> recorded_refusal(io::ReplayHook& replay_hook, std::optional<StateDifference> found);
+std::optional<StateDifference> recorded_difference(io::ReplayHook& replay_hook, std::optional<StateDifference> found);
 
 }  // namespace etcd

@@ -16,8 +16,8 @@ namespace etcd {
 
 class StoreHashOperation final : private StoreReading, private rpc::CallCancelled {
  public:
-  StoreHashOperation(ServiceContext& context, StoreReaderPool& room, Pool<StoreHashOperation>& pool)
-      : StoreReading(context, room), pool_(pool) {}
+  StoreHashOperation(ServiceContext& context, StoreReaderPool& reader_pool, Pool<StoreHashOperation>& pool)
+      : StoreReading(context, reader_pool), pool_(pool) {}
 
   // Answers the call, now or later, and returns to the pool.
   void start(rpc::UnaryCall& call);

@@ -11,15 +11,15 @@ namespace {
 constexpr std::size_t kReaderBytes = 3U << 20U;  // a SQLite connection, its page cache, and one job's output
 }  // namespace
 
-StoreReading::~StoreReading() { room_.memory.change(io::MemoryUse::building, counted_bytes_, 0); }
+StoreReading::~StoreReading() { reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, 0); }
 
 void StoreReading::begin_reading(unsigned times) {
   ASSERT(stage_ == Stage::idle);
   times_ = times;
-  if (room_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
-  ++room_.readers;
+  if (reader_pool_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
+  ++reader_pool_.readers;
   stage_ = Stage::waiting;
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);
   if (!context_.machine.wait_for_commit(*this)) take();
 }
 
@@ -44,7 +44,7 @@ void StoreReading::finished(const base::Status& done) {
   if (stage_ == Stage::leaving) return release();
   ASSERT(stage_ == Stage::working);
   stage_ = Stage::resting;
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes + held_bytes());
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes + held_bytes());
   if (!done) return refuse(done.error());
   on_worked();
 }
@@ -81,8 +81,8 @@ void StoreReading::end_reading() {
 void StoreReading::release() {
   CommitWait::unlink();
   rows_.reset();
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, 0);
-  if (std::exchange(stage_, Stage::idle) != Stage::idle) --room_.readers;
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, 0);
+  if (std::exchange(stage_, Stage::idle) != Stage::idle) --reader_pool_.readers;
   on_idle();
 }
 

@@ -25,7 +25,7 @@ struct StoreReaderPool {
 
 class StoreReading : private CommitWait, private sqlite::RowWork {
  protected:
-  StoreReading(ServiceContext& context, StoreReaderPool& room) : context_(context), room_(room) {}
+  StoreReading(ServiceContext& context, StoreReaderPool& reader_pool) : context_(context), reader_pool_(reader_pool) {}
   ~StoreReading();
 
   // Prepares to read all rows `times` times. on_moment() or on_unreadable() follows, now or later. Requires: idle.
@@ -60,7 +60,7 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
   void refuse(const base::Error& error);
   void release();
 
-  StoreReaderPool& room_;
+  StoreReaderPool& reader_pool_;
   Stage stage_ = Stage::idle;
   unsigned times_ = 1;
   std::unique_ptr<sqlite::RowSnapshot> rows_;

@@ -38,22 +38,22 @@ class DescriptorWatch final : public BackgroundTask, private ProcessSampleListen
     context_.machine.off_loop().run(std::move(look));
   }
 
-  void on_sampled(const ProcessStats& figures) override {
+  void on_sampled(const ProcessStats& stats) override {
     look_ = nullptr;
     const base::Instant now = context_.world.clock.now();
     context_.world.clock.arm(*this, now + kDescriptorLookInterval);
-    const bool is_short = figures.descriptors_max > 0 && figures.descriptors >= figures.descriptors_max / 5 * 4;
-    if (!is_short) return told_at_.reset();
-    if (told_at_ && now - *told_at_ < kDescriptorWarningInterval) return;
-    told_at_ = now;
+    const bool is_short = stats.descriptors_max > 0 && stats.descriptors >= stats.descriptors_max / 5 * 4;
+    if (!is_short) return warned_at_.reset();
+    if (warned_at_ && now - *warned_at_ < kDescriptorWarningInterval) return;
+    warned_at_ = now;
     const auto number = [](std::uint64_t count) { return static_cast<std::int64_t>(std::min<std::uint64_t>(count, INT64_MAX)); };
     context_.world.observer.log(io::Level::warn, "80% of file descriptors are used",
-                                {{"used", number(figures.descriptors)}, {"limit", number(figures.descriptors_max)}});
+                                {{"used", number(stats.descriptors)}, {"limit", number(stats.descriptors_max)}});
   }
 
   ServiceContext& context_;
-  ProcessSample* look_ = nullptr;         // the sample in progress
-  std::optional<base::Instant> told_at_;  // the last warning during this shortage
+  ProcessSample* look_ = nullptr;           // the sample in progress
+  std::optional<base::Instant> warned_at_;  // the last warning during this shortage
 };
 
 }  // namespace

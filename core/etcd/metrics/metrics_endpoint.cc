@@ -47,15 +47,15 @@ void MetricsEndpoint::look() {
   context_.machine.off_loop().run(std::move(look));
 }
 
-void MetricsEndpoint::on_sampled(const ProcessStats& figures) {
+void MetricsEndpoint::on_sampled(const ProcessStats& stats) {
   look_ = nullptr;
-  make(&figures);
+  make(&stats);
 }
 
-void MetricsEndpoint::make(const ProcessStats* figures) {
+void MetricsEndpoint::make(const ProcessStats* stats) {
   if (asking_.is_empty()) return;  // all requests were cancelled
   answering_.take_all(asking_);
-  MetricsText text = all_families(context_, server_, figures);
+  MetricsText text = all_families(context_, server_, stats);
   text.counter("promhttp_metric_handler_requests_total", "Scrapes of /metrics that were served.", answered_, {{"code", "200"}});
   text.gauge("promhttp_metric_handler_requests_in_flight", "Scrapes being served. Always 1, for this scrape.", 1);
   context_.loop.budget().pay(io::Work::row_copied, text.sample_count());

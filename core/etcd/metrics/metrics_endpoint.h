@@ -41,8 +41,8 @@ class MetricsEndpoint final : public rpc::HttpHandler, private ProcessSampleList
   };
 
   void look();
-  void on_sampled(const ProcessStats& figures) override;
-  void make(const ProcessStats* figures);
+  void on_sampled(const ProcessStats& stats) override;
+  void make(const ProcessStats* stats);
   void answer_some();
   void on_end_of_turn() override { answer_some(); }
 

@@ -12,7 +12,7 @@ namespace etcd {
 class ProcessSampleListener {
  public:
   // Called on a separate turn.
-  virtual void on_sampled(const ProcessStats& figures) = 0;
+  virtual void on_sampled(const ProcessStats& stats) = 0;
 
  protected:
   ~ProcessSampleListener() = default;
@@ -22,9 +22,9 @@ class ProcessSample final : public WorkerTask {
  public:
   ProcessSample(std::shared_ptr<ProcessMonitor> watch, ProcessSampleListener& listener) : watch_(std::move(watch)), listener_(&listener) {}
 
-  void run() override { figures_ = watch_->look(); }
+  void run() override { stats_ = watch_->look(); }
   void finished() override {
-    if (listener_ != nullptr) listener_->on_sampled(figures_);
+    if (listener_ != nullptr) listener_->on_sampled(stats_);
   }
   // Discards the result instead of notifying the listener.
   void forget() { listener_ = nullptr; }
@@ -32,7 +32,7 @@ class ProcessSample final : public WorkerTask {
  private:
   const std::shared_ptr<ProcessMonitor> watch_;
   ProcessSampleListener* listener_;
-  ProcessStats figures_;
+  ProcessStats stats_;
 };
 
 }  // namespace etcd

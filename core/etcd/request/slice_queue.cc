@@ -38,7 +38,7 @@ void SliceQueue::add(Sliced& operation) {
 
 void SliceQueue::begin(Sliced& operation) {
   operation.slice_ = 0;  // left over from the object's previous call
-  if (is_anybody_new() || loop_.budget().is_spent() || loop_.budget().spent() >= at_once_) return add(operation);
+  if (has_new_operation() || loop_.budget().is_spent() || loop_.budget().spent() >= at_once_) return add(operation);
   run(operation, false);
 }
 

@@ -44,17 +44,17 @@ void ClientMemory::on_timer() {
   ledger_.set_bound(lent - std::min(http_ledger_.held(), http_ledger_.bound()));
   const std::uint64_t given_way_count = ledger_.given_way_count() + http_ledger_.given_way_count();
   const bool has_given_way = std::exchange(given_way_count_, given_way_count) != given_way_count;
-  if (has_given_way || (is_told_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
-    gave_way_ = now;
-    if (!is_told_) tell("memory limit reached: client requests are delayed or rejected; see --memory-limit");
-    is_told_ = true;
-  } else if (is_told_ && now >= gave_way_ + kQuietTime) {
-    tell("client memory is below the limit again");
-    is_told_ = false;
+  if (has_given_way || (is_logged_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
+    last_delay_ = now;
+    if (!is_logged_) log_usage("memory limit reached: client requests are delayed or rejected; see --memory-limit");
+    is_logged_ = true;
+  } else if (is_logged_ && now >= last_delay_ + kQuietTime) {
+    log_usage("client memory is below the limit again");
+    is_logged_ = false;
   }
 }
 
-void ClientMemory::tell(std::string_view message) {
+void ClientMemory::log_usage(std::string_view message) {
   const auto held = [this](io::MemoryUse use) {
     return io::LogField{io::to_text(use), number(ledger_.held(use) + http_ledger_.held(use))};
   };

@@ -31,14 +31,14 @@ class ClientMemory final : private io::Timer {
 
  private:
   void on_timer() override;
-  void tell(std::string_view message);
+  void log_usage(std::string_view message);
 
   const ServiceContext& context_;
   io::MemoryLedger ledger_;
   io::MemoryLedger http_ledger_;
   std::uint64_t given_way_count_ = 0;  // delays and rejections, as of the last check
-  base::Instant gave_way_;             // when that count last changed
-  bool is_told_ = false;               // reaching the limit has been logged
+  base::Instant last_delay_;           // when that count last changed
+  bool is_logged_ = false;             // reaching the limit has been logged
 };
 
 }  // namespace etcd

@@ -63,12 +63,12 @@ Service& ClientPort::add(Args&&... args) {
   return service;
 }
 
-ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door)
+ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& early_listener)
     : context_(member.context()),
       memory_(context_),
       access_(context_),
       watch_(context_),
-      server_(std::make_unique<rpc::Server>(io::with_network(context_.world, door),
+      server_(std::make_unique<rpc::Server>(io::with_network(context_.world, early_listener),
                                             client_options(context_.config, memory_.ledger(), memory_.http_ledger(), access_, &watch_))) {
   auto& kv = add<KvService>(context_);
   auto& lease = add<LeaseService>(member.lease_context());
@@ -92,7 +92,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
   if (!context_.config.listen_metrics.empty()) {
     rpc::ServerOptions options;
     options.memory = &memory_.ledger();
-    metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, door), std::move(options));
+    metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, early_listener), std::move(options));
   }
   auto& metrics = make<MetricsEndpoint>(context_, *server_);
   auto& health = make<HealthPage>(context_);

@@ -22,8 +22,8 @@ namespace etcd {
 
 class ClientPort {
  public:
-  // All arguments must outlive it. `door` is already bound to the configured addresses.
-  ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door);
+  // All arguments must outlive it. `early_listener` is already bound to the configured addresses.
+  ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& early_listener);
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
   ~ClientPort();

@@ -35,8 +35,8 @@ TEST_CASE("waiting connections are handed over with their data, and the oldest a
   io::sim::Node& member = sim.add_node("m1");
   io::sim::Node& client = sim.add_node("client");
   const io::Address address{"m1", 2379};
-  EarlyClientListener door(member.world());
-  REQUIRE(door.open({address}));
+  EarlyClientListener early_listener(member.world());
+  REQUIRE(early_listener.open({address}));
   std::vector<std::unique_ptr<TestPeer>> clients;
   for (int i = 0; i < 258; ++i) {
     clients.push_back(std::make_unique<TestPeer>());
@@ -45,7 +45,7 @@ TEST_CASE("waiting connections are handed over with their data, and the oldest a
     sim.run_for(10ms);
   }
   Greeter greeter;
-  const auto listener = door.listen(address, greeter);
+  const auto listener = early_listener.listen(address, greeter);
   REQUIRE(listener);
   sim.run_for(1s);
   REQUIRE_EQ(greeter.guests.size(), 256);

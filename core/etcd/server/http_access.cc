@@ -39,7 +39,7 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
   if (!call.is_secure()) {
     const std::string_view host = host_without_port(request.header("host").value_or(std::string_view()));
     if (!allows(config.host_whitelist, host)) {
-      tell(host);
+      log_refusal(host);
       return {{},
               rpc::http_error(421, "this member does not serve host \"" + std::string(host) +
                                        "\": add it to the server's --host-whitelist, or use https, which accepts any host")};
@@ -59,7 +59,7 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
   return admission;
 }
 
-void HttpAccess::tell(std::string_view host) {
+void HttpAccess::log_refusal(std::string_view host) {
   const base::Instant now = context_.world.clock.now();
   if (now < quiet_until_) return;
   quiet_until_ = now + kTimeBetweenLines;

@@ -25,7 +25,7 @@ class HttpAccess final : public rpc::HttpAccess {
   rpc::HttpAdmission admit(const rpc::HttpCall& call) override;
 
  private:
-  void tell(std::string_view host);
+  void log_refusal(std::string_view host);
 
   const ServiceContext& context_;
   base::Instant quiet_until_{};  // rate limit for the log message

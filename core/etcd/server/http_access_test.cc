@@ -16,7 +16,7 @@ using namespace etcd::testing;
 namespace {
 
 // Returns the whole response to this request. `head` ends with a line end.
-std::string ask_door(TestServer& server, std::uint16_t port, const std::string& head) {
+std::string http_request(TestServer& server, std::uint16_t port, const std::string& head) {
   io::sim::testing::TestPeer peer;
   peer.stream = server.client.world().network.connect({"m1", port}, peer);
   peer.send(head + "Connection: close\r\n\r\n");
@@ -25,7 +25,7 @@ std::string ask_door(TestServer& server, std::uint16_t port, const std::string& 
 }
 
 std::string get_page(TestServer& server, std::uint16_t port, const std::string& path, const std::string& more = "Host: a\r\n") {
-  return ask_door(server, port, "GET " + path + " HTTP/1.1\r\n" + more);
+  return http_request(server, port, "GET " + path + " HTTP/1.1\r\n" + more);
 }
 
 bool mentions(const std::string& answer, std::string_view text) { return answer.find(text) != std::string::npos; }
@@ -57,7 +57,7 @@ TEST_CASE("all origins and hosts are allowed by default") {
   TestServer server;
   server.start();
   CHECK(mentions(get_page(server, 2379, "/version", "Host: a\r\nOrigin: http://b.example:80\r\n"), "Access-Control-Allow-Origin: *\r\n"));
-  const std::string options = ask_door(server, 2379, "OPTIONS /nowhere HTTP/1.1\r\nHost: a\r\n");
+  const std::string options = http_request(server, 2379, "OPTIONS /nowhere HTTP/1.1\r\nHost: a\r\n");
   CHECK(options.starts_with("HTTP/1.1 200 "));
   CHECK(mentions(options, "Access-Control-Allow-Methods: POST, GET, OPTIONS, PUT, DELETE\r\n"));
   CHECK(mentions(options, "Access-Control-Allow-Headers: accept, content-type, authorization\r\n"));
@@ -75,8 +75,9 @@ TEST_CASE("CORS headers allow only the origins in --cors") {
     CHECK(other.starts_with("HTTP/1.1 200 "));
     CHECK_FALSE(mentions(other, "Access-Control-"));
   }
-  CHECK(mentions(ask_door(server, 2379, "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nOrigin: http://a.example:80\r\nContent-Length: 0\r\n"),
-                 "Access-Control-Allow-Origin: http://a.example:80\r\n"));
+  CHECK(
+      mentions(http_request(server, 2379, "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nOrigin: http://a.example:80\r\nContent-Length: 0\r\n"),
+               "Access-Control-Allow-Origin: http://a.example:80\r\n"));
 }
 
 TEST_CASE("a plain HTTP request for a host outside the whitelist is refused before any endpoint") {
@@ -92,7 +93,7 @@ TEST_CASE("a plain HTTP request for a host outside the whitelist is refused befo
     CHECK(mentions(refused, "--host-whitelist"));
     CHECK_FALSE(mentions(refused, "Access-Control-"));
   }
-  CHECK(ask_door(server, 2379, "OPTIONS / HTTP/1.1\r\nHost: b\r\n").starts_with("HTTP/1.1 421 "));
+  CHECK(http_request(server, 2379, "OPTIONS / HTTP/1.1\r\nHost: b\r\n").starts_with("HTTP/1.1 421 "));
   CHECK(server.has_logged("refused an HTTP request for a host that is not in --host-whitelist"));
   CHECK(server.put("a", "calls have no host").ok());
 }
@@ -108,7 +109,7 @@ TEST_CASE("the whitelist judges the host of an absolute target instead of the Ho
   }
   CHECK(get_page(server, 2379, "http://bad/v3/watch", "Host: good\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n")
             .starts_with("HTTP/1.1 421 "));
-  CHECK(ask_door(server, 2379, "GET /version HTTP/1.0\r\n").starts_with("HTTP/1.0 421 "));
+  CHECK(http_request(server, 2379, "GET /version HTTP/1.0\r\n").starts_with("HTTP/1.0 421 "));
 }
 
 TEST_CASE("with HTTP-only ports the others serve only gRPC, and metrics have their own port") {
@@ -120,7 +121,7 @@ TEST_CASE("with HTTP-only ports the others serve only gRPC, and metrics have the
   CHECK(server.put("foo", "bar").ok());
   CHECK_EQ(get_page(server, 2379, "/health"), "");
   CHECK(get_page(server, 2381, "/health").starts_with("HTTP/1.1 200 "));
-  CHECK(mentions(ask_door(server, 2381, "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n"), "key is not provided"));
+  CHECK(mentions(http_request(server, 2381, "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n"), "key is not provided"));
   for (const char* const path : {"/health", "/livez", "/readyz?verbose", "/readyz/linearizable_read", "/metrics"}) {
     CAPTURE(path);
     const std::string answer = get_page(server, 2382, path, "Host: any.example\r\n");
@@ -129,7 +130,7 @@ TEST_CASE("with HTTP-only ports the others serve only gRPC, and metrics have the
   }
   CHECK(mentions(get_page(server, 2382, "/metrics"), "grpc_server_handled_total{"));
   for (const char* const path : {"/version", "/v3/kv/range", "/"}) CHECK(get_page(server, 2382, path).starts_with("HTTP/1.1 404 "));
-  CHECK(ask_door(server, 2382, "OPTIONS /health HTTP/1.1\r\nHost: a\r\n").starts_with("HTTP/1.1 405 "));
+  CHECK(http_request(server, 2382, "OPTIONS /health HTTP/1.1\r\nHost: a\r\n").starts_with("HTTP/1.1 405 "));
   CHECK(server.has_logged("serving metrics"));
   server.stop();
 }

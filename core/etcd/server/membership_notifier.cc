@@ -26,7 +26,7 @@ void MembershipNotifier::forget() {
 
 void MembershipNotifier::on_end_of_turn() {
   is_due_ = false;
-  listener_.on_group_news();
+  listener_.on_membership_changed();
 }
 
 }  // namespace etcd

@@ -11,7 +11,7 @@ namespace etcd {
 
 class MembershipListener {
  public:
-  virtual void on_group_news() = 0;
+  virtual void on_membership_changed() = 0;
   // note_removal() was called a while ago.
   virtual void on_removal_due() = 0;
 

@@ -69,7 +69,7 @@ void PeerService::hash_keys(rpc::UnaryCall& call, std::string_view request) {
 }
 
 void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {
-  call.respond(peer::seal(state_marks_message(context_->machine), kPeerStatePath));
+  call.respond(peer::seal(state_hashes_message(context_->machine), kPeerStatePath));
 }
 
 void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*/) {

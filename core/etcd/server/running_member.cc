@@ -7,7 +7,7 @@ namespace etcd {
 namespace {
 
 // Peers keep the connection to a removed member for this long, so that it learns of its removal (etcd server.go).
-constexpr base::Duration kRemovedPatience = std::chrono::seconds(3);
+constexpr base::Duration kRemovedGracePeriod = std::chrono::seconds(3);
 
 bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
   const raft::Member* const member = configuration.find(id);
@@ -25,7 +25,7 @@ RunningMember::RunningMember(const io::World& world, const ServerConfig& config,
                              RequestTimeouts& timeouts, Leadership& leadership, Listener& listener)
     : replica_(member.replica()),
       listener_(listener),
-      peer_group_(world, member, machine, kRemovedPatience),
+      peer_group_(world, member, machine, kRemovedGracePeriod),
       membership_(world, config, replica_, machine, member.transport()),
       group_watch_(world, config.election_timeout, replica_, leadership, peer_group_, *this),
       callers_(world, config, machine),

@@ -77,13 +77,13 @@ class Server::Impl final : private io::EndOfTurn,
   void on_leader(base::MemberId leader) override;
   void on_stopped(const base::Error& why) override { fail(why); }
   void on_published() override;
-  void on_configuration() override { group_news_.note(); }
-  void on_group_applied() override { group_news_.note(); }
-  void on_group_news() override;
+  void on_configuration() override { membership_notifier_.note(); }
+  void on_group_applied() override { membership_notifier_.note(); }
+  void on_membership_changed() override;
   void on_removal_due() override { fail_removed(); }
   void on_removed_elsewhere() override { fail_removed(); }
   void on_read_failed(const base::Error& error) override { fail(error); }
-  void on_damage_told() override { tell_failure(); }
+  void on_damage_reported() override { tell_failure(); }
   void on_initially_checked(base::Status status) override;
   void on_founded() override;
 
@@ -104,7 +104,7 @@ class Server::Impl final : private io::EndOfTurn,
   std::optional<base::Error> failed_;  // final
   bool is_removed_ = false;            // the failure is this member's removal
   bool had_log_ = false;               // it has run before
-  bool is_news_due_ = false;           // notify the listener of stage_ or failed_ on the next turn
+  bool is_notification_due_ = false;   // notify the listener of stage_ or failed_ on the next turn
 
   // In dependency order; destroyed in reverse.
   StateMachine machine_;
@@ -114,13 +114,13 @@ class Server::Impl final : private io::EndOfTurn,
   peer::Member member_;  // its server's handlers belong to the fields above
   RequestTimeouts timeouts_;
   Leadership leadership_;
-  MembershipNotifier group_news_;
+  MembershipNotifier membership_notifier_;
   PasswordQueue passwords_;
   std::unique_ptr<RunningMember> running_;       // from publishing on
   std::unique_ptr<Founding> founding_;           // from publishing on
   std::unique_ptr<Publisher> publisher_;         // from publishing on
   std::unique_ptr<InitialCheck> initial_check_;  // before publishing, if enabled
-  EarlyClientListener door_;                     // open from the start
+  EarlyClientListener early_listener_;           // open from the start
   std::unique_ptr<StartingProbes> probes_;       // while a member without a WAL boots
   std::unique_ptr<ClientPort> clients_;          // from publishing on; only for metrics until the member serves
   DamageNotice damage_notice_;
@@ -136,9 +136,9 @@ Server::Impl::Impl(const io::World& world, ServerConfig config, ServerListener& 
       startup_(world_, config_, names, finder, *this),
       member_(world_, machine_, *this, config_.tuning.peer),
       timeouts_(world_.clock, config_.request_timeout()),
-      group_news_(world_, *this),
+      membership_notifier_(world_, *this),
       passwords_(world_.workers, config_.auth.bcrypt_cost),
-      door_(world_, config_.tuning.limits),
+      early_listener_(world_, config_.tuning.limits),
       damage_notice_(world_, *this),
       stopping_(*this) {
   ASSERT(validate(config_).has_value());
@@ -164,7 +164,7 @@ void Server::Impl::start() {
 // Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
 base::Status Server::Impl::on_flags_checked() {
   for (const std::vector<io::Address>* const addresses : {&config_.listen_client, &config_.listen_http, &config_.listen_metrics}) {
-    if (base::Status opened = door_.open(*addresses); !opened) return opened;
+    if (base::Status opened = early_listener_.open(*addresses); !opened) return opened;
   }
   if (config_.listen_peer.empty()) return {};
   rpc::Server& peers = member_.server();
@@ -188,7 +188,8 @@ void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   replica::Options options = replica_options(config_);
   options.identity = beginning->identity;
   options.configuration = std::move(beginning->configuration);
-  if (!has_log && !config_.listen_metrics.empty()) probes_ = std::make_unique<StartingProbes>(world_, door_, config_.listen_metrics);
+  if (!has_log && !config_.listen_metrics.empty())
+    probes_ = std::make_unique<StartingProbes>(world_, early_listener_, config_.listen_metrics);
   peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_};
   member_.start(std::move(options), std::move(bootstrap));
 }
@@ -208,7 +209,7 @@ void Server::Impl::on_started() {
   RunningMember::Listener& running_listener = *this;
   running_ = std::make_unique<RunningMember>(member_.world(), config_, member_, machine_, timeouts_, leadership_, running_listener);
   peer_service_.begin(running_->context(), running_->cluster_context(), running_->lease_context(), running_->alarm_for_others());
-  clients_ = std::make_unique<ClientPort>(*running_, passwords_, door_);
+  clients_ = std::make_unique<ClientPort>(*running_, passwords_, early_listener_);
   if (base::Status listening = clients_->listen_for_metrics(); !listening) return fail(listening.error());
   world_.observer.log(io::Level::info, "now serving peer/client/metrics", {{"local-member-id", to_text(identity.member)}});
   if (!had_log_ || !config_.initial_corrupt_check) return publish();
@@ -285,7 +286,7 @@ void Server::Impl::on_published() {
   stage_ = Stage::serving;
   running_->context().is_serving = true;
   log_ready();
-  is_news_due_ = true;
+  is_notification_due_ = true;
   world_.loop.on_next_turn(*this);
 }
 
@@ -310,11 +311,11 @@ const std::vector<io::Address>& Server::Impl::client_addresses() const {
 
 // --- membership -------------------------------------------------------------------------------------
 
-void Server::Impl::on_group_news() {
+void Server::Impl::on_membership_changed() {
   if (running_ == nullptr || running_->context().is_stopped || failed_) return;
   running_->on_group();
   if (clients_ != nullptr) clients_->set_learner(running_->context().is_learner);
-  if (machine_.members().is_removed(member_.replica().identity().member)) group_news_.note_removal();
+  if (machine_.members().is_removed(member_.replica().identity().member)) membership_notifier_.note_removal();
 }
 
 // --- failure ----------------------------------------------------------------------------------------
@@ -326,7 +327,7 @@ void Server::Impl::fail(base::Error error) {
   if (failed_ || stopping_.is_asked()) return;
   failed_ = std::move(error);
   stop_background();
-  is_news_due_ = true;
+  is_notification_due_ = true;
   world_.loop.on_next_turn(*this);
 }
 
@@ -341,7 +342,7 @@ void Server::Impl::fail_removed() {
 
 // Stops this member's background work.
 void Server::Impl::stop_background() {
-  group_news_.forget();
+  membership_notifier_.forget();
   if (initial_check_ != nullptr) initial_check_->stop();
   probes_.reset();
   if (founding_ != nullptr) founding_->stop();
@@ -350,9 +351,9 @@ void Server::Impl::stop_background() {
 }
 
 void Server::Impl::on_end_of_turn() {
-  if (!std::exchange(is_news_due_, false)) return;
+  if (!std::exchange(is_notification_due_, false)) return;
   if (!failed_) return listener_.on_ready();
-  door_.close();
+  early_listener_.close();
   if (clients_ != nullptr) clients_->close();
   member_.fall_silent();
   if (is_removed_) return listener_.on_removed(*failed_);
@@ -382,7 +383,7 @@ void Server::Impl::stop(io::Completion& done) {
 void Server::Impl::Stopping::begin(io::Completion& done) {
   done_ = &done;
   impl_.stop_background();
-  impl_.door_.close();
+  impl_.early_listener_.close();
   if (!impl_.startup_.stop(*this)) return;  // complete() continues
   impl_.stage_ = Stage::stopping;
   if (impl_.clients_ == nullptr || !impl_.clients_->is_open()) return leave_group();

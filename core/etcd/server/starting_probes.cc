@@ -10,8 +10,8 @@
 
 namespace etcd {
 
-StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& door, const std::vector<io::Address>& addresses)
-    : world_(io::with_network(world, door)), addresses_(addresses) {
+StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses)
+    : world_(io::with_network(world, early_listener)), addresses_(addresses) {
   world_.clock.arm(*this, world_.clock.now() + std::chrono::seconds(1));
 }
 

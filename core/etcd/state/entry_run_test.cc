@@ -42,7 +42,7 @@ void put_on_lease(MachineFixture& test, std::int64_t lease, int count) {
 
 // Wherever an entry is split into slices, it gives the same state, effect and response.
 TEST_CASE("an entry that takes many turns does what it does in one") {
-  const auto story = [](std::uint64_t steps) {
+  const auto run_entries = [](std::uint64_t steps) {
     MachineFixture test(steps);
     Followed followed;
     test.machine().set_follower(&followed);
@@ -75,10 +75,10 @@ TEST_CASE("an entry that takes many turns does what it does in one") {
     test.machine().set_follower(nullptr);
     return all;
   };
-  const std::string at_once = story(io::Slice::kNoLimit);
-  CHECK_EQ(story(1), at_once);
-  CHECK_EQ(story(3), at_once);
-  CHECK_EQ(story(10), at_once);
+  const std::string at_once = run_entries(io::Slice::kNoLimit);
+  CHECK_EQ(run_entries(1), at_once);
+  CHECK_EQ(run_entries(3), at_once);
+  CHECK_EQ(run_entries(10), at_once);
 }
 
 TEST_CASE("a revoked lease keeps its keys until all of them are deleted together") {

@@ -54,27 +54,27 @@ TEST_CASE("a request is counted for its first key, even if it is truncated") {
   etcdserverpb::PutRequest put;
   put.set_key("k");
   put.set_value(std::string(5000, 'v'));
-  std::optional<RequestKey> asked = asked_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
+  std::optional<RequestKey> asked = request_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
   REQUIRE(asked);
   CHECK_EQ(asked->name, "k");
   CHECK(asked->is_write);
 
   etcdserverpb::TxnRequest txn;
   txn.add_success()->mutable_request_range()->set_key("read");
-  asked = asked_key("/etcdserverpb.KV/Txn", txn.SerializeAsString());
+  asked = request_key("/etcdserverpb.KV/Txn", txn.SerializeAsString());
   REQUIRE(asked);
   CHECK_EQ(asked->name, "read");
   CHECK_FALSE(asked->is_write);
   *txn.add_success()->mutable_request_put() = put;
   txn.add_compare()->set_key("compared");
-  asked = asked_key("/etcdserverpb.KV/Txn", txn.SerializeAsString().substr(0, 1024));
+  asked = request_key("/etcdserverpb.KV/Txn", txn.SerializeAsString().substr(0, 1024));
   REQUIRE(asked);
   CHECK_EQ(asked->name, "compared");
   CHECK(asked->is_write);
 
-  CHECK_FALSE(asked_key("/etcdserverpb.KV/Compact", "\x08\x01"));
-  CHECK_FALSE(asked_key("/etcdserverpb.Auth/Authenticate", put.SerializeAsString()));
-  CHECK_FALSE(asked_key("/etcdserverpb.KV/Range", ""));
+  CHECK_FALSE(request_key("/etcdserverpb.KV/Compact", "\x08\x01"));
+  CHECK_FALSE(request_key("/etcdserverpb.Auth/Authenticate", put.SerializeAsString()));
+  CHECK_FALSE(request_key("/etcdserverpb.KV/Range", ""));
 }
 
 }  // namespace etcd

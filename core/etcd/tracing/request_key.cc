@@ -42,7 +42,7 @@ RequestKey asked_by_txn(std::string_view bytes) {
 
 }  // namespace
 
-std::optional<RequestKey> asked_key(std::string_view path, std::string_view bytes) {
+std::optional<RequestKey> request_key(std::string_view path, std::string_view bytes) {
   constexpr std::string_view kService = "/etcdserverpb.KV/";
   if (!path.starts_with(kService)) return std::nullopt;
   const std::string_view method = path.substr(kService.size());

@@ -13,6 +13,6 @@ struct RequestKey {
 };
 
 // `bytes` may be a truncated request. Returns nullopt if the method has no keys, or if `bytes` contains none.
-std::optional<RequestKey> asked_key(std::string_view path, std::string_view bytes);
+std::optional<RequestKey> request_key(std::string_view path, std::string_view bytes);
 
 }  // namespace etcd

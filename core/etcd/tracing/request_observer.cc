@@ -14,15 +14,15 @@ namespace etcd {
 namespace {
 
 // How a log line shows the response.
-std::string answer_text(const RequestSummary& figures, const rpc::EndedCall& call) {
+std::string answer_text(const RequestSummary& summary, const rpc::EndedCall& call) {
   if (call.status.code != rpc::StatusCode::ok) return {};
   const std::string size = "size:" + std::to_string(call.answer_size);
-  return figures.kind == "range" ? "range_response_count:" + std::to_string(call.steps.keys) + " " + size : size;
+  return summary.kind == "range" ? "range_response_count:" + std::to_string(call.steps.keys) + " " + size : size;
 }
 
-std::string request_of(const RequestSummary& figures, std::string_view path) {
-  if (figures.kind.empty()) return std::string(path.substr(path.rfind('/') + 1));  // its content may be a secret
-  return figures.is_read_only ? figures.text : std::string(figures.kind) + ":<" + figures.text + ">";
+std::string request_of(const RequestSummary& summary, std::string_view path) {
+  if (summary.kind.empty()) return std::string(path.substr(path.rfind('/') + 1));  // its content may be a secret
+  return summary.is_read_only ? summary.text : std::string(summary.kind) + ":<" + summary.text + ">";
 }
 
 // Lock and Campaign wait for another client by design, so they do not count as slow.
@@ -45,13 +45,13 @@ void RequestObserver::on_ended(const rpc::EndedCall& call) {
 }
 
 void RequestObserver::sample(const rpc::EndedCall& call) {
-  if (const std::optional<RequestKey> key = asked_key(call.path, call.request)) groups_.add(key->name, key->is_write, call.ended);
+  if (const std::optional<RequestKey> key = request_key(call.path, call.request)) groups_.add(key->name, key->is_write, call.ended);
 }
 
 void RequestObserver::keep(const rpc::EndedCall& call) {
-  RequestSummary figures = describe_request(call.path, call.request, call.request_size, call.answer);
-  slowest_.add({call.ended, call.ended - call.began, std::string(call.path.substr(call.path.rfind('/') + 1)), std::move(figures.text),
-                way_text(call, context_.replica.timeline()), call.status.message, 0});
+  RequestSummary summary = describe_request(call.path, call.request, call.request_size, call.answer);
+  slowest_.add({call.ended, call.ended - call.began, std::string(call.path.substr(call.path.rfind('/') + 1)), std::move(summary.text),
+                steps_text(call, context_.replica.timeline()), call.status.message, 0});
 }
 
 bool RequestObserver::has_line() {
@@ -80,14 +80,14 @@ void RequestObserver::log(const rpc::EndedCall& call) {
   const bool has_stats = is_slow || level == io::Level::debug;
   if ((!is_slow_to_apply && !has_stats) || !has_line()) return;
 
-  const RequestSummary figures = describe_request(call.path, call.request, call.request_size, call.answer);
-  const std::string way = way_text(call, context_.replica.timeline());
+  const RequestSummary summary = describe_request(call.path, call.request, call.request_size, call.answer);
+  const std::string way = steps_text(call, context_.replica.timeline());
   const std::string took_text = duration_text(took);
   if (is_slow_to_apply) {
     const std::string expected = duration_text(config.warning_apply_duration);
-    const std::string request = request_of(figures, call.path);
-    const std::string answer = answer_text(figures, call);
-    const std::string_view prefix = !figures.is_read_only ? "" : figures.kind == "range" ? "read-only range " : "read-only txn ";
+    const std::string request = request_of(summary, call.path);
+    const std::string answer = answer_text(summary, call);
+    const std::string_view prefix = !summary.is_read_only ? "" : summary.kind == "range" ? "read-only range " : "read-only txn ";
     const std::array<io::LogField, 7> fields = {{{"took", std::string_view(took_text)},
                                                  {"expected-duration", std::string_view(expected)},
                                                  {"prefix", prefix},
@@ -101,18 +101,18 @@ void RequestObserver::log(const rpc::EndedCall& call) {
   const std::string start =
       wall_time_text({context_.world.clock.wall_now().nanoseconds - (context_.world.clock.now() - call.began).count()});
   const std::string remote = call.context.peer_text();
-  const bool is_range = figures.kind == "range";
-  const bool says_size = figures.count >= 0;
+  const bool is_range = summary.kind == "range";
+  const bool says_size = summary.count >= 0;
   observer.log(level, "request stats",
                {{"start time", std::string_view(start)},
                 {"time spent", std::string_view(took_text)},
                 {"remote", std::string_view(remote)},
                 {"response type", call.path},
-                {"request count", figures.count},
-                {"request size", figures.size},
-                {"response count", is_range ? static_cast<std::int64_t>(call.steps.keys) : figures.answer_count},
+                {"request count", summary.count},
+                {"request size", summary.size},
+                {"response count", is_range ? static_cast<std::int64_t>(call.steps.keys) : summary.answer_count},
                 {"response size", says_size ? static_cast<std::int64_t>(call.answer_size) : std::int64_t{-1}},
-                {"request content", std::string_view(figures.text)},
+                {"request content", std::string_view(summary.text)},
                 {"steps", std::string_view(way)}});
 }
 

@@ -25,7 +25,7 @@ class RequestObserver final : public rpc::CallObserver {
 
   explicit RequestObserver(ServiceContext& context);
   unsigned interest(const rpc::CallContext& call) override {
-    set_patience();
+    update_threshold();
     return (tracer_ && tracer_->wants(call) ? kTraced : 0U) | (context_.world.observer.hears(io::Level::debug) ? kLogged : 0U) |
            (groups_.draws() ? kSampled : 0U);
   }
@@ -42,7 +42,7 @@ class RequestObserver final : public rpc::CallObserver {
   static constexpr unsigned kLogged = 2;
   static constexpr unsigned kSampled = 4;
 
-  void set_patience() { patience_ = std::min(slow_, slowest_.bound(context_.world.clock.now())); }
+  void update_threshold() { patience_ = std::min(slow_, slowest_.bound(context_.world.clock.now())); }
   void sample(const rpc::EndedCall& call);
   void keep(const rpc::EndedCall& call);
   void log(const rpc::EndedCall& call);

@@ -8,9 +8,9 @@
 
 namespace etcd {
 
-std::vector<Waypoint> way_of(const rpc::EndedCall& call, const replica::Timeline& log) {
+std::vector<RequestStep> steps_of(const rpc::EndedCall& call, const replica::Timeline& log) {
   using replica::Milestone;
-  std::vector<Waypoint> way;
+  std::vector<RequestStep> way;
   const rpc::CallSteps& steps = call.steps;
   if (steps.entry != 0) {
     constexpr std::pair<std::string_view, Milestone> kPassed[] = {{"appended", Milestone::appended},
@@ -25,15 +25,15 @@ std::vector<Waypoint> way_of(const rpc::EndedCall& call, const replica::Timeline
   }
   if (steps.agreed != base::Instant()) way.push_back({"agreed", steps.agreed});
   if (steps.read_began != base::Instant()) way.push_back({"reading", steps.read_began});
-  std::stable_sort(way.begin(), way.end(), [](const Waypoint& left, const Waypoint& right) { return left.at < right.at; });
+  std::stable_sort(way.begin(), way.end(), [](const RequestStep& left, const RequestStep& right) { return left.at < right.at; });
   way.push_back({"answered", call.ended});
   return way;
 }
 
-std::string way_text(const rpc::EndedCall& call, const replica::Timeline& log) {
+std::string steps_text(const rpc::EndedCall& call, const replica::Timeline& log) {
   std::string text;
   base::Instant before = call.began;
-  for (const Waypoint& point : way_of(call, log)) {
+  for (const RequestStep& point : steps_of(call, log)) {
     text += (text.empty() ? "" : ", ") + std::string(point.name) + " " + duration_text(point.at - before);
     before = point.at;
   }

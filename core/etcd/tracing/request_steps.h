@@ -17,14 +17,14 @@
 
 namespace etcd {
 
-struct Waypoint {
+struct RequestStep {
   std::string_view name;
   base::Instant at;
 };
 
-std::vector<Waypoint> way_of(const rpc::EndedCall& call, const replica::Timeline& log);
+std::vector<RequestStep> steps_of(const rpc::EndedCall& call, const replica::Timeline& log);
 
 // How long each part took: `appended 0s, write begun 12ms, synced 140.2ms, committed 0s, applied 0s, answered 0s`.
-std::string way_text(const rpc::EndedCall& call, const replica::Timeline& log);
+std::string steps_text(const rpc::EndedCall& call, const replica::Timeline& log);
 
 }  // namespace etcd

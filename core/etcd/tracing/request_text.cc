@@ -132,56 +132,56 @@ std::int64_t size_of(const google::protobuf::RepeatedPtrField<RequestOp>& operat
   return static_cast<std::int64_t>(size);
 }
 
-void describe_txn(const TxnRequest& request, std::string_view answer, RequestSummary& figures) {
+void describe_txn(const TxnRequest& request, std::string_view answer, RequestSummary& summary) {
   etcdserverpb::TxnResponse response;
   const bool has_succeeded = parse(response, answer) && response.succeeded();
   const auto& operations = has_succeeded ? request.success() : request.failure();
-  figures.count = operations.size();
-  figures.size = size_of(operations);
-  figures.text = shown(request, 0);
-  figures.is_read_only = is_read_only(request);
+  summary.count = operations.size();
+  summary.size = size_of(operations);
+  summary.text = shown(request, 0);
+  summary.is_read_only = is_read_only(request);
 }
 
 }  // namespace
 
 RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) {
   constexpr std::string_view kService = "/etcdserverpb.KV/";
-  RequestSummary figures;
-  if (!path.starts_with(kService)) return figures;
+  RequestSummary summary;
+  if (!path.starts_with(kService)) return summary;
   const std::string_view method = path.substr(kService.size());
   const bool is_whole = bytes.size() == size;
   if (method == "Compact") {
-    figures.kind = "compaction";
+    summary.kind = "compaction";
     if (etcdserverpb::CompactionRequest request; parse(request, bytes)) {
-      figures.text = Fields().number("revision", request.revision()).flag("physical", request.physical()).take();
+      summary.text = Fields().number("revision", request.revision()).flag("physical", request.physical()).take();
     }
-    return figures;
+    return summary;
   }
-  figures.count = 0;
-  figures.answer_count = 0;
-  figures.size = static_cast<std::int64_t>(size);
+  summary.count = 0;
+  summary.answer_count = 0;
+  summary.size = static_cast<std::int64_t>(size);
   if (method == "Put") {
-    figures.kind = "put";
-    figures.count = 1;
+    summary.kind = "put";
+    summary.count = 1;
     PutRequest request;
-    figures.text = is_whole && parse(request, bytes) ? shown(request, request.value().size()) : shown_begin_of_put(bytes);
+    summary.text = is_whole && parse(request, bytes) ? shown(request, request.value().size()) : shown_begin_of_put(bytes);
   } else if (method == "Range") {
-    figures.kind = "range";
-    figures.is_read_only = true;
+    summary.kind = "range";
+    summary.is_read_only = true;
     RangeRequest request;
-    figures.text = is_whole && parse(request, bytes) ? shown(request) : "…";
+    summary.text = is_whole && parse(request, bytes) ? shown(request) : "…";
   } else if (method == "DeleteRange") {
-    figures.kind = "delete_range";
+    summary.kind = "delete_range";
     DeleteRangeRequest request;
-    figures.text = is_whole && parse(request, bytes) ? shown(request) : "…";
-    if (etcdserverpb::DeleteRangeResponse response; parse(response, answer)) figures.answer_count = response.deleted();
+    summary.text = is_whole && parse(request, bytes) ? shown(request) : "…";
+    if (etcdserverpb::DeleteRangeResponse response; parse(response, answer)) summary.answer_count = response.deleted();
   } else if (method == "Txn") {
-    figures.kind = "txn";
+    summary.kind = "txn";
     TxnRequest request;
-    if (is_whole && parse(request, bytes)) describe_txn(request, answer, figures);
-    else figures.text = "…";
+    if (is_whole && parse(request, bytes)) describe_txn(request, answer, summary);
+    else summary.text = "…";
   }
-  return figures;
+  return summary;
 }
 
 std::string wall_time_text(base::WallTime time) {

@@ -12,7 +12,7 @@ namespace etcd {
 
 namespace {
 
-RequestSummary figures_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
+RequestSummary summary_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
   const std::string bytes = request.SerializeAsString();
   return describe_request("/etcdserverpb.KV/" + std::string(method), bytes, bytes.size(), answer);
 }
@@ -24,19 +24,19 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   put.set_key("fo%o\"");
   put.set_value("secret");
   put.set_prev_kv(true);
-  CHECK(figures_of("Put", put).text == "key:\"fo%o\\\"\" value_size:6 prev_kv:true ");
-  CHECK(figures_of("Put", put).count == 1);
+  CHECK(summary_of("Put", put).text == "key:\"fo%o\\\"\" value_size:6 prev_kv:true ");
+  CHECK(summary_of("Put", put).count == 1);
   etcdserverpb::PutRequest named;
   named.set_key("zürich\xFF");
-  CHECK(figures_of("Put", named).text.starts_with("key:\"zürich\\u00ff\""));
+  CHECK(summary_of("Put", named).text.starts_with("key:\"zürich\\u00ff\""));
 
   etcdserverpb::RangeRequest range;
   range.set_key("a");
   range.set_range_end("z");
   range.set_limit(3);
-  CHECK(figures_of("Range", range).text == "key:\"a\" range_end:\"z\" limit:3");
-  CHECK(figures_of("Range", range).size == 8);
-  CHECK(figures_of("Range", range).is_read_only);
+  CHECK(summary_of("Range", range).text == "key:\"a\" range_end:\"z\" limit:3");
+  CHECK(summary_of("Range", range).size == 8);
+  CHECK(summary_of("Range", range).is_read_only);
 
   etcdserverpb::TxnRequest txn;
   etcdserverpb::Compare& compare = *txn.add_compare();
@@ -46,7 +46,7 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   *txn.add_success()->mutable_request_put() = put;
   txn.add_success()->mutable_request_range()->set_key("k");
   txn.add_failure()->mutable_request_delete_range()->set_key("k");
-  const RequestSummary failed = figures_of("Txn", txn);
+  const RequestSummary failed = summary_of("Txn", txn);
   CHECK(
       failed.text ==
       "compare:<target:VALUE key:\"k\" value_size:6 > success:<request_put:<key:\"fo%o\\\"\" value_size:6 prev_kv:true > request_range:{key:\"k\"}> "
@@ -56,7 +56,7 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   CHECK_FALSE(failed.is_read_only);
   etcdserverpb::TxnResponse succeeded;
   succeeded.set_succeeded(true);
-  CHECK(figures_of("Txn", txn, succeeded.SerializeAsString()).count == 2);
+  CHECK(summary_of("Txn", txn, succeeded.SerializeAsString()).count == 2);
 }
 
 TEST_CASE("a truncated put shows its key and the size of its value") {
@@ -65,9 +65,9 @@ TEST_CASE("a truncated put shows its key and the size of its value") {
   put.set_value(std::string(100'000, 'x'));
   put.set_lease(7);
   const std::string bytes = put.SerializeAsString();
-  const RequestSummary figures = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
-  CHECK(figures.text == "key:\"key\" value_size:100000 …");
-  CHECK(figures.size == static_cast<std::int64_t>(bytes.size()));
+  const RequestSummary summary = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
+  CHECK(summary.text == "key:\"key\" value_size:100000 …");
+  CHECK(summary.size == static_cast<std::int64_t>(bytes.size()));
   put.set_key(std::string(5000, 'k'));
   const std::string long_key = put.SerializeAsString();
   CHECK(describe_request("/etcdserverpb.KV/Put", std::string_view(long_key).substr(0, 1024), long_key.size(), {}).text == "…");
@@ -78,9 +78,9 @@ TEST_CASE("requests to other services may have passwords in them, and show nothi
   request.set_name("root");
   request.set_password("secret");
   const std::string bytes = request.SerializeAsString();
-  const RequestSummary figures = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
-  CHECK(figures.text.empty());
-  CHECK(figures.count == -1);
+  const RequestSummary summary = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
+  CHECK(summary.text.empty());
+  CHECK(summary.count == -1);
 }
 
 TEST_CASE("durations and times have Go's form") {

@@ -87,7 +87,7 @@ TEST_CASE("a write that waited for the others before it was proposed has its ste
   const rpc::Status status;
   const rpc::CallSteps steps{7, at(5), at(2), {}, 0};
   const rpc::EndedCall call{nobody, "/etcdserverpb.KV/Put", 0, at(1), at(9), {}, 0, {}, 0, status, steps};
-  CHECK_EQ(way_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
+  CHECK_EQ(steps_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
 }
 
 TEST_CASE("fast requests are not logged") {

@@ -155,7 +155,7 @@ void Tracer::on_ended(const rpc::EndedCall& call) {
     begin(operation, call, server.trace_id());
     operation.set_parent_span_id(server.span_id());
     operation.set_kind(Span::KIND_INTERNAL);
-    for (const Waypoint& point : way_of(call, log_)) {
+    for (const RequestStep& point : steps_of(call, log_)) {
       Span::Event& event = *operation.add_events();
       event.set_time_unix_nano(unix_time(point.at));
       event.set_name(std::string(point.name));

@@ -20,7 +20,7 @@ void PendingEvents::add(mvcc::RowKind kind, mvcc::Revision revision, const mvcc:
 }
 
 void PendingEvents::note_for(Watcher& watcher) {
-  if (watcher.news.empty()) untold_.push_back(watcher);
+  if (watcher.news.empty()) pending_watchers_.push_back(watcher);
   watcher.news.push_back(static_cast<std::uint32_t>(found_));
   noted_size_ += changes_[found_].record.size();
 }
@@ -96,7 +96,7 @@ base::Result<const EventBatch*> PendingEvents::encode(mvcc::Store& store, Change
 }
 
 bool PendingEvents::clear(io::Slice& slice) {
-  ASSERT(untold_.is_empty());
+  ASSERT(pending_watchers_.is_empty());
   stop();
   while (!changes_.empty()) {
     if (!slice.take(io::Work::watcher_seen)) return false;

@@ -54,7 +54,7 @@ class PendingEvents {
   }
 
   // The next watcher with noted changes, in the order found, or null if none is left.
-  Watcher* next() { return untold_.is_empty() ? nullptr : &static_cast<Watcher&>(untold_.front()); }
+  Watcher* next() { return pending_watchers_.is_empty() ? nullptr : &static_cast<Watcher&>(pending_watchers_.front()); }
   struct Previous {
     enum class Outcome : std::uint8_t {
       unfinished,  // it needs another slice
@@ -99,7 +99,7 @@ class PendingEvents {
   std::uint64_t noted_size_ = 0;
   std::size_t found_ = 0;  // how many changes have been matched against all watchers
   WatchSearch search_;     // for the next change
-  base::IntrusiveList<WatchTouch> untold_;
+  base::IntrusiveList<WatchTouch> pending_watchers_;
   const Watcher* previous_of_ = nullptr;             // the watcher of the last read_previous(); may dangle
   std::size_t previous_read_ = 0;                    // how many of its changes have been read
   std::uint64_t previous_bytes_ = 0;                 // the size of their events

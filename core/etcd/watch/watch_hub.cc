@@ -101,7 +101,7 @@ void WatchHub::on_changes(mvcc::Revision revision, const std::vector<mvcc::KeyCh
   bool is_new = true;
   for (const mvcc::KeyChange& change : changes) {
     if (!index_.is_watched(change.fields.key)) continue;
-    if (std::exchange(is_new, false)) entries_.emplace_back(revision, told_slices_);
+    if (std::exchange(is_new, false)) entries_.emplace_back(revision, delivery_slices_);
     entries_.back().news.add(change.kind, revision, change.fields, change.record);
   }
   if (is_new) return;
@@ -119,12 +119,12 @@ void WatchHub::on_end_of_turn() {
   is_asked_ = false;
   if (!std::exchange(is_within_turn_, false)) {
     slice_.emplace(context_.loop.budget(), context_.config.tuning.walk_step_items);
-    ++told_slices_;
+    ++delivery_slices_;
   }
   io::Measures& measures = context_.world.observer.measures();
   const std::uint64_t told_before = measures.of(io::Count::watch_events);
   const base::Instant began = context_.world.clock.moment();
-  tell_some(*slice_, context_.config.tuning.limits.watch_told_at_once_bytes);
+  deliver_some(*slice_, context_.config.tuning.limits.watch_told_at_once_bytes);
   if (const std::uint64_t told = measures.of(io::Count::watch_events) - told_before; told > 0) {
     const base::Duration took = context_.world.clock.moment() - began;
     measures.add(io::Timed::watch_events, took);
@@ -146,20 +146,20 @@ void WatchHub::on_end_of_turn() {
 bool WatchHub::is_too_late() const {
   const Limits& limits = context_.config.tuning.limits;
   return entries_.size() > 1 &&
-         (entries_bytes_ > limits.watch_waiting_bytes || told_slices_ - entries_[1].slice > limits.watch_waiting_slices);
+         (entries_bytes_ > limits.watch_waiting_bytes || delivery_slices_ - entries_[1].slice > limits.watch_waiting_slices);
 }
 
 bool WatchHub::flush() {
   io::Budget& budget = context_.loop.budget();
   if (!budget.is_spent()) {
     io::Slice slice = io::Slice::of_the_rest(budget, context_.config.tuning.walk_step_items);
-    tell_some(slice, SIZE_MAX);
+    deliver_some(slice, SIZE_MAX);
   }
   return entries_.empty() || is_broken_;
 }
 
 // An entry is sent to all of its watchers before the next entry is started.
-void WatchHub::tell_some(io::Slice& slice, std::size_t bytes_max) {
+void WatchHub::deliver_some(io::Slice& slice, std::size_t bytes_max) {
   std::size_t bytes = 0;
   while (!entries_.empty() && !is_broken_) {
     Entry& entry = entries_.front();

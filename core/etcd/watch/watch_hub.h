@@ -108,7 +108,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void on_end_of_turn() override;
   void on_timer() override { catch_up_waiting(); }
   void ask();
-  void tell_some(io::Slice& slice, std::size_t bytes_max);
+  void deliver_some(io::Slice& slice, std::size_t bytes_max);
   std::size_t tell(Entry& entry, Watcher& watcher);  // returns the bytes of events sent
   bool is_too_late() const;
   void place(Watcher& watcher);
@@ -132,7 +132,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   std::deque<Entry> entries_;                                  // not yet sent to all watchers, oldest first
   std::uint64_t entries_bytes_ = 0;                            // of their changes
   std::optional<io::Slice> slice_;                             // the delivery budget of this turn or the last one
-  std::uint64_t told_slices_ = 0;                              // delivery slices so far
+  std::uint64_t delivery_slices_ = 0;                          // delivery slices so far
   Header header_;                                              // the header that header_bytes_ encodes
   std::string header_bytes_;                                   // empty: none yet
   bool is_asked_ = false;                                      // an end-of-turn callback is pending

@@ -20,7 +20,7 @@ constexpr std::size_t kSharedBytes = 4U << 10U;                // of events: cop
 constexpr std::uint64_t kFragmentOverheadBytes = 512U << 10U;  // what a response may exceed a request by
 
 // When a watch is denied, etcd puts the whole gRPC status into the cancel reason (behaviour reference, Watch §4.1).
-std::string in_words_of_go(ErrorId refused) {
+std::string go_status_text(ErrorId refused) {
   const auto& error = wire_error(refused);
   const std::string_view code = error.code == rpc::StatusCode::unauthenticated    ? "Unauthenticated"
                                 : error.code == rpc::StatusCode::invalid_argument ? "InvalidArgument"
@@ -87,7 +87,7 @@ void WatchStream::create(const WatchCreateRequest& request) {
   std::string key = request.key().empty() ? std::string(1, '\0') : request.key();
   const bool is_open = request.range_end() == mvcc::kOpenEnd;
   if (request.start_revision() < 0) return refuse(wire_error(ErrorId::compacted).text);
-  if (const Refusal refused = may_watch(key, request.range_end())) return refuse(in_words_of_go(*refused));
+  if (const Refusal refused = may_watch(key, request.range_end())) return refuse(go_status_text(*refused));
   if (!request.range_end().empty() && !is_open && key >= request.range_end()) return refuse(kEmptyRange);
   if (request.watch_id() != 0 && watchers_.count(request.watch_id()) > 0) return refuse(kDuplicateId);
   const std::int64_t id = request.watch_id() != 0 ? request.watch_id() : free_id();
