@@ -37,7 +37,7 @@ base::Result<JwtKey> read_private_key(const JwtKeyFile& file) {
   ERR_clear_error();
   if (key != nullptr) return key;
   if (is_locked) return base::fail(bad_key_file(file, "the key is protected by a passphrase; remove the passphrase with `openssl pkey`"));
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable private key")));
+  return base::fail(bad_key_file(file, base::pem_lacks(lines, "private key that can be read")));
 }
 
 // Returns null unless a PEM block of this kind contains a public key.
@@ -67,7 +67,7 @@ base::Result<JwtKey> read_public_key(const JwtKeyFile& file) {
   }
   ERR_clear_error();
   if (key != nullptr) return key;
-  return base::fail(bad_key_file(file, base::pem_lacks(lines, "readable public key or certificate")));
+  return base::fail(bad_key_file(file, base::pem_lacks(lines, "public key or certificate that can be read")));
 }
 
 // Returns an empty string if the key fits the method.

@@ -366,7 +366,7 @@ void Server::Impl::on_end_of_turn() {
 }
 
 void Server::Impl::tell_failure() {
-  world_.observer.log(io::Level::error, "the member is stopping after a fatal error", {{"error", std::string_view(failed_->detail)}});
+  world_.observer.log(io::Level::error, "member stopped after a fatal error", {{"error", std::string_view(failed_->detail)}});
   listener_.on_failed(*failed_);
 }
 
