@@ -16,8 +16,8 @@ namespace etcd {
 
 class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:
-  // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do at
-  // every start. All references outlive it.
+  // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
+  // at every start. All references outlive it.
   StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses);
   ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
