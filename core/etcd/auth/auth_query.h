@@ -1,5 +1,6 @@
-// core/etcd/auth/auth_query.h: what the service Auth tells of users and roles (behaviour reference §6.2). Nothing of it is older than the question,
-// and the rules of that instant say who may know it.
+// core/etcd/auth/auth_query.h: the read-only methods of the Auth service (behaviour reference §6.2).
+//
+// They are linearizable, and the caller's permissions are checked against the same state that the response shows.
 #pragma once
 
 #include <string>
@@ -14,17 +15,17 @@
 
 namespace etcd {
 
-// Into `response`, which has no header yet; or why not.
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
-             etcdserverpb::AuthStatusResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
-             etcdserverpb::AuthUserGetResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& request,
-             etcdserverpb::AuthUserListResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
-             etcdserverpb::AuthRoleGetResponse& response);
-Refusal tell(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& request,
-             etcdserverpb::AuthRoleListResponse& response);
+// Each fills in `response`, except for its header, or returns the error.
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthStatusRequest& request,
+                      etcdserverpb::AuthStatusResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserGetRequest& request,
+                      etcdserverpb::AuthUserGetResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthUserListRequest& request,
+                      etcdserverpb::AuthUserListResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleGetRequest& request,
+                      etcdserverpb::AuthRoleGetResponse& response);
+Refusal fill_response(const Users& users, const Access& asker, const etcdserverpb::AuthRoleListRequest& request,
+                      etcdserverpb::AuthRoleListResponse& response);
 
 template <typename Request, typename Response>
 class AuthQuery final : private LinearizableRead {
@@ -42,7 +43,7 @@ class AuthQuery final : private LinearizableRead {
     const tl::expected<Access, ErrorId> asker = context_.callers.access_of(call);
     if (!asker) return call.fail(to_status(asker.error()));
     Response response;
-    if (const Refusal refused = tell(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
+    if (const Refusal refused = fill_response(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
     std::string bytes;
     append_header(bytes, context_.machine.header());
     response.AppendToString(&bytes);

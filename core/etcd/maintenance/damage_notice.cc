@@ -11,7 +11,7 @@ namespace etcd {
 
 namespace {
 constexpr base::Duration kDamageHeardWithin = std::chrono::seconds(1);
-constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(100);  // an alarm takes about as long
+constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(100);  // about the time to commit an alarm
 }  // namespace
 
 void DamageNotice::begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within) {
@@ -51,11 +51,11 @@ void DamageNotice::on_timer() {
   ask();
 }
 
-void DamageNotice::end(bool is_told) {
+void DamageNotice::end(bool is_reported) {
   stop();
-  world_.observer.log(io::Level::error, is_told ? "another member has raised the alarm CORRUPT for this one"
-                                                : "no other member could raise the alarm CORRUPT for this one");
-  listener_.on_damage_told();
+  world_.observer.log(io::Level::error, is_reported ? "another member has raised the CORRUPT alarm for this member"
+                                                    : "no other member could raise the CORRUPT alarm for this member");
+  listener_.on_damage_reported();
 }
 
 }  // namespace etcd

@@ -13,14 +13,14 @@ namespace etcd {
 
 namespace {
 
-// Members that lag get on, and those that are silent may answer the next time.
+// Retry a few times, because lagging members may catch up and silent ones may respond.
 constexpr int kUndecidedMax = 3;
 
 }  // namespace
 
 std::unique_ptr<BackgroundTask> make_state_check(ServiceContext& context) { return std::make_unique<StateCheck>(context); }
 
-std::string state_marks_message(const StateMachine& machine) {
+std::string state_hashes_message(const StateMachine& machine) {
   const Header header = machine.header();
   lockstep::records::StateMarks message;
   message.set_cluster_id(header.cluster.value());
@@ -49,7 +49,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   for (const PeerResponse& one : answers) {
     lockstep::records::StateMarks message;
     if (!one.answer || !parse(message, *one.answer)) continue;
-    // Somebody else may listen there by now.
+    // A different member may be listening at that address by now.
     if (message.cluster_id() != context_.replica.identity().cluster.value() || message.member_id() != one.member.value()) continue;
     for (const lockstep::records::StateMark& mark : message.marks()) {
       states[one.member][base::LogIndex(mark.index())] = {mark.high(), mark.low()};
@@ -60,7 +60,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
   const std::optional<StateDifference> difference =
-      recorded_refusal(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
+      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;

@@ -9,10 +9,10 @@ namespace etcd {
 
 namespace {
 
-constexpr std::uint64_t kKeyBytes = 230;                // in the index: one of 48 bytes that was updated
+constexpr std::uint64_t kKeyBytes = 230;                // index memory for a 48-byte key that was updated
 constexpr std::uint64_t kConnectionBytes = 18U << 10U;  // with a stream
 constexpr base::Duration kMemoryLookInterval = std::chrono::seconds(1);
-constexpr base::Duration kQuietTime = std::chrono::seconds(30);  // after it nobody has to give way any more
+constexpr base::Duration kQuietTime = std::chrono::seconds(30);  // without delays, before the member logs the recovery
 
 std::int64_t number(std::uint64_t bytes) { return static_cast<std::int64_t>(std::min<std::uint64_t>(bytes, INT64_MAX)); }
 
@@ -44,17 +44,17 @@ void ClientMemory::on_timer() {
   ledger_.set_bound(lent - std::min(http_ledger_.held(), http_ledger_.bound()));
   const std::uint64_t given_way_count = ledger_.given_way_count() + http_ledger_.given_way_count();
   const bool has_given_way = std::exchange(given_way_count_, given_way_count) != given_way_count;
-  if (has_given_way || (is_told_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
-    gave_way_ = now;
-    if (!is_told_) tell("the memory limit binds: clients have to wait, or are refused; see --memory-limit");
-    is_told_ = true;
-  } else if (is_told_ && now >= gave_way_ + kQuietTime) {
-    tell("the memory limit binds no longer");
-    is_told_ = false;
+  if (has_given_way || (is_logged_ && (ledger_.is_tight() || http_ledger_.is_tight()))) {
+    last_delay_ = now;
+    if (!is_logged_) log_usage("memory limit reached: client requests are delayed or rejected; see --memory-limit");
+    is_logged_ = true;
+  } else if (is_logged_ && now >= last_delay_ + kQuietTime) {
+    log_usage("client memory is below the limit again");
+    is_logged_ = false;
   }
 }
 
-void ClientMemory::tell(std::string_view message) {
+void ClientMemory::log_usage(std::string_view message) {
   const auto held = [this](io::MemoryUse use) {
     return io::LogField{io::to_text(use), number(ledger_.held(use) + http_ledger_.held(use))};
   };

@@ -23,7 +23,7 @@ std::vector<rpc::HttpHeader> headers_for(std::string_view origin) {
 
 }  // namespace
 
-// Go's net.SplitHostPort: what has no such form is all host.
+// Like Go's net.SplitHostPort. Text that is not host:port is returned whole.
 std::string_view host_without_port(std::string_view host) {
   const std::size_t colon = host.rfind(':');
   if (colon == std::string_view::npos) return host;
@@ -39,10 +39,10 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
   if (!call.is_secure()) {
     const std::string_view host = host_without_port(request.header("host").value_or(std::string_view()));
     if (!allows(config.host_whitelist, host)) {
-      tell(host);
+      log_refusal(host);
       return {{},
-              rpc::http_error(421, "this member serves no host \"" + std::string(host) +
-                                       "\": add it to --host-whitelist of the server, or use https, where any host is served")};
+              rpc::http_error(421, "this member does not serve host \"" + std::string(host) +
+                                       "\": add it to the server's --host-whitelist, or use https, which accepts any host")};
     }
   } else if (config.auth.has_users_of_certificates && config.has_json_gateway && is_for_gateway(request.path) &&
              !call.verified_identity().empty() && context_.machine.users().is_enabled()) {
@@ -59,7 +59,7 @@ rpc::HttpAdmission HttpAccess::admit(const rpc::HttpCall& call) {
   return admission;
 }
 
-void HttpAccess::tell(std::string_view host) {
+void HttpAccess::log_refusal(std::string_view host) {
   const base::Instant now = context_.world.clock.now();
   if (now < quiet_until_) return;
   quiet_until_ = now + kTimeBetweenLines;

@@ -21,7 +21,7 @@ rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& 
   options.times_calls = config.times_calls;
   options.watch = watch;
   options.no_memory_text = std::string(wire_error(ErrorId::request_too_many_requests).text) +
-                           ": clients hold all memory that they may have; try again, or raise --memory-limit of the server";
+                           ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
   options.keepalive_min_time = config.grpc_keepalive_min_time;
   options.keepalive_interval = config.grpc_keepalive_interval;
   options.keepalive_timeout = config.grpc_keepalive_timeout;
@@ -49,7 +49,7 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.scrub_rest = tuning.store_scrub_rest;
   options.freed_changes = tuning.limits.freed_changes;
   options.recent_rows = tuning.limits.recent_rows;
-  options.free_bytes_min = 2 * tuning.log_segment_bytes;  // the log's next one, and a start's
+  options.free_bytes_min = 2 * tuning.log_segment_bytes;  // for the next WAL segment, and for one at a restart
   return options;
 }
 
@@ -61,7 +61,7 @@ wal::Options log_options(const Tuning& tuning) {
 }
 
 CompactionPace compaction_pace(const ServerConfig& config) {
-  constexpr std::uint64_t kKeysPerVersion = 4;    // to look at a key costs less than to drop a version
+  constexpr std::uint64_t kKeysPerVersion = 4;    // visiting a key costs less than dropping a version
   constexpr std::uint64_t kVersionsMax = 10'000;  // a slice is one turn, and nothing else happens meanwhile
   CompactionPace pace;
   pace.slice.versions = std::clamp<std::uint64_t>(config.compaction_batch_limit, 1, kVersionsMax);

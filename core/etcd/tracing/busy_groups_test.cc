@@ -12,7 +12,7 @@ namespace etcd {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("one request of thirty-two is drawn, and a client that asks in turns hides nothing") {
+TEST_CASE("one request in 32 is sampled, and a regular access pattern hides no group") {
   BusyGroups groups;
   int drawn[2] = {0, 0};
   for (int at = 0; at < 640'000; ++at) drawn[at % 2] += groups.draws() ? 1 : 0;
@@ -22,7 +22,7 @@ TEST_CASE("one request of thirty-two is drawn, and a client that asks in turns h
   CHECK(drawn[1] > 9'000);
 }
 
-TEST_CASE("what is asked for often is found among any number of others, in a bounded room") {
+TEST_CASE("frequent groups are found among any number of others, in bounded memory") {
   BusyGroups groups;
   for (int at = 0; at < 30'000; ++at) {
     const bool is_often = at % 3 == 0;
@@ -50,31 +50,31 @@ TEST_CASE("counts halve each ten minutes until nothing is left") {
   CHECK_EQ(groups.levels()[0].count("a/"), 0);
 }
 
-TEST_CASE("a request is counted for the key that it names first, though its end is missing") {
+TEST_CASE("a request is counted for its first key, even if it is truncated") {
   etcdserverpb::PutRequest put;
   put.set_key("k");
   put.set_value(std::string(5000, 'v'));
-  std::optional<RequestKey> asked = asked_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
+  std::optional<RequestKey> asked = request_key("/etcdserverpb.KV/Put", put.SerializeAsString().substr(0, 1024));
   REQUIRE(asked);
   CHECK_EQ(asked->name, "k");
   CHECK(asked->is_write);
 
   etcdserverpb::TxnRequest txn;
   txn.add_success()->mutable_request_range()->set_key("read");
-  asked = asked_key("/etcdserverpb.KV/Txn", txn.SerializeAsString());
+  asked = request_key("/etcdserverpb.KV/Txn", txn.SerializeAsString());
   REQUIRE(asked);
   CHECK_EQ(asked->name, "read");
   CHECK_FALSE(asked->is_write);
   *txn.add_success()->mutable_request_put() = put;
   txn.add_compare()->set_key("compared");
-  asked = asked_key("/etcdserverpb.KV/Txn", txn.SerializeAsString().substr(0, 1024));
+  asked = request_key("/etcdserverpb.KV/Txn", txn.SerializeAsString().substr(0, 1024));
   REQUIRE(asked);
   CHECK_EQ(asked->name, "compared");
   CHECK(asked->is_write);
 
-  CHECK_FALSE(asked_key("/etcdserverpb.KV/Compact", "\x08\x01"));
-  CHECK_FALSE(asked_key("/etcdserverpb.Auth/Authenticate", put.SerializeAsString()));
-  CHECK_FALSE(asked_key("/etcdserverpb.KV/Range", ""));
+  CHECK_FALSE(request_key("/etcdserverpb.KV/Compact", "\x08\x01"));
+  CHECK_FALSE(request_key("/etcdserverpb.Auth/Authenticate", put.SerializeAsString()));
+  CHECK_FALSE(request_key("/etcdserverpb.KV/Range", ""));
 }
 
 }  // namespace etcd

@@ -51,7 +51,7 @@ void SpanExporter::add(std::string spans, std::size_t count) {
   waiting_spans_ += count;
   waiting_bytes_ += spans.size();
   waiting_.push_back({std::move(spans), count});
-  if (sent_ > 0) return;  // its answer goes on
+  if (sent_ > 0) return;  // the response continues the export
   if (!is_failing_ && waiting_spans_ >= kBatchSpans) return world_.clock.arm(*this, world_.clock.now());
   if (!is_armed()) arm();
 }
@@ -85,7 +85,7 @@ void SpanExporter::on_message(std::string_view message) {
   if (parse(answer, message) && answer.partial_success().rejected_spans() > 0) {
     dropped_ += static_cast<std::uint64_t>(answer.partial_success().rejected_spans());
     world_.observer.log(
-        io::Level::warn, "the collector of traces rejected spans",
+        io::Level::warn, "the trace collector rejected spans",
         {{"count", answer.partial_success().rejected_spans()}, {"error", std::string_view(answer.partial_success().error_message())}});
   }
 }
