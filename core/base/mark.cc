@@ -146,7 +146,7 @@ Described describe(Mark mark) {
     case Mark::write_of_earlier_rights: return {"write_of_earlier_rights", group};
     case Mark::tokens_lost_at_install: return {"tokens_lost_at_install", group};
   }
-  ASSERT(false && "a mark outside the enumeration");
+  ASSERT(false && "unknown coverage probe");
   return {};
 }
 

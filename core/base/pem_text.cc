@@ -41,11 +41,11 @@ std::string pem_lines(std::string_view bytes) {
 
 std::string pem_lacks(std::string_view lines, std::string_view wanted) {
   const std::size_t begin = lines.find(kBegin);
-  if (begin == std::string::npos) return "has no PEM block: convert it from DER with `openssl`, or name another file";
+  if (begin == std::string::npos) return "has no PEM block: convert it from DER with `openssl`, or use another file";
   const std::size_t end = lines.find("-----", begin + kBegin.size());
-  if (end == std::string::npos) return "ends within a PEM block";
+  if (end == std::string::npos) return "is truncated inside a PEM block";
   const std::string_view found = lines.substr(begin + kBegin.size(), end - begin - kBegin.size());
-  return "has no " + std::string(wanted) + ", but a block `" + std::string(found) + "`";
+  return "has no " + std::string(wanted) + " (found a PEM block of type `" + std::string(found) + "`)";
 }
 
 }  // namespace base
