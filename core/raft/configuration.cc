@@ -103,7 +103,7 @@ std::string encode(const Configuration& configuration) {
 base::Result<Configuration> decode_configuration(std::string_view bytes) {
   base::ByteReader reader(bytes);
   if (const std::uint8_t format = reader.u8(); reader.ok() && format != kFormat) {
-    return base::fail(base::Code::invalid, "a membership record of format " + std::to_string(format) +
+    return base::fail(base::Code::invalid, "membership record has format " + std::to_string(format) +
                                                "; this version knows only format 1: use the version that wrote it");
   }
   Configuration configuration;
@@ -116,14 +116,14 @@ base::Result<Configuration> decode_configuration(std::string_view bytes) {
     member.is_outgoing = (flags & kOutgoingFlag) != 0;
     member.is_leaving = (flags & kLeavingFlag) != 0;
     member.context = reader.bytes();
-    if (member.id == base::MemberId::none) return base::fail(base::Code::damaged, "a membership record with a member of no id");
-    if (flags > (kLearnerFlag | kOutgoingFlag | kLeavingFlag) || !makes_sense(member)) return base::fail(base::Code::damaged, "a membership record with unknown flags");
+    if (member.id == base::MemberId::none) return base::fail(base::Code::damaged, "membership record has a member without an ID");
+    if (flags > (kLearnerFlag | kOutgoingFlag | kLeavingFlag) || !makes_sense(member)) return base::fail(base::Code::damaged, "membership record has unknown flags");
     configuration.members.push_back(std::move(member));
   }
   if (!reader.ok() || !reader.at_end() || !is_sorted_and_unique(configuration.members)) {
-    return base::fail(base::Code::damaged, "a membership record that is cut short, too long or out of order");
+    return base::fail(base::Code::damaged, "membership record is truncated, too long or out of order");
   }
-  if (configuration.voter_count() == 0) return base::fail(base::Code::damaged, "a membership record without a voter");
+  if (configuration.voter_count() == 0) return base::fail(base::Code::damaged, "membership record has no voter");
   return configuration;
 }
 
