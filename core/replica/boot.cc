@@ -47,9 +47,9 @@ void Boot::complete(base::Status status) {
   const base::EntryId last = state.last();
   if (machine_.applied() > last.index) {
     return finish(base::fail(base::Code::damaged,
-                             "the log ends at index " + base::to_text(last.index) + ", but the store holds index " +
+                             "the WAL ends at index " + base::to_text(last.index) + ", but the store has applied index " +
                                  base::to_text(machine_.applied()) +
-                                 ": the log has lost entries that were acknowledged. Restore this member from a snapshot, or, in a "
+                                 ": the WAL has lost acknowledged entries. Restore this member from a snapshot, or, in a "
                                  "cluster, remove it, delete its data directory and add it again."));
   }
   finish(std::move(*recovered_));

@@ -25,7 +25,7 @@ base::Result<DecodedCommand> decode_command(std::string_view record) {
   base::ByteReader reader(record);
   const std::uint8_t format = reader.u8();
   if (reader.ok() && format != kFormat) {
-    return base::fail(base::Code::invalid, "a command of format " + std::to_string(format) +
+    return base::fail(base::Code::invalid, "command record has format " + std::to_string(format) +
                                                "; this version knows only format 1: use the version that wrote it");
   }
   DecodedCommand command;
@@ -33,7 +33,7 @@ base::Result<DecodedCommand> decode_command(std::string_view record) {
   command.requester.auth_revision = reader.u64();
   command.requester.user = reader.bytes();
   command.bytes = reader.raw(reader.remaining());
-  if (!reader.ok()) return base::fail(base::Code::damaged, "a command record that is cut short");
+  if (!reader.ok()) return base::fail(base::Code::damaged, "command record is truncated");
   return command;
 }
 

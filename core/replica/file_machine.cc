@@ -19,7 +19,7 @@ std::string path_of(base::StoreGeneration generation) { return std::string(kPref
 
 base::Error damaged(base::StoreGeneration generation, std::string_view what) {
   return {base::Code::damaged, "the file `" + path_of(generation) + "` " + std::string(what) +
-                                   ": restore it, or, in a group of several, remove this member and add it anew with an empty directory"};
+                                   ": restore it or, in a cluster, remove this member and add it again with an empty data directory"};
 }
 
 std::string encode_file(const base::StoreMark& mark, const std::string& state) {
@@ -114,7 +114,7 @@ void FileMachine::write() {
 void FileMachine::wait_for_room() {
   constexpr base::Duration kPause = std::chrono::milliseconds(200);
   if (!std::exchange(is_full_told_, true)) {
-    world_.observer.log(io::Level::warn, "no space left for the state; trying again", {{"error", std::string_view(status_.error().detail)}});
+    world_.observer.log(io::Level::warn, "no space left for the state file; retrying", {{"error", std::string_view(status_.error().detail)}});
   }
   unwritten_bytes_ += writing_bytes_;
   world_.clock.arm(retry_, world_.clock.now() + kPause);
@@ -124,7 +124,7 @@ void FileMachine::run() { status_ = is_reading_ ? read_file() : write_file(world
 
 void FileMachine::finished() {
   if (std::exchange(is_reading_, false)) {
-    if (status_ && !decode_state(file_)) status_ = base::fail(damaged(generation_, "holds a state that cannot be read"));
+    if (status_ && !decode_state(file_)) status_ = base::fail(damaged(generation_, "contains a state that cannot be decoded"));
     applied_ = read_applied_;
     unwritten_bytes_ = 0;
     return std::exchange(opened_, nullptr)->complete(std::move(status_));
@@ -150,7 +150,7 @@ base::Status FileMachine::read_file() {
   if (!file && file.error().code != base::Code::not_found) return base::fail(file.error());
   if (!file) {
     read_applied_ = {};
-    return required_ == base::LogIndex() ? base::Status() : damaged("is missing, and the log does not go back to the beginning");
+    return required_ == base::LogIndex() ? base::Status() : damaged("is missing, and the WAL no longer has the entries to rebuild it");
   }
   std::string header(kFileHeaderBytes, '\0');
   const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(header));
@@ -165,14 +165,14 @@ base::Status FileMachine::read_file() {
   const std::uint64_t size = reader.u64();
   const base::Result<std::uint64_t> file_size = (*file)->size();
   if (!file_size) return base::fail(file_size.error());
-  if (*file_size != kFileHeaderBytes + size) return damaged("has another size than it says");
+  if (*file_size != kFileHeaderBytes + size) return damaged("does not have the size that its header states");
   file_.resize(size);
   if (size > 0) {
     const base::Result<std::size_t> body = (*file)->read(kFileHeaderBytes, base::as_writable_bytes(file_));
     if (!body) return base::fail(body.error());
   }
-  if (generation != generation_ || sum != base::hash128(file_, read_applied_.value())) return damaged("is not what was written");
-  if (read_applied_ < required_) return damaged("is older than the log says");
+  if (generation != generation_ || sum != base::hash128(file_, read_applied_.value())) return damaged("is corrupt (checksum or generation mismatch)");
+  if (read_applied_ < required_) return damaged("is older than the state that the WAL recorded as durable");
   return {};
 }
 

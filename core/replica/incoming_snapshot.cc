@@ -37,7 +37,7 @@ class IncomingSnapshot::Sink final : public SnapshotSink, private io::Completion
   // The one who waits is told last: it may be the end of this.
   void complete(base::Status status) override {
     if (!status) {
-      owner_.world_.observer.log(io::Level::warn, "a snapshot could not be taken", {{"error", std::string_view(status.error().detail)}});
+      owner_.world_.observer.log(io::Level::warn, "failed to receive snapshot", {{"error", std::string_view(status.error().detail)}});
     } else if (is_ending_) {
       owner_.arrived_ = std::move(what_);
       owner_.listener_.on_snapshot_arrived();

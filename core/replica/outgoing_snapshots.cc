@@ -68,7 +68,7 @@ base::Status OutgoingSnapshots::begin(base::MemberId to, const raft::Raft& raft)
   const raft::Snapshot snapshot = raft.snapshot_at((*source)->applied());
   sent_.insert(to);
   // What it got before was not enough.
-  if (const auto before = recipients_.find(to); before != recipients_.end()) forget(before, "it needs another snapshot");
+  if (const auto before = recipients_.find(to); before != recipients_.end()) forget(before, "the member needs another snapshot");
   const LaggingFollower& recipient = recipients_.try_emplace(to, snapshot.last.index, world_.clock.now()).first->second;
   world_.observer.on_event(io::SnapshotBegun{to, snapshot.last});
   world_.observer.measures().peer(to).sent_snapshots.begin(world_.clock.now());
@@ -93,12 +93,12 @@ base::Result<bool> OutgoingSnapshots::on_over(base::MemberId to, const base::Sta
     failures_.erase(to);
     return true;
   }
-  if (recipient != recipients_.end()) forget(recipient, "the snapshot did not reach it");
+  if (recipient != recipients_.end()) forget(recipient, "the snapshot transfer failed");
   const base::Error& error = status.error();
   if (error.code == base::Code::io || error.code == base::Code::damaged) return base::fail(error);
   world_.observer.reached(base::Mark::snapshot_failed);
   const std::string member = base::to_text(to);
-  world_.observer.log(io::Level::warn, "a snapshot did not reach a member",
+  world_.observer.log(io::Level::warn, "snapshot transfer to member failed",
                       {{"member", std::string_view(member)}, {"error", std::string_view(error.detail)}});
   // What went wrong has a moment to mend.
   Failures& failures = failures_[to];
@@ -129,7 +129,7 @@ void OutgoingSnapshots::cancel_needless(const raft::Raft& raft) {
   }
   for (auto recipient = recipients_.begin(); recipient != recipients_.end();) {
     if (raft.progress(recipient->first) != nullptr) ++recipient;
-    else recipient = forget(recipient, "it has left the group, or somebody else leads");
+    else recipient = forget(recipient, "the member left the cluster, or leadership changed");
   }
 }
 
@@ -140,7 +140,7 @@ void OutgoingSnapshots::look(const raft::Raft& raft) {
     const raft::Progress* const progress = raft.progress(recipient->first);
     ASSERT(progress != nullptr);  // cancel_needless() comes after each step
     recipient->second.look(world_.clock.now(), progress->matched(), raft.log().last().index);
-    if (recipient->second.has_caught_up()) recipient = forget(recipient, "it has caught up");
+    if (recipient->second.has_caught_up()) recipient = forget(recipient, "the member caught up");
     else ++recipient;
   }
 }
@@ -159,9 +159,9 @@ void OutgoingSnapshots::on_log_cut(base::LogIndex lost_through) {
     }
     world_.observer.reached(base::Mark::log_cut_under_snapshot);
     const std::string member = base::to_text(recipient->first);
-    world_.observer.log(io::Level::warn, "the log is full, and was cut although a member needs it behind its snapshot: it will need another one",
+    world_.observer.log(io::Level::warn, "WAL retention limit reached; dropped entries that a lagging member needs, so it will need another snapshot",
                         {{"member", std::string_view(member)}});
-    recipient = forget(recipient, "the log was cut");
+    recipient = forget(recipient, "the WAL was truncated");
   }
 }
 
@@ -178,13 +178,13 @@ std::optional<Rate> OutgoingSnapshots::pace(base::LogIndex last, const WalSpace&
 
 void OutgoingSnapshots::on_slowed() {
   if (recipients_.count(slowest_) == 0 || !slowed_for_.insert(slowest_).second) return;
-  world_.observer.log(io::Level::warn, "writes are slowed: the log has to last until a member has its snapshot and has caught up",
+  world_.observer.log(io::Level::warn, "throttling writes so that a lagging member can catch up before the WAL retention limit is reached",
                       {{"member", std::string_view(base::to_text(slowest_))}});
 }
 
 OutgoingSnapshots::LaggingFollowers::iterator OutgoingSnapshots::forget(LaggingFollowers::iterator recipient, std::string_view why) {
   if (slowed_for_.erase(recipient->first) > 0) {
-    world_.observer.log(io::Level::info, "writes are no longer slowed for a member",
+    world_.observer.log(io::Level::info, "stopped throttling writes for a lagging member",
                         {{"member", std::string_view(base::to_text(recipient->first))}, {"reason", why}});
   }
   return recipients_.erase(recipient);

@@ -73,7 +73,7 @@ void Replica::close(io::Completion& done) {
   ASSERT(closing_ == nullptr);
   ASSERT(raft_ != nullptr || stopped_);
   closing_ = &done;
-  if (!stopped_) halt("it was asked to");
+  if (!stopped_) halt("shutdown was requested");
   if (writer_ != nullptr) return writer_->close(done);
   world_.loop.on_next_turn(*this);
 }
@@ -89,16 +89,16 @@ base::Status Replica::gate(std::uint64_t unapplied_entries_max) const {
   const std::uint64_t unapplied = raft_->committed().since(applied_.index);
   if (unapplied > unapplied_entries_max) {
     world_.observer.reached(base::Mark::gate_unapplied);
-    return base::fail(base::Code::overloaded, std::to_string(unapplied) + " committed entries wait to be applied");
+    return base::fail(base::Code::overloaded, std::to_string(unapplied) + " committed entries are waiting to be applied");
   }
   const raft::Log& log = raft_->log();
   if (pace_.is_too_long(proposals_.entry_count(), proposals_.size_bytes())) {
-    return base::fail(base::Code::overloaded, "writes are slowed until a member has caught up, and enough of them wait");
+    return base::fail(base::Code::overloaded, "writes are throttled until a lagging member catches up, and the queue is full");
   }
   if (log.entry_count() + proposals_.entry_count() >= options_.kept_entries_max ||
       log.size_bytes() + proposals_.size_bytes() >= options_.kept_bytes_max) {
     world_.observer.reached(base::Mark::gate_kept);
-    return base::fail(base::Code::overloaded, "the log waits for the store before it can be truncated");
+    return base::fail(base::Code::overloaded, "the Raft log is full and cannot be truncated until the store catches up");
   }
   return {};
 }
@@ -127,14 +127,14 @@ void Replica::transfer_leadership(base::MemberId to) {
 
 base::Status Replica::propose_configuration(raft::Configuration target) {
   ASSERT(is_running());
-  if (raft_->role() != raft::Role::leader) return base::fail(base::Code::not_leader, "this member does not lead");
+  if (raft_->role() != raft::Role::leader) return base::fail(base::Code::not_leader, "this member is not the leader");
   output_.clear();
   raft_->step(raft::ProposeConfiguration{std::move(target)}, output_);
   const bool is_refused = output_.proposal_refused;
   perform();
   wake();
   if (!is_refused) return {};
-  return base::fail(base::Code::overloaded, "the group is changing already, or its leader is new or handing over");
+  return base::fail(base::Code::overloaded, "a membership change or leadership transfer is in progress, or the leader was only just elected");
 }
 
 base::MemberId Replica::successor(const std::set<base::MemberId>& asked) const {
@@ -245,7 +245,7 @@ void Replica::watch_disk() {
   if (to == base::MemberId::none) return;  // somebody may answer by the next tick
   disk_watch_.reset();
   world_.observer.reached(base::Mark::disk_hands_over);
-  world_.observer.log(io::Level::warn, "the disk has got nowhere for an election timeout or more; handing leadership over",
+  world_.observer.log(io::Level::warn, "disk has stalled for at least an election timeout; transferring leadership",
                       {{"transferee-member-id", std::string_view(base::to_text(to))}});
   transfer_leadership(to);
 }
@@ -376,7 +376,7 @@ void Replica::tell_part() {
   leader_term_told_ = raft_->term();
   // Etcd's words (behaviour reference §9): a question that was asked of another leader is not asked again.
   if (leader != base::MemberId::none) {
-    reads_.refuse_under_way({base::Code::not_leader, "another leader came while the question was under way"});
+    reads_.refuse_under_way({base::Code::not_leader, "the leader changed while the ReadIndex request was in flight"});
   }
   listener_.on_leader(leader);
 }

@@ -56,7 +56,7 @@ base::Status Replica::check_boot(const wal::State& state) const {
   // That the group does not have this member yet, or any more, is no damage: one that joined reads how the group began, and of its removal
   // the tenant's state tells.
   if (transport_ == nullptr && newest_configuration(state).members.size() != 1 && !options_.goes_on_alone) {
-    return base::fail(base::Code::invalid, "the log names a group of several members, and this one has no way to reach the others");
+    return base::fail(base::Code::invalid, "the WAL belongs to a cluster of several members, but this member has no peer transport");
   }
   return {};
 }
@@ -69,8 +69,8 @@ base::Status Replica::begin_alone(Booted booted) {
   const raft::Configuration before = newest_configuration(state);
   const raft::Member* const self = before.find(identity_.member);
   if (self == nullptr) {
-    return base::fail(base::Code::invalid, "this member, " + base::to_text(identity_.member) + ", was removed, or has never known that it was added: it "
-                                           "cannot go on alone");
+    return base::fail(base::Code::invalid, "this member (" + base::to_text(identity_.member) + ") was removed or never learned that it was added, so it "
+                                           "cannot form a new single-member cluster");
   }
   const raft::Configuration alone{{raft::Member{self->id, false, self->context}}};
   const base::Entry entry{{state.hard_state.term.next(), state.last().index.next()},

@@ -83,7 +83,7 @@ class StateMachine {
   virtual bool is_within_entry() const { return false; }
   virtual base::Result<Effect> go_on(std::string* response) {
     static_cast<void>(response);
-    return base::fail(base::Code::invalid, "no command is under way");
+    return base::fail(base::Code::invalid, "no command is in progress");
   }
   // An entry without a command for the tenant; only the applied index and term move. Same requirement.
   virtual Effect apply_empty(base::EntryId id) = 0;
