@@ -256,8 +256,8 @@ bool Call::keep_unfinished(std::size_t bytes) {
   }
   UnfinishedRequests& unfinished = connection_->unfinished();
   if (unfinished.note(*this, kCallBytes + metadata_.size() + bytes)) return true;
-  abort({StatusCode::resource_exhausted, "grpc: the unfinished requests of this connection hold more than " + std::to_string(unfinished.bytes_max()) +
-                                             " bytes; finish some before sending others"});
+  abort({StatusCode::resource_exhausted, "grpc: incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) +
+                                             " bytes; complete some before sending more"});
   return false;
 }
 
@@ -270,7 +270,7 @@ void Call::count_parked(std::size_t bytes) { connection_->memory().change(io::Me
 
 void Call::on_overdue(base::Duration patience) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(patience);
-  abort({StatusCode::deadline_exceeded, "grpc: nothing more of the request has come for " + std::to_string(seconds.count()) + " s"});
+  abort({StatusCode::deadline_exceeded, "grpc: request timed out: no data received for " + std::to_string(seconds.count()) + " s"});
 }
 
 bool Call::is_held_back() const {
@@ -299,7 +299,7 @@ void Call::take_unpacked(Gunzip::Outcome outcome, std::string_view message) {
                                                         std::to_string(size_max) + ")"});
     }
     case Gunzip::Outcome::damaged:
-      return abort({StatusCode::internal, "grpc: failed to decompress the message: it is not gzip, or ends too soon"});
+      return abort({StatusCode::internal, "grpc: failed to decompress the message: invalid or truncated gzip data"});
     case Gunzip::Outcome::more:
       break;
   }

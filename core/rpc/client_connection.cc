@@ -133,7 +133,7 @@ void ClientConnection::start(OpenCall::Kind kind, std::string_view path, std::op
   } else if (is_going_away_) {
     call->refusal = Status{StatusCode::unavailable, why_going_away_};
   } else if (!submit(*call, path, options)) {
-    call->refusal = Status{StatusCode::unavailable, "the connection can carry no further call"};
+    call->refusal = Status{StatusCode::unavailable, "the connection cannot accept new calls"};
   }
   if (call->refusal) {
     queued_bytes_ -= call->queue.size();
@@ -333,7 +333,7 @@ void ClientConnection::flush() {
     case SessionOutput::Flushed::blocked: break;
     case SessionOutput::Flushed::all:
       if (nghttp2_session_want_read(session_.get()) == 0 && nghttp2_session_want_write(session_.get()) == 0) {
-        return disconnect({base::Code::io, is_going_away_ ? why_going_away_ : "the server broke the rules of HTTP/2"});
+        return disconnect({base::Code::io, is_going_away_ ? why_going_away_ : "the server violated the HTTP/2 protocol"});
       }
       break;
   }
@@ -379,7 +379,7 @@ void ClientConnection::on_frame(const nghttp2_frame& frame) {
   }
   if (frame.hd.type == NGHTTP2_GOAWAY && !is_going_away_) {
     is_going_away_ = true;
-    why_going_away_ = "the server went away";
+    why_going_away_ = "the server sent GOAWAY";
     const std::string_view reason = h2_text(frame.goaway.opaque_data, frame.goaway.opaque_data_len);
     if (!reason.empty()) why_going_away_.append(": ").append(percent_encode(reason));
     return;
@@ -410,7 +410,7 @@ void ClientConnection::on_data(std::int32_t stream_id, std::string_view bytes) {
       case MessageReader::Outcome::message:
         if (call->kind == OpenCall::Kind::unary && call->has_message) {
           reset_stream(stream_id, NGHTTP2_CANCEL);
-          return end(*call, {StatusCode::internal, "the server answered with more than one message"});
+          return end(*call, {StatusCode::internal, "the server sent more than one response message"});
         }
         if (step.is_packed && !gunzip_.unpack(step.message, options_.receive_bytes_max)) {
           reset_stream(stream_id, NGHTTP2_CANCEL);

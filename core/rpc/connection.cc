@@ -353,7 +353,7 @@ void Connection::limit_page(const HttpRequest& request, HttpResponse& response) 
   if (request.method != "GET" || response.body.size() <= kFreeHttpBytes || !memory_->is_full()) return;
   base::release(response.body);
   note_refused_for_memory();
-  response = http_refusal(429, "clients hold all memory that HTTP may use; try again");
+  response = http_refusal(429, "the server's memory limit for HTTP is reached; try again later");
 }
 
 // After each write.
@@ -549,7 +549,7 @@ void Connection::note_blamed(std::string_view why) {
   core_.world.observer.reached(base::Mark::caller_blamed);
   if (std::exchange(is_blamed_, true)) return;  // once: he may go on for as long as he likes
   const std::string caller = stream_->peer_text();
-  core_.world.observer.log(io::Level::info, "a caller breaks the rules of HTTP/2", {{"remote-addr", std::string_view(caller)}, {"reason", why}});
+  core_.world.observer.log(io::Level::info, "client violated the HTTP/2 protocol", {{"remote-addr", std::string_view(caller)}, {"reason", why}});
 }
 
 void Connection::on_frame_sent(const nghttp2_frame& frame) {

@@ -71,21 +71,21 @@ bool Http1Parser::take_line(std::string_view& bytes) {
     const char c = bytes.front();
     bytes.remove_prefix(1);
     if (!is_chunk && ++head_bytes_ > limits_.head_bytes_max) {
-      refuse(431, "more than " + std::to_string(limits_.head_bytes_max) + " bytes");
+      refuse(431, "headers exceed " + std::to_string(limits_.head_bytes_max) + " bytes");
       return false;
     }
     if (std::exchange(has_cr_, false)) {
       if (c == '\n') return true;
-      refuse(400, "a carriage return that ends no line");
+      refuse(400, "CR not followed by LF");
       return false;
     }
     if (c == '\r') {
       has_cr_ = true;
     } else if (is_control(c)) {
-      refuse(400, c == '\n' ? "a line that ends without a carriage return" : "a control character");
+      refuse(400, c == '\n' ? "line ends with LF instead of CRLF" : "invalid control character");
       return false;
     } else if (is_chunk && line_.size() == kChunkLineBytesMax) {
-      refuse(400, "too long a line between the chunks");
+      refuse(400, "chunk header line too long");
       return false;
     } else {
       line_ += c;
@@ -111,7 +111,7 @@ void Http1Parser::on_line() {
     case Stage::headers: return line_.empty() ? on_head() : on_header(true);
     case Stage::chunk_size: return on_chunk_size();
     case Stage::chunk_end:
-      if (!line_.empty()) return refuse(400, "a chunk that is longer than it says");
+      if (!line_.empty()) return refuse(400, "chunk is longer than its declared size");
       stage_ = Stage::chunk_size;
       return;
     case Stage::trailers:
@@ -133,12 +133,12 @@ void Http1Parser::on_request_line() {
   const std::string_view line = line_;
   const std::size_t first = line.find(' ');
   const std::size_t last = line.rfind(' ');
-  if (first == std::string_view::npos || first == last) return refuse(400, "no request line");
+  if (first == std::string_view::npos || first == last) return refuse(400, "malformed request line");
   const std::string_view method = line.substr(0, first);
   const std::string_view version = line.substr(last + 1);
-  if (!is_token(method)) return refuse(400, "no method");
+  if (!is_token(method)) return refuse(400, "invalid method");
   if (version != "HTTP/1.1" && version != "HTTP/1.0") {
-    return version.starts_with("HTTP/") ? refuse(505, "HTTP/1.1 is spoken here") : refuse(400, "no version of HTTP");
+    return version.starts_with("HTTP/") ? refuse(505, "unsupported protocol version; use HTTP/1.1") : refuse(400, "malformed HTTP version");
   }
   request_.method = method;
   request_.is_1_1 = version == "HTTP/1.1";
@@ -151,7 +151,7 @@ void Http1Parser::on_request_line() {
 void Http1Parser::on_header(bool is_kept) {
   const std::string_view line = line_;
   const std::size_t colon = line.find(':');
-  if (colon == std::string_view::npos || !is_token(line.substr(0, colon))) return refuse(400, "a header without a name");
+  if (colon == std::string_view::npos || !is_token(line.substr(0, colon))) return refuse(400, "missing or invalid header name");
   if (++header_count_ > limits_.header_count_max) return refuse(431, "more than " + std::to_string(limits_.header_count_max) + " headers");
   if (is_kept) request_.headers.push_back({base::lower(line.substr(0, colon)), std::string(base::trimmed(line.substr(colon + 1), " \t"))});
 }
@@ -174,7 +174,7 @@ void Http1Parser::on_head() {
   }
   keeps_alive_ = stays && !closes;
   if (const std::optional<std::string_view> expected = request_.header("expect"); expected && request_.is_1_1) {
-    if (base::lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
+    if (base::lower(*expected) != "100-continue") return refuse(417, "only Expect: 100-continue is supported");
     waits_for_continue_ = true;
   }
   on_framing();
@@ -188,9 +188,9 @@ void Http1Parser::on_framing() {
     if (one.name == "transfer-encoding") codings.push_back(one.value);
   }
   if (!codings.empty()) {
-    if (!lengths.empty()) return refuse(400, "both Content-Length and Transfer-Encoding");
-    if (!request_.is_1_1) return refuse(400, "a Transfer-Encoding in HTTP/1.0");
-    if (codings.size() > 1 || base::lower(codings[0]) != "chunked") return refuse(501, "a Transfer-Encoding other than chunked");
+    if (!lengths.empty()) return refuse(400, "both Content-Length and Transfer-Encoding are set");
+    if (!request_.is_1_1) return refuse(400, "Transfer-Encoding is not allowed in HTTP/1.0");
+    if (codings.size() > 1 || base::lower(codings[0]) != "chunked") return refuse(501, "only Transfer-Encoding: chunked is supported");
     stage_ = Stage::chunk_size;
     return;
   }
@@ -208,7 +208,7 @@ void Http1Parser::on_framing() {
 // More of it is to come. Refused before it has come.
 void Http1Parser::on_body_size(std::uint64_t size, Stage next) {
   if (size > limits_.body_bytes_max - request_.body.size()) {
-    return refuse(413, "a body of more than " + std::to_string(limits_.body_bytes_max) + " bytes");
+    return refuse(413, "request body exceeds " + std::to_string(limits_.body_bytes_max) + " bytes");
   }
   body_left_ = size;
   stage_ = next;
@@ -217,7 +217,7 @@ void Http1Parser::on_body_size(std::uint64_t size, Stage next) {
 // What stands behind a semicolon means nothing to us.
 void Http1Parser::on_chunk_size() {
   const std::optional<std::uint64_t> size = parse_number(std::string_view(line_).substr(0, line_.find(';')), 16);
-  if (!size) return refuse(400, "a chunk without a size");
+  if (!size) return refuse(400, "invalid chunk size");
   on_body_size(*size, *size == 0 ? Stage::trailers : Stage::chunk_data);
 }
 

@@ -78,44 +78,44 @@ TEST_CASE("requests are read as RFC 9112 has them") {
 TEST_CASE("what could be read in two ways, or not at all, is refused with a reason") {
   struct Case { std::string_view bytes, why; };
   constexpr Case cases[] = {
-      {"GET /\r\n", "400 Bad Request: no request line\n"},
-      {"GET\r\n", "400 Bad Request: no request line\n"},
-      {"\r\n\r\n", "400 Bad Request: no request line\n"},
-      {"G@T / HTTP/1.1\r\n", "400 Bad Request: no method\n"},
-      {" GET / HTTP/1.1\r\n", "400 Bad Request: no method\n"},
-      {"GET / HTTP/1.1 \r\n", "400 Bad Request: no version of HTTP\n"},
-      {"GET / http/1.1\r\n", "400 Bad Request: no version of HTTP\n"},
-      {"GET / HTTP/2.0\r\n", "505 HTTP Version Not Supported: HTTP/1.1 is spoken here\n"},
-      {"GET / HTTP/1.10\r\n", "505 HTTP Version Not Supported: HTTP/1.1 is spoken here\n"},
-      {"GET  / HTTP/1.1\r\n", "400 Bad Request: no target that could be asked for\n"},
-      {"GET  HTTP/1.1\r\n", "400 Bad Request: no target that could be asked for\n"},
-      {"GET /a b HTTP/1.1\r\n", "400 Bad Request: no target that could be asked for\n"},
-      {"GET /\xC3\xA9 HTTP/1.1\r\n", "400 Bad Request: no target that could be asked for\n"},
-      {"GET /#a HTTP/1.1\r\n", "400 Bad Request: no target that could be asked for\n"},
-      {"GET version HTTP/1.1\r\n", "400 Bad Request: the target is no path\n"},
-      {"CONNECT a:1 HTTP/1.1\r\n", "400 Bad Request: the target is no path\n"},
-      {"GET ftp://a/ HTTP/1.1\r\n", "400 Bad Request: the target is no path\n"},
-      {"GET http HTTP/1.1\r\n", "400 Bad Request: the target is no path\n"},
-      {"GET http://a:b/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
-      {"GET http://[a]:1/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
-      {"GET http://b\\@a/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
-      {"GET http://%61/ HTTP/1.1\r\n", "400 Bad Request: a malformed host in the target\n"},
+      {"GET /\r\n", "400 Bad Request: malformed request line\n"},
+      {"GET\r\n", "400 Bad Request: malformed request line\n"},
+      {"\r\n\r\n", "400 Bad Request: malformed request line\n"},
+      {"G@T / HTTP/1.1\r\n", "400 Bad Request: invalid method\n"},
+      {" GET / HTTP/1.1\r\n", "400 Bad Request: invalid method\n"},
+      {"GET / HTTP/1.1 \r\n", "400 Bad Request: malformed HTTP version\n"},
+      {"GET / http/1.1\r\n", "400 Bad Request: malformed HTTP version\n"},
+      {"GET / HTTP/2.0\r\n", "505 HTTP Version Not Supported: unsupported protocol version; use HTTP/1.1\n"},
+      {"GET / HTTP/1.10\r\n", "505 HTTP Version Not Supported: unsupported protocol version; use HTTP/1.1\n"},
+      {"GET  / HTTP/1.1\r\n", "400 Bad Request: empty or invalid request target\n"},
+      {"GET  HTTP/1.1\r\n", "400 Bad Request: empty or invalid request target\n"},
+      {"GET /a b HTTP/1.1\r\n", "400 Bad Request: empty or invalid request target\n"},
+      {"GET /\xC3\xA9 HTTP/1.1\r\n", "400 Bad Request: empty or invalid request target\n"},
+      {"GET /#a HTTP/1.1\r\n", "400 Bad Request: empty or invalid request target\n"},
+      {"GET version HTTP/1.1\r\n", "400 Bad Request: the request target is not a path\n"},
+      {"CONNECT a:1 HTTP/1.1\r\n", "400 Bad Request: the request target is not a path\n"},
+      {"GET ftp://a/ HTTP/1.1\r\n", "400 Bad Request: the request target is not a path\n"},
+      {"GET http HTTP/1.1\r\n", "400 Bad Request: the request target is not a path\n"},
+      {"GET http://a:b/ HTTP/1.1\r\n", "400 Bad Request: malformed host in the request target\n"},
+      {"GET http://[a]:1/ HTTP/1.1\r\n", "400 Bad Request: malformed host in the request target\n"},
+      {"GET http://b\\@a/ HTTP/1.1\r\n", "400 Bad Request: malformed host in the request target\n"},
+      {"GET http://%61/ HTTP/1.1\r\n", "400 Bad Request: malformed host in the request target\n"},
       {"GET http://a/ HTTP/1.1\r\n\r\n", "400 Bad Request: missing required Host header\n"},
       {"GET / HTTP/1.1\r\nHost: a:<\r\n\r\n", "400 Bad Request: malformed Host header\n"},
-      {"GET /%zz HTTP/1.1\r\n", "400 Bad Request: a broken escape in the path\n"},
-      {"GET /%4 HTTP/1.1\r\n", "400 Bad Request: a broken escape in the path\n"},
-      {"GET / HTTP/1.1\n", "400 Bad Request: a line that ends without a carriage return\n"},
-      {"GET / HTTP/1.1\r\r\n", "400 Bad Request: a carriage return that ends no line\n"},
-      {"GET /\x01", "400 Bad Request: a control character\n"},
-      {"GET / HTTP/1.1\r\nA: b\x7f", "400 Bad Request: a control character\n"},
-      {"GET / HTTP/1.1\r\nHost: a\r\n b\r\n", "400 Bad Request: a header without a name\n"},
-      {"GET / HTTP/1.1\r\nHost : a\r\n", "400 Bad Request: a header without a name\n"},
-      {"GET / HTTP/1.1\r\nHost\r\n", "400 Bad Request: a header without a name\n"},
-      {"GET / HTTP/1.1\r\n: a\r\n", "400 Bad Request: a header without a name\n"},
+      {"GET /%zz HTTP/1.1\r\n", "400 Bad Request: invalid percent-encoding in the path\n"},
+      {"GET /%4 HTTP/1.1\r\n", "400 Bad Request: invalid percent-encoding in the path\n"},
+      {"GET / HTTP/1.1\n", "400 Bad Request: line ends with LF instead of CRLF\n"},
+      {"GET / HTTP/1.1\r\r\n", "400 Bad Request: CR not followed by LF\n"},
+      {"GET /\x01", "400 Bad Request: invalid control character\n"},
+      {"GET / HTTP/1.1\r\nA: b\x7f", "400 Bad Request: invalid control character\n"},
+      {"GET / HTTP/1.1\r\nHost: a\r\n b\r\n", "400 Bad Request: missing or invalid header name\n"},
+      {"GET / HTTP/1.1\r\nHost : a\r\n", "400 Bad Request: missing or invalid header name\n"},
+      {"GET / HTTP/1.1\r\nHost\r\n", "400 Bad Request: missing or invalid header name\n"},
+      {"GET / HTTP/1.1\r\n: a\r\n", "400 Bad Request: missing or invalid header name\n"},
       {"GET / HTTP/1.1\r\n\r\n", "400 Bad Request: missing required Host header\n"},
       {"GET / HTTP/1.1\r\nHost: a\r\nhost: a\r\n\r\n", "400 Bad Request: too many Host headers\n"},
       {"GET / HTTP/1.1\r\nHost: a b\r\n\r\n", "400 Bad Request: malformed Host header\n"},
-      {"GET / HTTP/1.1\r\nHost: a\r\nExpect: a miracle\r\n\r\n", "417 Expectation Failed: nothing but 100-continue may be expected\n"},
+      {"GET / HTTP/1.1\r\nHost: a\r\nExpect: a miracle\r\n\r\n", "417 Expectation Failed: only Expect: 100-continue is supported\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n", "400 Bad Request: malformed Content-Length header\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1, 1\r\n\r\n", "400 Bad Request: malformed Content-Length header\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: +1\r\n\r\n", "400 Bad Request: malformed Content-Length header\n"},
@@ -123,17 +123,17 @@ TEST_CASE("what could be read in two ways, or not at all, is refused with a reas
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length:\r\n\r\n", "400 Bad Request: malformed Content-Length header\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 18446744073709551616\r\n\r\n", "400 Bad Request: malformed Content-Length header\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 18446744073709551615\r\n\r\n",
-       "413 Request Entity Too Large: a body of more than 65536 bytes\n"},
-      {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 65537\r\n\r\n", "413 Request Entity Too Large: a body of more than 65536 bytes\n"},
+       "413 Request Entity Too Large: request body exceeds 65536 bytes\n"},
+      {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 65537\r\n\r\n", "413 Request Entity Too Large: request body exceeds 65536 bytes\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
        "400 Bad Request: both Content-Length and Transfer-Encoding\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip\r\nContent-Length: 1\r\n\r\n",
        "400 Bad Request: both Content-Length and Transfer-Encoding\n"},
-      {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked\r\n\r\n", "501 Not Implemented: a Transfer-Encoding other than chunked\n"},
+      {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked\r\n\r\n", "501 Not Implemented: only Transfer-Encoding: chunked is supported\n"},
       {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n",
-       "501 Not Implemented: a Transfer-Encoding other than chunked\n"},
-      {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding:\r\n\r\n", "501 Not Implemented: a Transfer-Encoding other than chunked\n"},
-      {"PUT / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n", "400 Bad Request: a Transfer-Encoding in HTTP/1.0\n"},
+       "501 Not Implemented: only Transfer-Encoding: chunked is supported\n"},
+      {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding:\r\n\r\n", "501 Not Implemented: only Transfer-Encoding: chunked is supported\n"},
+      {"PUT / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n", "400 Bad Request: Transfer-Encoding is not allowed in HTTP/1.0\n"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.bytes);
@@ -144,28 +144,28 @@ TEST_CASE("what could be read in two ways, or not at all, is refused with a reas
 TEST_CASE("chunks are as long as they say, in digits alone") {
   struct Case { std::string_view chunks, why; };
   constexpr Case cases[] = {
-      {"\r\n", "400 Bad Request: a chunk without a size\n"},      {"x\r\n", "400 Bad Request: a chunk without a size\n"},
-      {"0x1\r\n", "400 Bad Request: a chunk without a size\n"},   {"-1\r\n", "400 Bad Request: a chunk without a size\n"},
-      {" 1\r\n", "400 Bad Request: a chunk without a size\n"},    {"1 \r\n", "400 Bad Request: a chunk without a size\n"},
-      {";x\r\n", "400 Bad Request: a chunk without a size\n"},    {"10000000000000000\r\n", "400 Bad Request: a chunk without a size\n"},
-      {"1\n", "400 Bad Request: a line that ends without a carriage return\n"},
-      {"1;\"\n\"\r\n", "400 Bad Request: a line that ends without a carriage return\n"},
-      {"1\r\nab\r\n", "400 Bad Request: a chunk that is longer than it says\n"},
-      {"1\r\na\n", "400 Bad Request: a line that ends without a carriage return\n"},
-      {"0\r\nContent-Length\r\n", "400 Bad Request: a header without a name\n"},
-      {"10001\r\n", "413 Request Entity Too Large: a body of more than 65536 bytes\n"},
-      {"FFFFFFFFFFFFFFFF\r\n", "413 Request Entity Too Large: a body of more than 65536 bytes\n"},
+      {"\r\n", "400 Bad Request: invalid chunk size\n"},      {"x\r\n", "400 Bad Request: invalid chunk size\n"},
+      {"0x1\r\n", "400 Bad Request: invalid chunk size\n"},   {"-1\r\n", "400 Bad Request: invalid chunk size\n"},
+      {" 1\r\n", "400 Bad Request: invalid chunk size\n"},    {"1 \r\n", "400 Bad Request: invalid chunk size\n"},
+      {";x\r\n", "400 Bad Request: invalid chunk size\n"},    {"10000000000000000\r\n", "400 Bad Request: invalid chunk size\n"},
+      {"1\n", "400 Bad Request: line ends with LF instead of CRLF\n"},
+      {"1;\"\n\"\r\n", "400 Bad Request: line ends with LF instead of CRLF\n"},
+      {"1\r\nab\r\n", "400 Bad Request: chunk is longer than its declared size\n"},
+      {"1\r\na\n", "400 Bad Request: line ends with LF instead of CRLF\n"},
+      {"0\r\nContent-Length\r\n", "400 Bad Request: missing or invalid header name\n"},
+      {"10001\r\n", "413 Request Entity Too Large: request body exceeds 65536 bytes\n"},
+      {"FFFFFFFFFFFFFFFF\r\n", "413 Request Entity Too Large: request body exceeds 65536 bytes\n"},
   };
   const std::string head = "PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
   for (const Case& c : cases) {
     CAPTURE(c.chunks);
     CHECK_EQ(read(head + std::string(c.chunks)), c.why);
   }
-  CHECK_EQ(read(head + std::string(257, '0')), "400 Bad Request: too long a line between the chunks\n");
+  CHECK_EQ(read(head + std::string(257, '0')), "400 Bad Request: chunk header line too long\n");
   // One more than is left, when nearly all has come.
   const std::string nearly = head + "FFFF\r\n" + std::string(0xFFFF, 'x') + "\r\n";
   CHECK_EQ(read(nearly + "1\r\nx\r\n"), "in the body\n");
-  CHECK_EQ(read(nearly + "2\r\n"), "413 Request Entity Too Large: a body of more than 65536 bytes\n");
+  CHECK_EQ(read(nearly + "2\r\n"), "413 Request Entity Too Large: request body exceeds 65536 bytes\n");
 }
 
 TEST_CASE("a head is bounded in bytes and in headers, and so are trailers") {
@@ -173,7 +173,7 @@ TEST_CASE("a head is bounded in bytes and in headers, and so are trailers") {
   limits.head_bytes_max = 100;
   limits.header_count_max = 3;
   const std::string least = "GET / HTTP/1.1\r\nHost: a\r\n";  // 25 bytes
-  const std::string too_long = "431 Request Header Fields Too Large: more than 100 bytes\n";
+  const std::string too_long = "431 Request Header Fields Too Large: headers exceed 100 bytes\n";
   const std::string too_many = "431 Request Header Fields Too Large: more than 3 headers\n";
   CHECK_EQ(read(least + "x: " + std::string(68, 'y') + "\r\n\r\n", limits), "GET / [host=a] [x=" + std::string(68, 'y') + "]\n");
   CHECK_EQ(read(least + "x: " + std::string(69, 'y') + "\r\n\r\n", limits), too_long);

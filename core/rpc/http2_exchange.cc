@@ -72,7 +72,7 @@ bool Http2Exchange::keep() {
   }
   if (unfinished.note(*this, bytes)) return true;
   answer(
-      http_refusal(503, "the unfinished requests of this connection hold more than " + std::to_string(unfinished.bytes_max()) + " bytes"));
+      http_refusal(503, "incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) + " bytes"));
   return false;
 }
 

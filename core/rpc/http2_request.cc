@@ -35,42 +35,42 @@ void Http2Request::on_header(std::string_view name, std::string_view value) {
   }
   if (is_for_grpc_ || refusal_) return;
   head_bytes_ += name.size() + value.size() + kLineBytes;
-  if (head_bytes_ > limits_.head_bytes_max) return refuse(431, "more than " + std::to_string(limits_.head_bytes_max) + " bytes");
-  if (std::any_of(value.begin(), value.end(), is_control)) return refuse(400, "a control character");
+  if (head_bytes_ > limits_.head_bytes_max) return refuse(431, "headers exceed " + std::to_string(limits_.head_bytes_max) + " bytes");
+  if (std::any_of(value.begin(), value.end(), is_control)) return refuse(400, "invalid control character");
   if (name.starts_with(':')) return on_pseudo_header(name, value);
   if (++header_count_ > limits_.header_count_max) return refuse(431, "more than " + std::to_string(limits_.header_count_max) + " headers");
-  if (!is_token(name) || std::any_of(name.begin(), name.end(), is_capital)) return refuse(400, "a header without a proper name");
+  if (!is_token(name) || std::any_of(name.begin(), name.end(), is_capital)) return refuse(400, "missing or invalid header name");
   const bool is_forbidden = std::find(kForbidden.begin(), kForbidden.end(), name) != kForbidden.end();
   if (is_forbidden || (name == "te" && value != "trailers"))
-    return refuse(400, "the header " + std::string(name) + ", which HTTP/2 does not have");
+    return refuse(400, "header " + std::string(name) + " is not allowed in HTTP/2");
   if (name == "host") return on_host(value);
   request_.headers.push_back({std::string(name), std::string(value)});
 }
 
 // Each at most once, and before all headers (RFC 9113 §8.3).
 void Http2Request::on_pseudo_header(std::string_view name, std::string_view value) {
-  if (header_count_ > 0) return refuse(400, "a pseudo-header behind the headers");
+  if (header_count_ > 0) return refuse(400, "pseudo-header after a regular header");
   if (name == ":authority") return on_host(value);
   std::string* const place = name == ":method" ? &request_.method : name == ":path" ? &target_ : name == ":scheme" ? &scheme_ : nullptr;
-  if (place == nullptr || !place->empty()) return refuse(400, "a pseudo-header that is unknown, or comes twice");
+  if (place == nullptr || !place->empty()) return refuse(400, "unknown or duplicate pseudo-header");
   *place = value;
 }
 
 // A client may say it in both ways, but not two things.
 void Http2Request::on_host(std::string_view value) {
-  if (!host_.empty() && value != host_) return refuse(400, "too many hosts");
+  if (!host_.empty() && value != host_) return refuse(400, "conflicting Host and :authority headers");
   host_ = value;
 }
 
 void Http2Request::on_headers_end() {
   if (is_for_grpc_ || refusal_) return;
-  if (!is_token(request_.method)) return refuse(400, "no method");
+  if (!is_token(request_.method)) return refuse(400, "invalid method");
   std::string target_host;  // ignored: in HTTP/2 only :authority and Host name the host
   if (const std::string_view wrong = read_target(target_, request_, target_host); !wrong.empty()) return refuse(400, wrong);
   if (!is_host(host_)) return refuse(400, "malformed Host header");
   if (!host_.empty()) request_.headers.push_back({"host", host_});
   if (const std::optional<std::string_view> expected = request_.header("expect")) {
-    if (base::lower(*expected) != "100-continue") return refuse(417, "nothing but 100-continue may be expected");
+    if (base::lower(*expected) != "100-continue") return refuse(417, "only Expect: 100-continue is supported");
     waits_for_continue_ = true;
   }
   on_length();
@@ -94,10 +94,10 @@ void Http2Request::on_data(std::string_view bytes) {
   request_.body.append(bytes);
 }
 
-void Http2Request::on_too_large() { refuse(413, "a body of more than " + std::to_string(limits_.body_bytes_max) + " bytes"); }
+void Http2Request::on_too_large() { refuse(413, "request body exceeds " + std::to_string(limits_.body_bytes_max) + " bytes"); }
 
 void Http2Request::on_end() {
-  if (!refusal_ && length_ && *length_ != request_.body.size()) refuse(400, "a body that is not as long as its Content-Length");
+  if (!refusal_ && length_ && *length_ != request_.body.size()) refuse(400, "body length does not match Content-Length");
 }
 
 bool Http2Request::take_continue() { return std::exchange(waits_for_continue_, false) && !refusal_ && request_.body.empty(); }

@@ -49,7 +49,7 @@ std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
 
 // A path, perhaps behind the server's own name, or `*` (RFC 9112 §3.2). What CONNECT asks for is not served.
 std::string_view read_target(std::string_view target, HttpRequest& request, std::string& host) {
-  if (target.empty() || !std::all_of(target.begin(), target.end(), is_target_letter)) return "no target that could be asked for";
+  if (target.empty() || !std::all_of(target.begin(), target.end(), is_target_letter)) return "empty or invalid request target";
   if (target == "*") {
     request.path = target;
     return {};
@@ -61,13 +61,13 @@ std::string_view read_target(std::string_view target, HttpRequest& request, std:
     const std::string_view authority = target.substr(0, target.find_first_of("/?"));
     target.remove_prefix(authority.size());
     host = authority.substr(authority.rfind('@') + 1);  // without a user name and password; npos + 1 is 0
-    if (!is_target_host(host) || authority.find_first_of("\"<>\\^`{|}") != std::string_view::npos) return "a malformed host in the target";
+    if (!is_target_host(host) || authority.find_first_of("\"<>\\^`{|}") != std::string_view::npos) return "malformed host in the request target";
   } else if (target.front() != '/') {
-    return "the target is no path";
+    return "the request target is not a path";
   }
   const std::size_t path_end = std::min(target.find('?'), target.size());
   std::optional<std::string> path = decode_escapes(target.substr(0, path_end), false);
-  if (!path) return "a broken escape in the path";
+  if (!path) return "invalid percent-encoding in the path";
   request.path = path->empty() ? "/" : std::move(*path);
   request.query = target.substr(std::min(path_end + 1, target.size()));
   return {};

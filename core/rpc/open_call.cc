@@ -36,7 +36,7 @@ void OpenCall::on_header(std::string_view name, std::string_view value) {
 
 Status OpenCall::final_status() const {
   if (code_) {
-    if (*code_ == StatusCode::ok && kind == Kind::unary && !has_message) return {StatusCode::internal, "the server answered without a message"};
+    if (*code_ == StatusCode::ok && kind == Kind::unary && !has_message) return {StatusCode::internal, "the server sent no response message"};
     return {*code_, percent_decode(message_)};
   }
   if (http_status_ != "200") {

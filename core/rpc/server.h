@@ -169,7 +169,7 @@ struct ServerOptions {
   io::MemoryLedger* memory = nullptr;              // where the server counts what it holds for clients; null: in one of its own, without a bound
   // The same for HTTP/1 connections, and for HTTP/2 connections that begin with a page: they cannot use up what gRPC clients may have.
   io::MemoryLedger* http_memory = nullptr;         // null: one of the server's own, with a bound of 16 MiB
-  std::string no_memory_text = "grpc: the server has no memory for further calls";  // to whom it refuses for that: RESOURCE_EXHAUSTED
+  std::string no_memory_text = "grpc: the server's memory limit is reached; try again later";  // to whom it refuses for that: RESOURCE_EXHAUSTED
   base::Duration take_timeout = std::chrono::seconds(30);        // for a client to take some of what it is sent, while others wait for the memory
   // A zero means "not set", as it does for grpc-go: five minutes for the first, two hours and 20 s for the two others.
   base::Duration keepalive_min_time = std::chrono::seconds(5);   // faster client pings: GOAWAY too_many_pings

@@ -130,9 +130,9 @@ bool wants_web_socket(const HttpRequest& request) {
 }
 
 std::string_view web_socket_fault(const HttpRequest& request) {
-  if (request.method != "GET") return "a WebSocket begins with GET";
-  if (request.header("sec-websocket-version") != "13") return "the version of a WebSocket is 13";
-  if (request.header("sec-websocket-key").value_or("").size() != 24) return "a WebSocket begins with a key of 16 bytes in base64";
+  if (request.method != "GET") return "a WebSocket handshake must use GET";
+  if (request.header("sec-websocket-version") != "13") return "Sec-WebSocket-Version must be 13";
+  if (request.header("sec-websocket-key").value_or("").size() != 24) return "Sec-WebSocket-Key must be 16 bytes in base64";
   return {};
 }
 
