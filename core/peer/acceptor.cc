@@ -70,7 +70,7 @@ void Acceptor::set_members(std::set<base::MemberId> members) {
   }
   for (Incoming* const stranger : strangers) {
     world_.observer.reached(base::Mark::stranger_cut_off);
-    end(*stranger, rpc::StatusCode::failed_precondition, "member " + base::to_text(stranger->from()) + " no longer belongs to the group");
+    end(*stranger, rpc::StatusCode::failed_precondition, "member " + base::to_text(stranger->from()) + " is no longer in the cluster");
   }
 }
 
@@ -100,8 +100,8 @@ std::optional<Hello> Acceptor::let_in(rpc::StreamCall& call) {
     return std::nullopt;
   }
   if (Incoming* const rival = find_rival(*hello)) {
-    const std::string why = "another process says that it is member " + base::to_text(hello->from) + ", from " + rival->call().peer_text() +
-                            ", and speaks: two members must not have one data directory";
+    const std::string why = "another process is already connected as member " + base::to_text(hello->from) + ", from " + rival->call().peer_text() +
+                            ": two members must not use copies of the same data directory";
     if (std::exchange(rivals_[hello->from], hello->process) != hello->process) complain(call, hello->from, why);
     call.finish({rpc::StatusCode::unavailable, why});
     return std::nullopt;
@@ -134,7 +134,7 @@ rpc::StreamReceiver* Acceptor::on_call(rpc::StreamCall& call, Lane lane) {
   const Key key = key_of(*hello, lane);
   if (const auto older = incoming_.find(key); older != incoming_.end()) {
     world_.observer.reached(base::Mark::lane_opened_anew);
-    end(*older->second, rpc::StatusCode::aborted, "a newer connection takes its place");
+    end(*older->second, rpc::StatusCode::aborted, "replaced by a newer connection");
   }
   std::unique_ptr<Incoming>& incoming = incoming_[key];
   if (lane == Lane::snapshots) {
@@ -198,7 +198,7 @@ void Acceptor::complain(const rpc::CallContext& call, base::MemberId from, const
   said = why;
   const std::string peer = base::to_text(from);
   const std::string address = call.peer_text();
-  world_.observer.log(io::Level::warn, "turned away a connection of a peer",
+  world_.observer.log(io::Level::warn, "rejected a peer connection",
                       {{"peer", std::string_view(peer)}, {"address", std::string_view(address)}, {"error", std::string_view(why)}});
 }
 

@@ -33,18 +33,18 @@ TEST_CASE("who is not of this group, or does not mean this member, is turned awa
     Metadata metadata;
     rpc::Status status;
   };
-  const std::string unreadable = "the call does not say who speaks to whom, in which cluster";
+  const std::string unreadable = "the peer request has missing or invalid metadata (sender, receiver or cluster ID)";
   Metadata without = metadata_of(kHello);
   without.pop_back();
-  const std::string speaks = " is not known here; this member speaks version 1";
+  const std::string speaks = " is not supported; this member uses version 1";
   const Case cases[] = {
       {changed(0, "2"), {rpc::StatusCode::failed_precondition, "peer protocol version 2" + speaks}},
       {{{"lockstep-peer-version", "7"}}, {rpc::StatusCode::failed_precondition, "peer protocol version 7" + speaks}},
       {changed(1, "c2"), {rpc::StatusCode::failed_precondition, "cluster ID mismatch: this member belongs to c1, the caller to c2"}},
-      {changed(2, "3"), {rpc::StatusCode::failed_precondition, "member 3 is not known to belong to the group"}},
-      {changed(2, "0"), {rpc::StatusCode::failed_precondition, "member 0 is not known to belong to the group"}},
+      {changed(2, "3"), {rpc::StatusCode::failed_precondition, "member 3 is not a known member of the cluster"}},
+      {changed(2, "0"), {rpc::StatusCode::failed_precondition, "member 0 is not a known member of the cluster"}},
       {changed(2, "1"), {rpc::StatusCode::failed_precondition, "the caller has this member's own ID 1"}},
-      {changed(3, "2"), {rpc::StatusCode::failed_precondition, "this is member 1, and not 2"}},
+      {changed(3, "2"), {rpc::StatusCode::failed_precondition, "this is member 1, not member 2"}},
       {changed(1, "C1"), {rpc::StatusCode::invalid_argument, unreadable}},
       {changed(1, "0c1"), {rpc::StatusCode::invalid_argument, unreadable}},
       {changed(3, ""), {rpc::StatusCode::invalid_argument, unreadable}},
@@ -128,16 +128,16 @@ TEST_CASE("bytes that are no packets end the stream, with a line in the log, and
     std::string packet;
     std::string why;
   } cases[] = {
-      {"", "a packet that does not begin with its checksum"},
-      {"hello", "a packet that does not begin with its checksum"},
-      {std::string(100, '\x09'), "a packet whose checksum is wrong"},
-      {packet_on(heartbeat(1), Lane::control, other), "a packet whose checksum is wrong"},
-      {packet_on(heartbeat(1), Lane::appends), "a packet whose checksum is wrong"},
-      {packet_on(sample_append("x"), Lane::control), "a message on the wrong connection: append term=9 previous=7/100 committed=4000000000 "
+      {"", "packet does not begin with a checksum"},
+      {"hello", "packet does not begin with a checksum"},
+      {std::string(100, '\x09'), "packet checksum mismatch"},
+      {packet_on(heartbeat(1), Lane::control, other), "packet checksum mismatch"},
+      {packet_on(heartbeat(1), Lane::appends), "packet checksum mismatch"},
+      {packet_on(sample_append("x"), Lane::control), "received a message on the wrong connection: append term=9 previous=7/100 committed=4000000000 "
                                                      "7/101:command 9/102:empty 9/103:configuration"},
       {packet_on(raft::Snapshot{base::Term(9), entry_id(9, 10), sample_configuration()}, Lane::control),
-       "a message on the wrong connection: snapshot term=9 last=9/10"},
-      {packet_on(raft::Heartbeat{}, Lane::control), "a message without a term"},
+       "received a message on the wrong connection: snapshot term=9 last=9/10"},
+      {packet_on(raft::Heartbeat{}, Lane::control), "Raft message has no term"},
   };
   for (const auto& c : cases) {
     CAPTURE(c.why);
@@ -166,7 +166,7 @@ TEST_CASE("a newer connection takes the place of an older one") {
   Stranger third(group, outside, 1);
   third.call(Lane::control, metadata_of(kHello));
   REQUIRE(third.is_let_in());
-  CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::aborted, "a newer connection takes its place"});
+  CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::aborted, "replaced by a newer connection"});
   third.channel->half_close(third);
   CHECK_EQ(third.fate(), rpc::Status{});
 }
@@ -205,10 +205,10 @@ TEST_CASE("a member of another cluster is turned away on both sides, who say so 
   while (group.sim.step(end)) ++steps;
   CHECK_LT(steps, 4 * 24 * 20);  // four connections, every five seconds, in some turns each
   CHECK_GT(steps, 4 * 24 * 2);
-  CHECK_EQ(group.log_count(1, "turned away a connection of a peer peer=2"), 1);
-  CHECK_EQ(group.log_count(2, "turned away a connection of a peer peer=1"), 1);
-  CHECK_EQ(group.log_count(1, "a peer refuses the connection peer=2 lane=control"), 1);
-  CHECK_EQ(group.log_count(1, "a peer refuses the connection peer=2 lane=appends"), 1);
+  CHECK_EQ(group.log_count(1, "rejected a peer connection peer=2"), 1);
+  CHECK_EQ(group.log_count(2, "rejected a peer connection peer=1"), 1);
+  CHECK_EQ(group.log_count(1, "peer rejected the connection peer=2 lane=control"), 1);
+  CHECK_EQ(group.log_count(1, "peer rejected the connection peer=2 lane=appends"), 1);
   CHECK_EQ(group.log_count(2, "cluster ID mismatch"), 2 * (1 + 2));  // each also in etcd's words
   CHECK(group.recorder(1).heard.empty());
   CHECK_EQ(group.transport(1).active_peer_count(), 0);
@@ -225,7 +225,7 @@ TEST_CASE("what strangers claim does not fill the log or the memory") {
     stranger.call(Lane::control, changed(2, "77"));
     CHECK_EQ(stranger.fate().code, rpc::StatusCode::failed_precondition);
   }
-  CHECK_EQ(group.log_count(1, "member 77 is not known"), 1);
+  CHECK_EQ(group.log_count(1, "member 77 is not a known member"), 1);
   for (std::uint64_t id = 1000; id < 1300; ++id) {
     Stranger stranger(group, outside, 1);
     Hello hello = kHello;

@@ -56,7 +56,7 @@ void Bootstrap::on_called_before_start(const Hello& hello) {
 void Bootstrap::handle(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = unseal(request, kBootstrapPath);
   std::optional<Hello> hello = bytes ? decode_bootstrap_request(*bytes) : std::nullopt;
-  if (!hello) return call.fail({rpc::StatusCode::unavailable, "the request is corrupted"});
+  if (!hello) return call.fail({rpc::StatusCode::unavailable, "the request is corrupt"});
   // While a member opens its files it knows neither its ID nor its state, so it can only object.
   const bool is_informed = stage_ == Stage::running || stage_ == Stage::checking || (stage_ == Stage::passed && !seen_.has_wal());
   if (!is_informed && !seen_.contains(hello->from)) return call.fail({rpc::StatusCode::unavailable, "the member is starting or stopping"});

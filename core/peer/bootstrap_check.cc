@@ -84,7 +84,7 @@ void BootstrapCheck::on_timer() {
     return done_.complete(base::fail(base::Code::invalid, "member " + base::to_text(identity_.self) +
                                                               " has already been bootstrapped: its data directory is empty, but member " +
                                                               base::to_text(seen_by_) +
-                                                              " has seen it running. Give it its old data directory, or remove it from "
+                                                              " has seen it running. Restore its data directory, or remove it from "
                                                               "the cluster and add it as a new member."));
   }
   if (!objections_until_) {
@@ -139,7 +139,7 @@ void BootstrapCheck::on_failure(Target& target) {
     const std::string peer = base::to_text(target.peer);
     const std::string address = io::to_text(target.address);
     world_.observer.log(
-        io::Level::warn, is_refused ? "a peer refuses the connection" : "a peer cannot be reached",
+        io::Level::warn, is_refused ? "peer rejected the connection" : "peer is unreachable",
         {{"peer", std::string_view(peer)}, {"address", std::string_view(address)}, {"error", std::string_view(status.message)}});
     log_if_other_cluster(world_.observer, {kProtocolVersion, identity_.cluster, identity_.self, target.peer}, status.message);
   }

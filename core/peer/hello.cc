@@ -96,7 +96,7 @@ base::Result<Hello> read_hello(const Find& find) {
   const std::optional<std::uint64_t> from = number(kFromName);
   const std::optional<std::uint64_t> to = number(kToName);
   if (!version || !cluster || !from || !to) {
-    return base::fail(base::Code::invalid, "the call does not say who speaks to whom, in which cluster");
+    return base::fail(base::Code::invalid, "the peer request has missing or invalid metadata (sender, receiver or cluster ID)");
   }
   Hello hello{*version,
               base::ClusterId(*cluster),
@@ -169,16 +169,16 @@ base::Result<Hello> read_hello(const rpc::Metadata& metadata) {
 
 std::optional<std::string> refusal(const Hello& hello, const Identity& identity, bool is_member) {
   if (hello.version != kProtocolVersion) {
-    return "peer protocol version " + std::to_string(hello.version) + " is not known here; this member speaks version " +
+    return "peer protocol version " + std::to_string(hello.version) + " is not supported; this member uses version " +
            std::to_string(kProtocolVersion);
   }
   if (hello.cluster != identity.cluster) {
     return "cluster ID mismatch: this member belongs to " + base::to_text(identity.cluster) + ", the caller to " +
            base::to_text(hello.cluster);
   }
-  if (hello.to != identity.self) return "this is member " + base::to_text(identity.self) + ", and not " + base::to_text(hello.to);
+  if (hello.to != identity.self) return "this is member " + base::to_text(identity.self) + ", not member " + base::to_text(hello.to);
   if (hello.from == identity.self) return "the caller has this member's own ID " + base::to_text(identity.self);
-  if (!is_member) return "member " + base::to_text(hello.from) + " is not known to belong to the group";
+  if (!is_member) return "member " + base::to_text(hello.from) + " is not a known member of the cluster";
   return std::nullopt;
 }
 

@@ -119,7 +119,7 @@ void Member::on_timer() {
     case Stage::checking:
     case Stage::booting:
     case Stage::stopped:
-    case Stage::closing: ASSERT(false && "nothing is waited for");
+    case Stage::closing: ASSERT(false && "no operation is pending");
   }
 }
 
@@ -166,7 +166,7 @@ void Member::leave(io::Completion& done) {
     case Stage::running: return hand_over();
     case Stage::stopped: return close();
     case Stage::handing_over:
-    case Stage::closing: ASSERT(false && "somebody leaves once");
+    case Stage::closing: ASSERT(false && "a member leaves only once");
   }
 }
 

@@ -209,22 +209,22 @@ class Check {
   const char* wrong() const { return wrong_; }  // null: nothing
 
   base::Term term(std::uint64_t value) {
-    require(value > 0, "without a term");
+    require(value > 0, "has no term");
     return term_or_none(value);
   }
   base::Term term_or_none(std::uint64_t value) {
-    require(value <= kOrdinalMax, "with a term beyond all sense");
+    require(value <= kOrdinalMax, "has a term that is out of range");
     return base::Term(value);
   }
   base::LogIndex index(std::uint64_t value) {
-    require(value <= kOrdinalMax, "with an index beyond all sense");
+    require(value <= kOrdinalMax, "has an index that is out of range");
     return base::LogIndex(value);
   }
   // The beginning of the log, or an entry of a term up to `last_term`.
   base::EntryId id(const wire::EntryId& id, base::Term last_term) {
     const base::EntryId out{term_or_none(id.term()), index(id.index())};
-    require((id.term() == 0) == (id.index() == 0), "with half an entry id");
-    require(out.term <= last_term, "with an entry of a later term");
+    require((id.term() == 0) == (id.index() == 0), "has an entry ID in which only one of term and index is 0");
+    require(out.term <= last_term, "has an entry whose term is too high");
     return out;
   }
 
@@ -246,7 +246,7 @@ raft::VoteRequest read(const wire::VoteRequest& in, Check& check) {
   out.is_pre_vote = in.is_pre_vote();
   out.is_transfer = in.is_transfer();
   out.last = check.id(in.last(), out.term);
-  check.require(out.last.term < out.term, "of a candidate whose log is of the term that it asks for");
+  check.require(out.last.term < out.term, "requests a vote for a term that the candidate's log already contains");
   return out;
 }
 
@@ -264,18 +264,18 @@ raft::Append read(wire::Append& in, Check& check) {
   out.previous = check.id(in.previous(), out.term);
   out.committed = check.index(in.committed());
   out.is_news_only = in.is_news_only();
-  check.require(!out.is_news_only || in.entries_size() == 0, "with entries, and a claim that there are none");
+  check.require(!out.is_news_only || in.entries_size() == 0, "is flagged as empty but has entries");
   out.entries.reserve(static_cast<std::size_t>(in.entries_size()));
   base::EntryId id = out.previous;
   for (wire::Entry& entry : *in.mutable_entries()) {
-    check.require(entry.term_step() <= out.term.since(id.term), "with an entry of a later term");
-    check.require(is_known(entry.kind()), "with an entry of an unknown kind");
+    check.require(entry.term_step() <= out.term.since(id.term), "has an entry whose term is too high");
+    check.require(is_known(entry.kind()), "has an entry of an unknown kind");
     if (check.wrong() != nullptr) return out;
     id = {id.term.plus(entry.term_step()), id.index.next()};
-    check.require(id.term.value() > 0, "with an entry without a term");
+    check.require(id.term.value() > 0, "has an entry without a term");
     const auto kind = static_cast<base::EntryKind>(entry.kind());
     if (kind == base::EntryKind::configuration) {
-      check.require(raft::decode_configuration(entry.data()).has_value(), "with a configuration that cannot be read");
+      check.require(raft::decode_configuration(entry.data()).has_value(), "has a malformed configuration");
     }
     out.entries.push_back({id, kind, shared(entry.mutable_data())});
   }
@@ -286,9 +286,9 @@ raft::Snapshot read(const wire::Snapshot& in, Check& check) {
   raft::Snapshot out;
   out.term = check.term(in.term());
   out.last = check.id(in.last(), out.term);
-  check.require(out.last != base::EntryId{}, "of nothing");
+  check.require(out.last != base::EntryId{}, "describes a snapshot without a last entry");
   base::Result<raft::Configuration> configuration = raft::decode_configuration(in.configuration());
-  check.require(configuration.has_value(), "with a configuration that cannot be read");
+  check.require(configuration.has_value(), "has a malformed configuration");
   if (configuration) out.configuration = std::move(*configuration);
   return out;
 }
@@ -299,7 +299,7 @@ raft::AppendReply read(const wire::AppendReply& in, Check& check) {
   out.is_accepted = in.is_accepted();
   out.index = check.index(in.index());
   out.hint = check.id(in.hint(), out.term);
-  check.require(!out.is_accepted || out.hint == base::EntryId{}, "that accepts, with a hint");
+  check.require(!out.is_accepted || out.hint == base::EntryId{}, "accepts an append but has a rejection hint");
   return out;
 }
 
@@ -314,7 +314,7 @@ raft::ForwardedProposal read(wire::ForwardedProposal& in, Check& check) {
   out.term = check.term(in.term());
   out.items.reserve(static_cast<std::size_t>(in.items_size()));
   for (wire::ProposalItem& item : *in.mutable_items()) {
-    check.require(is_known(item.kind()) && item.kind() != wire::ENTRY_CONFIGURATION, "with an item of a kind that nobody may propose");
+    check.require(is_known(item.kind()) && item.kind() != wire::ENTRY_CONFIGURATION, "proposes an entry of a kind that cannot be forwarded");
     out.items.push_back({static_cast<base::EntryKind>(item.kind()), shared(item.mutable_data())});
   }
   return out;
@@ -343,7 +343,7 @@ raft::Message read(wire::Message& in, Check& check) {
     case wire::Message::kTimeoutNow: return read(in.timeout_now(), check);
     case wire::Message::BODY_NOT_SET: break;
   }
-  check.require(false, "of no kind that is known here");
+  check.require(false, "is of an unknown type");
   return {};
 }
 
@@ -364,11 +364,11 @@ base::Result<raft::Message> decode(std::string_view bytes) {
   wire::Message in;
   if (bytes.size() > std::numeric_limits<int>::max() || has_too_many_entries(bytes) ||
       !in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return base::fail(base::Code::invalid, "a message that cannot be read");
+    return base::fail(base::Code::invalid, "Raft message cannot be parsed");
   }
   Check check;
   raft::Message message = read(in, check);
-  if (check.wrong() != nullptr) return base::fail(base::Code::invalid, std::string("a message ") + check.wrong());
+  if (check.wrong() != nullptr) return base::fail(base::Code::invalid, std::string("Raft message ") + check.wrong());
   return message;
 }
 

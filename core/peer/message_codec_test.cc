@@ -177,38 +177,38 @@ TEST_CASE("what raft must not be given is refused with the reason") {
   };
   const auto kind = [](int number) { return static_cast<wire::EntryKind>(number); };
   const std::string configuration = raft::encode(sample_configuration());
-  const std::string unreadable = "a message with a configuration that cannot be read";
+  const std::string unreadable = "Raft message has a malformed configuration";
   const Case cases[] = {
-      {"a message of no kind that is known here", [](wire::Message&) {}},
-      {"a message without a term", [](wire::Message& m) { m.mutable_heartbeat()->set_round(1); }},
-      {"a message without a term", [](wire::Message& m) { m.mutable_vote_reply()->set_is_granted(true); }},
-      {"a message with a term beyond all sense", [](wire::Message& m) { m.mutable_timeout_now()->set_term(UINT64_MAX); }},
-      {"a message with an index beyond all sense", [&](wire::Message& m) { append(m).mutable_previous()->set_index(UINT64_MAX); }},
-      {"a message with an index beyond all sense", [&](wire::Message& m) { append(m).set_committed(UINT64_MAX); }},
-      {"a message with half an entry id", [&](wire::Message& m) { append(m).mutable_previous()->set_index(0); }},
-      {"a message with half an entry id", [&](wire::Message& m) { append(m).mutable_previous()->set_term(0); }},
-      {"a message with an entry of a later term", [&](wire::Message& m) { append(m).mutable_previous()->set_term(6); }},
-      {"a message with an entry of a later term", [&](wire::Message& m) { append(m).mutable_entries(0)->set_term_step(2); }},
-      {"a message with an entry of a later term", [&](wire::Message& m) { append(m).mutable_entries(0)->set_term_step(UINT64_MAX); }},
-      {"a message with an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(3)); }},
-      {"a message with an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(-1)); }},
-      {"a message with an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(257)); }},
-      {"a message with an entry without a term", [&](wire::Message& m) { append(m).clear_previous(); }},
+      {"Raft message is of an unknown type", [](wire::Message&) {}},
+      {"Raft message has no term", [](wire::Message& m) { m.mutable_heartbeat()->set_round(1); }},
+      {"Raft message has no term", [](wire::Message& m) { m.mutable_vote_reply()->set_is_granted(true); }},
+      {"Raft message has a term that is out of range", [](wire::Message& m) { m.mutable_timeout_now()->set_term(UINT64_MAX); }},
+      {"Raft message has an index that is out of range", [&](wire::Message& m) { append(m).mutable_previous()->set_index(UINT64_MAX); }},
+      {"Raft message has an index that is out of range", [&](wire::Message& m) { append(m).set_committed(UINT64_MAX); }},
+      {"Raft message has an entry ID in which only one of term and index is 0", [&](wire::Message& m) { append(m).mutable_previous()->set_index(0); }},
+      {"Raft message has an entry ID in which only one of term and index is 0", [&](wire::Message& m) { append(m).mutable_previous()->set_term(0); }},
+      {"Raft message has an entry whose term is too high", [&](wire::Message& m) { append(m).mutable_previous()->set_term(6); }},
+      {"Raft message has an entry whose term is too high", [&](wire::Message& m) { append(m).mutable_entries(0)->set_term_step(2); }},
+      {"Raft message has an entry whose term is too high", [&](wire::Message& m) { append(m).mutable_entries(0)->set_term_step(UINT64_MAX); }},
+      {"Raft message has an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(3)); }},
+      {"Raft message has an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(-1)); }},
+      {"Raft message has an entry of an unknown kind", [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(kind(257)); }},
+      {"Raft message has an entry without a term", [&](wire::Message& m) { append(m).clear_previous(); }},
       {unreadable, [&](wire::Message& m) { append(m).mutable_entries(0)->set_kind(wire::ENTRY_CONFIGURATION); }},
       {unreadable,
        [&](wire::Message& m) {
          append(m).mutable_entries(0)->set_kind(wire::ENTRY_CONFIGURATION);
          m.mutable_append()->mutable_entries(0)->set_data(configuration.substr(0, configuration.size() - 1));
        }},
-      {"a message with entries, and a claim that there are none", [&](wire::Message& m) { append(m).set_is_news_only(true); }},
-      {"a message with an item of a kind that nobody may propose",
+      {"Raft message is flagged as empty but has entries", [&](wire::Message& m) { append(m).set_is_news_only(true); }},
+      {"Raft message proposes an entry of a kind that cannot be forwarded",
        [&](wire::Message& m) {
          m.mutable_forwarded_proposal()->set_term(1);
          wire::ProposalItem& item = *m.mutable_forwarded_proposal()->add_items();
          item.set_kind(wire::ENTRY_CONFIGURATION);
          item.set_data(configuration);
        }},
-      {"a message of nothing",
+      {"Raft message describes a snapshot without a last entry",
        [&](wire::Message& m) {
          m.mutable_snapshot()->set_term(1);
          m.mutable_snapshot()->set_configuration(configuration);
@@ -219,13 +219,13 @@ TEST_CASE("what raft must not be given is refused with the reason") {
          m.mutable_snapshot()->mutable_last()->set_term(1);
          m.mutable_snapshot()->mutable_last()->set_index(1);
        }},
-      {"a message of a candidate whose log is of the term that it asks for",
+      {"Raft message requests a vote for a term that the candidate's log already contains",
        [&](wire::Message& m) {
          m.mutable_vote_request()->set_term(2);
          m.mutable_vote_request()->mutable_last()->set_term(2);
          m.mutable_vote_request()->mutable_last()->set_index(1);
        }},
-      {"a message that accepts, with a hint",
+      {"Raft message accepts an append but has a rejection hint",
        [&](wire::Message& m) {
          m.mutable_append_reply()->set_term(2);
          m.mutable_append_reply()->set_is_accepted(true);
@@ -247,7 +247,7 @@ TEST_CASE("what raft must not be given is refused with the reason") {
   CHECK(decode(fine.SerializeAsString()).has_value());
 }
 
-TEST_CASE("a message with more entries than any log keeps is refused before it is parsed") {
+TEST_CASE("Raft message with more entries than any log keeps is refused before it is parsed") {
   const auto first = std::make_shared<const std::string>(3U << 20U, 'x');
   for (const std::size_t count : {std::size_t{2}, std::size_t{1} << 20U}) {
     raft::ForwardedProposal proposal{base::Term(1), std::vector<raft::ProposalItem>(count)};

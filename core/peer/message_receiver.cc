@@ -30,10 +30,10 @@ void MessageReceiver::on_message(std::string_view packet) {
   acceptor_.on_sense(*this);
   if (std::holds_alternative<std::monostate>(*read)) return;
   auto* const message = std::get_if<raft::Message>(&*read);
-  if (message == nullptr) return acceptor_.end(*this, rpc::StatusCode::invalid_argument, "a part of a snapshot on the wrong connection");
+  if (message == nullptr) return acceptor_.end(*this, rpc::StatusCode::invalid_argument, "received snapshot data on the wrong connection");
   // A snapshot without the state that it speaks of would be the end of this member's log.
   if (lane_of(*message) != lane_) {
-    return acceptor_.end(*this, rpc::StatusCode::invalid_argument, "a message on the wrong connection: " + raft::to_text(*message));
+    return acceptor_.end(*this, rpc::StatusCode::invalid_argument, "received a message on the wrong connection: " + raft::to_text(*message));
   }
   // The last thing done here: the listener may end this connection, or everything.
   acceptor_.listener().on_message(from_, std::move(*message));

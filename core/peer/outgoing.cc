@@ -100,7 +100,7 @@ void Outgoing::send(const raft::Message& message) {
   writer_.begin(message);
   if (writer_.message_bytes() > options_.message_bytes_max) {
     writer_.drop();
-    say("a message is too large for a peer", std::to_string(writer_.message_bytes()) + " bytes");
+    say("message is too large to send to peer", std::to_string(writer_.message_bytes()) + " bytes");
     return note_loss();
   }
   for (std::string_view packet = writer_.next(); !packet.empty(); packet = writer_.next()) put(packet);
@@ -140,7 +140,7 @@ void Outgoing::on_message(std::string_view bytes) {
   ::lockstep::peer::Receipt receipt;
   const bool is_receipt = receipt.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
   if (!is_receipt || receipt.packets() > sent_packets_ || receipt.packets() < received_packets_) {
-    return end("the connection to a peer is given up", "its receipt makes no sense", true);
+    return end("closed the connection to peer", "the peer sent an invalid acknowledgement", true);
   }
   received_packets_ = receipt.packets();
   waiting_since_.reset();
@@ -157,14 +157,14 @@ void Outgoing::on_open() {
   arm();
   said_.clear();
   if (lane_ == Lane::control) log_connected(world_.observer, hello_);
-  say(hello_.reverse == Reverse::used ? "connected to a peer, over a connection that it made" : "connected to a peer", {});
+  say(hello_.reverse == Reverse::used ? "connected to peer over a reverse connection" : "connected to peer", {});
   owner_.on_changed(hello_.to);
 }
 
 void Outgoing::on_status(const rpc::Status& status) {
   const bool is_refused = is_refusal(status.code);
-  if (is_refused) return end("a peer refuses the connection", status.message, true);
-  end(stage_ == Stage::open ? "lost the connection to a peer" : "a peer cannot be reached", status.message, false);
+  if (is_refused) return end("peer rejected the connection", status.message, true);
+  end(stage_ == Stage::open ? "lost the connection to peer" : "peer is unreachable", status.message, false);
 }
 
 void Outgoing::end(std::string_view what, const std::string& why, bool is_refused) {
@@ -224,7 +224,7 @@ void Outgoing::on_timer() {
   const base::Instant now = world_.clock.now();
   if (waiting_since_ && now - *waiting_since_ >= options_.silence_timeout) {
     world_.observer.reached(base::Mark::peer_silent);
-    return end("the connection to a peer is given up", "nothing has been heard of it", false);
+    return end("closed the connection to peer", "timed out waiting for the peer to respond", false);
   }
   if (stage_ == Stage::opening && !is_failing_ && now - dialled_at_ >= options_.dial_patience) {
     is_failing_ = true;

@@ -127,7 +127,7 @@ base::Result<Content> message_of(std::string_view bytes) {
 base::Result<Content> end_of(std::string_view bytes) {
   wire::SnapshotEnd end;
   if (!end.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return base::fail(base::Code::invalid, "an end of a snapshot that cannot be read");
+    return base::fail(base::Code::invalid, "malformed end-of-snapshot packet");
   }
   return Content(SnapshotEnd{end.pieces(), end.bytes()});
 }
@@ -138,9 +138,9 @@ base::Result<Content> PacketReader::read(std::string_view packet) {
   base::ByteReader reader(packet);
   const std::uint8_t seal = reader.u8();
   const std::uint64_t checksum = reader.u64();
-  if (!reader.ok() || seal != kChecksumTag) return base::fail(base::Code::invalid, "a packet that does not begin with its checksum");
+  if (!reader.ok() || seal != kChecksumTag) return base::fail(base::Code::invalid, "packet does not begin with a checksum");
   std::string_view body = packet.substr(kSealBytes);
-  if (replay_hook_.verdict(checksum_of(body, salt_) != checksum)) return base::fail(base::Code::invalid, "a packet whose checksum is wrong");
+  if (replay_hook_.verdict(checksum_of(body, salt_) != checksum)) return base::fail(base::Code::invalid, "packet checksum mismatch");
   if (body.empty()) return Content();
 
   const auto tag = static_cast<std::uint8_t>(body.front());
@@ -152,18 +152,18 @@ base::Result<Content> PacketReader::read(std::string_view packet) {
   const int field = tag >> 3U;
   const bool is_known = tag == tag_of(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED) && field >= kMessage && field <= kEnd;
   if (!has_size || size != body.size() || !is_known) {
-    return base::fail(base::Code::invalid, "a packet that holds something else than one message or a part of one");
+    return base::fail(base::Code::invalid, "packet must contain exactly one message or message fragment");
   }
   if (body.size() > message_bytes_max_ - std::min(message_bytes_max_, parts_.size())) {
-    return base::fail(base::Code::invalid, "a message of more than " + std::to_string(message_bytes_max_) + " bytes");
+    return base::fail(base::Code::invalid, "message is larger than the limit of " + std::to_string(message_bytes_max_) + " bytes");
   }
   const int whole = field < kPiece ? kMessage : field < kEnd ? kPiece : kEnd;
   if (!parts_.empty() && (field == whole || parts_field_ != whole)) {
-    return base::fail(base::Code::invalid, "a message in the middle of another");
+    return base::fail(base::Code::invalid, "a new message began before the previous one was complete");
   }
   if (field == kMessage) return message_of(body);
   if (field == kEnd) return end_of(body);
-  if (body.empty()) return base::fail(base::Code::invalid, "an empty part of a message");
+  if (body.empty()) return base::fail(base::Code::invalid, "empty message fragment");
   if (field == kPiece) return Content(SnapshotPiece{std::string(body)});
   parts_field_ = whole;
   parts_.append(body);

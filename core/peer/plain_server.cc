@@ -16,7 +16,7 @@ base::Result<base::MemberId> parse_member(std::string_view text) {
   std::uint64_t number = 0;
   const std::from_chars_result parsed = std::from_chars(text.data(), text.data() + text.size(), number);
   if (number == 0 || parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
-    return base::fail(base::Code::invalid, "`" + std::string(text) + "` is no number of a member; they begin with 1");
+    return base::fail(base::Code::invalid, "`" + std::string(text) + "` is not a valid member ID: expected a number of 1 or more");
   }
   return base::MemberId(number);
 }
@@ -41,7 +41,7 @@ base::Result<PlainServerConfig> parse_plain_config(std::string_view self, std::s
     if (!address) return base::fail(address.error());
     config.group[*member].push_back(std::move(*address));
   }
-  if (!config.group.contains(*id)) return base::fail(base::Code::invalid, "member " + std::string(self) + " does not belong to the group");
+  if (!config.group.contains(*id)) return base::fail(base::Code::invalid, "member " + std::string(self) + " is not in the list of cluster members");
   return config;
 }
 
@@ -70,7 +70,7 @@ class PlainServer::Request final : private replica::Proposal, private replica::R
   void on_applied(std::string answer) override { respond(std::move(answer)); }
   void on_readable() override { respond(server_.reader_.read(text_)); }
   void on_refused(const base::Error& error) override { fail(rpc::StatusCode::unavailable, error.detail); }
-  void on_timer() override { fail(rpc::StatusCode::deadline_exceeded, "the members did not agree on it in time"); }
+  void on_timer() override { fail(rpc::StatusCode::deadline_exceeded, "timed out waiting for the cluster to commit the request"); }
   void on_cancelled() override { done(); }
 
   void respond(std::string answer) {
@@ -122,7 +122,7 @@ void PlainServer::on_started() {
   bool is_same = replica.identity().member == config_.self && replica.configuration().members.size() == config_.group.size();
   for (const raft::Member& member : replica.configuration().members) is_same = is_same && config_.group.contains(member.id);
   if (!is_same) {
-    return owner_.on_stopped({base::Code::invalid, "the log belongs to another member, or to a group of other members"});
+    return owner_.on_stopped({base::Code::invalid, "the WAL belongs to another member or to a cluster with different members"});
   }
   member_.join(config_.group, true);
   has_replica_started_ = true;

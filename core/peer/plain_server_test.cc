@@ -398,16 +398,16 @@ TEST_CASE("a member's flags") {
     std::string_view self, listen, group, says;
   };
   constexpr Case cases[] = {
-      {"", "a:1", "1=a:1", "`` is no number of a member"},
-      {"0", "a:1", "0=a:1", "`0` is no number of a member"},
-      {"x", "a:1", "1=a:1", "`x` is no number of a member"},
+      {"", "a:1", "1=a:1", "`` is not a valid member ID"},
+      {"0", "a:1", "0=a:1", "`0` is not a valid member ID"},
+      {"x", "a:1", "1=a:1", "`x` is not a valid member ID"},
       {"1", "a", "1=a:1", "`a` is not HOST:PORT"},
-      {"1", "a:1", "", "member 1 does not belong to the group"},
-      {"3", "a:1", "1=a:1,2=b:2", "member 3 does not belong to the group"},
+      {"1", "a:1", "", "member 1 is not in the list of cluster members"},
+      {"3", "a:1", "1=a:1,2=b:2", "member 3 is not in the list of cluster members"},
       {"1", "a:1", "1", "`` is not HOST:PORT"},
       {"1", "a:1", "1=a:1,", ""},
-      {"1", "a:1", "1=a:1,,", "`` is no number of a member"},
-      {"1", "a:1", "a:1", "`a:1` is no number of a member"},
+      {"1", "a:1", "1=a:1,,", "`` is not a valid member ID"},
+      {"1", "a:1", "a:1", "`a:1` is not a valid member ID"},
       {"1", "a:1", "1=a:65536", "`a:65536` is not HOST:PORT"},
   };
   for (const Case& c : cases) {

@@ -12,7 +12,7 @@ namespace {
 std::string urls_of(const std::vector<io::Address>& addresses) {
   std::string text;
   for (const io::Address& address : addresses) text += (text.empty() ? "" : ", ") + io::to_url(address);
-  return text.empty() ? "no URL that leads anywhere" : text;
+  return text.empty() ? "(no usable URL)" : text;
 }
 
 std::string remedy(base::MemberId member) {
@@ -49,15 +49,15 @@ void Reachability::look() {
   const bool is_hidden = std::all_of(peers_.begin(), peers_.end(), is_unseen);
   std::vector<std::string> errors;
   if (is_hidden && std::any_of(peers_.begin(), peers_.end(), [&](const auto& one) { return lasts(one.second, Way::only_out); })) {
-    errors.push_back("no other member reaches this one, " + base::to_text(self_) + ", at its peer URL, " + urls_of(own_addresses_) +
+    errors.push_back("no peer can connect to this member (" + base::to_text(self_) + ") at its peer URL " + urls_of(own_addresses_) +
                      remedy(self_));
   }
   for (const auto& [id, peer] : peers_) {
     if (lasts(peer, Way::only_in)) {
-      errors.push_back("member " + base::to_text(id) + " reaches this one, and cannot be reached at its peer URL, " +
+      errors.push_back("member " + base::to_text(id) + " can connect to this member but is unreachable at its peer URL " +
                        urls_of(peer.addresses) + remedy(id));
     } else if (lasts(peer, Way::only_out) && !is_hidden) {
-      errors.push_back("member " + base::to_text(id) + " does not reach this one, " + base::to_text(self_) + ", at its peer URL, " +
+      errors.push_back("member " + base::to_text(id) + " cannot connect to this member (" + base::to_text(self_) + ") at its peer URL " +
                        urls_of(own_addresses_) + remedy(self_));
     }
   }
@@ -65,7 +65,7 @@ void Reachability::look() {
   for (const std::string& error : errors) {
     if (std::find(errors_.begin(), errors_.end(), error) == errors_.end()) world_.observer.log(io::Level::warn, error);
   }
-  if (errors.empty()) world_.observer.log(io::Level::info, "members that live reach each other at their peer URLs");
+  if (errors.empty()) world_.observer.log(io::Level::info, "all running members can reach each other at their peer URLs");
   errors_ = std::move(errors);
 }
 

@@ -26,14 +26,14 @@ class ReverseDialer::End final : public rpc::ClientCall, public TunnelCarrier {
     channel_->open_stream(kReversePath, call_options, *this);
   }
   ~End() {
-    if (tunnel_ != nullptr) tunnel_->on_lost({base::Code::unavailable, "the connection is given up"});
+    if (tunnel_ != nullptr) tunnel_->on_lost({base::Code::unavailable, "the reverse connection was closed"});
   }
   bool is_used() const { return is_used_; }
 
  private:
   void on_message(std::string_view bytes) override {
     if (!std::exchange(is_used_, true)) {
-      auto tunnel = std::make_unique<Tunnel>(dialer_.world_.loop, io::to_text(address_) + ", over a connection that this member made");
+      auto tunnel = std::make_unique<Tunnel>(dialer_.world_.loop, io::to_text(address_) + " (reverse connection opened by this member)");
       tunnel_ = tunnel.get();
       tunnel->connect(*this);
       tunnel->on_bytes(bytes);

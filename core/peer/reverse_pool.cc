@@ -46,7 +46,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
   }
   void on_cancelled() override {
     if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr))
-      tunnel->on_lost({base::Code::io, "the connection that the member made is gone"});
+      tunnel->on_lost({base::Code::io, "the peer's reverse connection was lost"});
     forget();
   }
 
@@ -81,7 +81,7 @@ ReversePool::~ReversePool() { drop_all(); }
 rpc::StreamReceiver* ReversePool::accept(rpc::StreamCall& call, base::MemberId from) {
   Maker& maker = makers_[from];
   if (maker.unused.size() >= kUnusedMax) {
-    call.finish({rpc::StatusCode::resource_exhausted, "there are enough connections from this member"});
+    call.finish({rpc::StatusCode::resource_exhausted, "too many reverse connections from this member"});
     return nullptr;
   }
   const std::uint64_t number = next_number_++;
@@ -92,7 +92,7 @@ rpc::StreamReceiver* ReversePool::accept(rpc::StreamCall& call, base::MemberId f
 }
 
 std::unique_ptr<io::Stream> ReversePool::connect(base::MemberId to, io::StreamHandler& handler) {
-  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + ", over a connection that it made");
+  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + " (reverse connection)");
   tunnel->set_handler(handler);
   Maker& maker = makers_[to];
   if (maker.unused.empty()) {
@@ -110,12 +110,12 @@ void ReversePool::drop(base::MemberId from) {
   for (const auto& [number, end] : ends_) {
     if (end->from() == from) ends.push_back(end.get());
   }
-  for (End* const end : ends) end->end(rpc::StatusCode::unavailable, "the member does not need it any more");
+  for (End* const end : ends) end->end(rpc::StatusCode::unavailable, "the reverse connection is no longer needed");
   const auto maker = makers_.find(from);
   if (maker == makers_.end()) return;
   while (!maker->second.waiting.is_empty()) {
     maker->second.waiting.pop_front().on_lost(
-        {base::Code::unavailable, "member " + base::to_text(from) + " makes no connections any more"});
+        {base::Code::unavailable, "member " + base::to_text(from) + " no longer opens reverse connections"});
   }
   makers_.erase(maker);
 }
@@ -126,7 +126,7 @@ void ReversePool::drop_all() {
 }
 
 base::Result<std::unique_ptr<io::Listener>> ReverseNetwork::listen(const io::Address& /*address*/, io::ListenHandler& /*handler*/) {
-  return base::fail(base::Code::invalid, "nobody listens on connections that others make");
+  return base::fail(base::Code::invalid, "cannot listen on reverse connections");
 }
 
 }  // namespace peer

@@ -11,7 +11,7 @@ using io::sim::Dialing;
 
 namespace {
 
-constexpr std::string_view kReversed = "over a connection that it made";
+constexpr std::string_view kReversed = "over a reverse connection";
 
 // Nobody but itself makes a connection to this member or from it: from the beginning, or once its connections are reset.
 void hide(Group& group, std::uint64_t hidden, Dialing dialing) {
@@ -189,10 +189,10 @@ TEST_CASE("operators are told once of an address that leads nowhere, on both sid
   CHECK(group.transport(3).reachability_errors().empty());  // it may pass
   group.sim.run_for(60s);
   const std::string of_others =
-      "member 3 reaches this one, and cannot be reached at its peer URL, http://m3:2380; open the firewall, or correct the URL with "
+      "member 3 can connect to this member but is unreachable at its peer URL http://m3:2380; open the firewall, or correct the URL with "
       "`etcdctl member update 3 --peer-urls=URL`";
   const std::string of_itself =
-      "no other member reaches this one, 3, at its peer URL, http://m3:2380; open the firewall, or correct the URL with "
+      "no peer can connect to this member (3) at its peer URL http://m3:2380; open the firewall, or correct the URL with "
       "`etcdctl member update 3 --peer-urls=URL`";
   CHECK(group.transport(1).reachability_errors() == std::vector{of_others});
   CHECK(group.transport(3).reachability_errors() == std::vector{of_itself});
@@ -207,7 +207,7 @@ TEST_CASE("operators are told once of an address that leads nowhere, on both sid
   group.sim.network().reset_connections(group.node(1).host(), group.node(3).host());
   group.sim.run_for(20s);
   REQUIRE_EQ(group.transport(3).reachability_errors().size(), 1);
-  CHECK(group.transport(3).reachability_errors()[0].starts_with("member 1 does not reach this one, 3, at its peer URL, http://m3:2380;"));
+  CHECK(group.transport(3).reachability_errors()[0].starts_with("member 1 cannot connect to this member (3) at its peer URL http://m3:2380;"));
 }
 
 TEST_CASE("a second process with the ID of a member that speaks is turned away, and takes its place when it does not") {
@@ -222,7 +222,7 @@ TEST_CASE("a second process with the ID of a member that speaks is turned away, 
   }
   CHECK_EQ(group.recorder(1).heard.size(), 100);
   CHECK_EQ(group.recorder(1).last_round, 100);
-  CHECK_EQ(group.log_count(1, "another process says that it is member 2, from m2"), 1);
+  CHECK_EQ(group.log_count(1, "another process is already connected as member 2, from m2"), 1);
   CHECK_EQ(copy.transport->active_peer_count(), 0);
   group.crash(2, CrashKind::power_loss);
   REQUIRE(group.until([&] { return copy.transport->active_peer_count() == 1; }, 5s));

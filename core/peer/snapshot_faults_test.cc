@@ -72,7 +72,7 @@ TEST_CASE("a member without use for a snapshot says so") {
   SnapshotGroup group;
   group.recorder(2).on_offer = nullptr;
   const auto source = group.give(1, 2, 3'000'000);
-  check_outcome(group.outcome(1), base::Code::unavailable, "the member has no use for a snapshot now");
+  check_outcome(group.outcome(1), base::Code::unavailable, "the member cannot accept a snapshot now");
   CHECK_FALSE(source->is_alive);
   CHECK_EQ(group.recorder(2).offers.size(), 1);
 }
@@ -180,14 +180,14 @@ TEST_CASE("a server that says what makes no sense, or that it has everything too
     std::string receipt;
     base::Code code;
     std::string_view why;
-  } cases[] = {{1, "?", base::Code::invalid, "taken as whole before its end"},
-               {5, "?", base::Code::invalid, "taken as whole before its end"},
-               {49, "?", base::Code::invalid, "taken as whole before its end"},  // the end has been said, and nothing been taken
-               {1, receipt(1000, 0), base::Code::invalid, "a receipt that makes no sense"},
-               {1, receipt(1, 1'000'000), base::Code::invalid, "a receipt that makes no sense"},
-               {3, receipt(3, UINT64_MAX), base::Code::invalid, "a receipt that makes no sense"},
-               {1, "hello", base::Code::invalid, "a receipt that makes no sense"},
-               {1000, {}, base::Code::unavailable, "nothing has been heard of the member"}};
+  } cases[] = {{1, "?", base::Code::invalid, "the peer reported success before it had received the whole snapshot"},
+               {5, "?", base::Code::invalid, "the peer reported success before it had received the whole snapshot"},
+               {49, "?", base::Code::invalid, "the peer reported success before it had received the whole snapshot"},  // the end has been said, and nothing been taken
+               {1, receipt(1000, 0), base::Code::invalid, "the peer sent an invalid acknowledgement"},
+               {1, receipt(1, 1'000'000), base::Code::invalid, "the peer sent an invalid acknowledgement"},
+               {3, receipt(3, UINT64_MAX), base::Code::invalid, "the peer sent an invalid acknowledgement"},
+               {1, "hello", base::Code::invalid, "the peer sent an invalid acknowledgement"},
+               {1000, {}, base::Code::unavailable, "timed out waiting for the peer to respond"}};
   for (const auto& c : cases) {
     CAPTURE(c.answers_at);
     CAPTURE(c.why);
@@ -319,8 +319,8 @@ TEST_CASE("a member that leaves the group takes its snapshots with it") {
     CHECK_EQ(group.sink(2).is_alive, who != 2);
     CHECK(group.recorder(1).overs.empty());  // on a later turn
     const base::Status status = group.outcome(1);
-    if (who == 1) check_outcome(status, base::Code::unavailable, "the member is not in the group any more");
-    else check_outcome(status, base::Code::invalid, "member 1 no longer belongs to the group");
+    if (who == 1) check_outcome(status, base::Code::unavailable, "the member is no longer in the cluster");
+    else check_outcome(status, base::Code::invalid, "member 1 is no longer in the cluster");
     group.sim.run_for(1s);
     CHECK_FALSE(source->is_alive);
     CHECK_FALSE(group.sink(2).is_alive);

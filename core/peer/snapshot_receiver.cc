@@ -43,14 +43,14 @@ void SnapshotReceiver::on_message(std::string_view packet) {
 
 void SnapshotReceiver::on_announced(const raft::Message& message) {
   const auto* const snapshot = std::get_if<raft::Snapshot>(&message);
-  if (snapshot == nullptr) return refuse("a message on the wrong connection: " + raft::to_text(message));
-  if (stage_ != Stage::waiting) return refuse("a snapshot in the middle of another");
+  if (snapshot == nullptr) return refuse("received a message on the wrong connection: " + raft::to_text(message));
+  if (stage_ != Stage::waiting) return refuse("a new snapshot began before the previous one was complete");
   bool is_gone = false;
   is_gone_ = &is_gone;
   std::unique_ptr<replica::SnapshotSink> sink = acceptor_.listener().on_snapshot_offered(from_, *snapshot);
   if (is_gone) return;  // the listener has ended this connection, or everything
   is_gone_ = nullptr;
-  if (sink == nullptr) return acceptor_.end(*this, rpc::StatusCode::unavailable, "the member has no use for a snapshot now");
+  if (sink == nullptr) return acceptor_.end(*this, rpc::StatusCode::unavailable, "the member cannot accept a snapshot now");
   sink_ = std::move(sink);
   announced_ = snapshot->last;
   stage_ = Stage::taking;
@@ -82,7 +82,7 @@ void SnapshotReceiver::end_transfer(bool is_complete) {
 }
 
 void SnapshotReceiver::on_piece(SnapshotPiece piece) {
-  if (stage_ != Stage::taking) return refuse("a piece of a snapshot before its beginning, or behind its end");
+  if (stage_ != Stage::taking) return refuse("received a snapshot chunk outside a snapshot transfer");
   ++arrived_.pieces;
   arrived_.bytes += piece.bytes.size();
   queued_bytes_ += piece.bytes.size();
@@ -91,14 +91,14 @@ void SnapshotReceiver::on_piece(SnapshotPiece piece) {
 }
 
 void SnapshotReceiver::on_end(const SnapshotEnd& end) {
-  if (stage_ != Stage::taking) return refuse("the end of a snapshot before its beginning, or behind its end");
-  if (end != arrived_) return refuse("a snapshot that lacks some of its pieces");
+  if (stage_ != Stage::taking) return refuse("received an end-of-snapshot packet outside a snapshot transfer");
+  if (end != arrived_) return refuse("the snapshot is missing chunks");
   stage_ = Stage::ending;
   go_on();
 }
 
 void SnapshotReceiver::on_half_close() {
-  if (stage_ != Stage::ending) refuse("a snapshot without an end");
+  if (stage_ != Stage::ending) refuse("the stream ended before the snapshot was complete");
 }
 
 void SnapshotReceiver::refuse(const std::string& why) { acceptor_.end(*this, rpc::StatusCode::invalid_argument, why); }
@@ -168,7 +168,7 @@ void SnapshotReceiver::on_timer() {
   const Options& options = acceptor_.options();
   if (!is_working_ && now - heard_at_ >= options.snapshot_idle_timeout) {
     acceptor_.world().observer.reached(base::Mark::snapshot_sender_silent);
-    return acceptor_.end(*this, rpc::StatusCode::unavailable, "nothing more has come of the snapshot");
+    return acceptor_.end(*this, rpc::StatusCode::unavailable, "timed out waiting for the next snapshot chunk");
   }
   if (now - receipt_at_ >= options.keep_alive_interval) acknowledge();
   acceptor_.world().clock.arm(*this, receipt_at_ + options.keep_alive_interval);

@@ -44,23 +44,23 @@ TEST_CASE("packets that make no snapshot end the stream, and the sink never hear
     std::vector<std::string> packets;
     std::string_view why;
   } cases[] = {
-      {{snapshot_packet(raft::Message(heartbeat(1)))}, "a message on the wrong connection: heartbeat term=1 committed=0 round=1"},
-      {{begin, snapshot_packet(raft::Message(heartbeat(1)))}, "a message on the wrong connection: heartbeat term=1 committed=0 round=1"},
-      {{piece}, "a piece of a snapshot before its beginning, or behind its end"},
-      {{end}, "the end of a snapshot before its beginning, or behind its end"},
-      {{begin, begin}, "a snapshot in the middle of another"},
-      {{begin, piece, begin}, "a snapshot in the middle of another"},
-      {{begin, changed}, "a packet whose checksum is wrong"},
-      {{begin, end}, "a snapshot that lacks some of its pieces"},
-      {{begin, piece, snapshot_packet(SnapshotEnd{1, 11})}, "a snapshot that lacks some of its pieces"},
-      {{begin, piece, snapshot_packet(SnapshotEnd{2, 10})}, "a snapshot that lacks some of its pieces"},
-      {{begin, piece, piece, end}, "a snapshot that lacks some of its pieces"},
-      {{begin, piece, end, piece}, "a piece of a snapshot before its beginning, or behind its end"},
-      {{begin, piece, end, end}, "the end of a snapshot before its beginning, or behind its end"},
-      {{begin, piece, end, begin}, "a snapshot in the middle of another"},
-      {{begin, piece, "hello"}, "a packet that does not begin with its checksum"},
-      {{begin, piece, ""}, "a snapshot without an end"},  // and then nothing
-      {{""}, "a snapshot without an end"},
+      {{snapshot_packet(raft::Message(heartbeat(1)))}, "received a message on the wrong connection: heartbeat term=1 committed=0 round=1"},
+      {{begin, snapshot_packet(raft::Message(heartbeat(1)))}, "received a message on the wrong connection: heartbeat term=1 committed=0 round=1"},
+      {{piece}, "received a snapshot chunk outside a snapshot transfer"},
+      {{end}, "received an end-of-snapshot packet outside a snapshot transfer"},
+      {{begin, begin}, "a new snapshot began before the previous one was complete"},
+      {{begin, piece, begin}, "a new snapshot began before the previous one was complete"},
+      {{begin, changed}, "packet checksum mismatch"},
+      {{begin, end}, "the snapshot is missing chunks"},
+      {{begin, piece, snapshot_packet(SnapshotEnd{1, 11})}, "the snapshot is missing chunks"},
+      {{begin, piece, snapshot_packet(SnapshotEnd{2, 10})}, "the snapshot is missing chunks"},
+      {{begin, piece, piece, end}, "the snapshot is missing chunks"},
+      {{begin, piece, end, piece}, "received a snapshot chunk outside a snapshot transfer"},
+      {{begin, piece, end, end}, "received an end-of-snapshot packet outside a snapshot transfer"},
+      {{begin, piece, end, begin}, "a new snapshot began before the previous one was complete"},
+      {{begin, piece, "hello"}, "packet does not begin with a checksum"},
+      {{begin, piece, ""}, "the stream ended before the snapshot was complete"},  // and then nothing
+      {{""}, "the stream ended before the snapshot was complete"},
   };
   for (const auto& c : cases) {
     CAPTURE(c.why);
@@ -139,7 +139,7 @@ TEST_CASE("who announces a snapshot, or not even that, and then says nothing mor
     CHECK_FALSE(stranger.status);
     CHECK_EQ(stranger.receipts, 1 + 9);  // it hears that the member lives, all the same
     CHECK(giver.group.until([&] { return stranger.status.has_value(); }, 3s));
-    CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::unavailable, "nothing more has come of the snapshot"});
+    CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::unavailable, "timed out waiting for the next snapshot chunk"});
     CHECK_EQ(giver.sinks.size(), is_announced ? 1 : 0);
     for (const auto& sink : giver.sinks) CHECK_FALSE(sink->is_alive);
   }
@@ -157,7 +157,7 @@ TEST_CASE("a newer snapshot of the same sender takes the place of the older one,
   second.call(Lane::snapshots, metadata_of(kSnapshotHello));
   REQUIRE(second.is_let_in());
   CHECK_FALSE(giver.sinks[0]->is_alive);
-  CHECK_EQ(first.fate(), rpc::Status{rpc::StatusCode::aborted, "a newer connection takes its place"});
+  CHECK_EQ(first.fate(), rpc::Status{rpc::StatusCode::aborted, "replaced by a newer connection"});
   giver.plan = {};
   second.channel->send(second, snapshot_packet(kSnapshot));
   second.channel->send(second, snapshot_packet(SnapshotEnd{}));
@@ -174,7 +174,7 @@ TEST_CASE("pieces do not go on the other lanes") {
     PacketWriter writer(kSnapshotHello.salt(lane), 1U << 20U);
     writer.begin(SnapshotPiece{"some bytes"});
     stranger.channel->send(stranger, writer.next());
-    CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::invalid_argument, "a part of a snapshot on the wrong connection"});
+    CHECK_EQ(stranger.fate(), rpc::Status{rpc::StatusCode::invalid_argument, "received snapshot data on the wrong connection"});
   }
 }
 

@@ -92,7 +92,7 @@ void SnapshotSender::on_message(std::string_view bytes) {
   const bool is_receipt = receipt.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
   if (!is_receipt || receipt.packets() > sent_packets_ || receipt.packets() < received_packets_ || receipt.taken_bytes() > sent_.bytes ||
       receipt.taken_bytes() < taken_bytes_) {
-    return over(base::fail(base::Code::invalid, "a receipt that makes no sense"));
+    return over(base::fail(base::Code::invalid, "the peer sent an invalid acknowledgement"));
   }
   received_packets_ = receipt.packets();
   heard_at_ = world_.clock.now();
@@ -108,7 +108,7 @@ void SnapshotSender::on_message(std::string_view bytes) {
 void SnapshotSender::on_status(const rpc::Status& status) {
   if (status.code != rpc::StatusCode::ok) return give_up(code_of(status.code), status.message);
   // Whoever is content with less has not looked at it.
-  if (source_ != nullptr || taken_bytes_ < sent_.bytes) return give_up(base::Code::invalid, "taken as whole before its end");
+  if (source_ != nullptr || taken_bytes_ < sent_.bytes) return give_up(base::Code::invalid, "the peer reported success before it had received the whole snapshot");
   over({});
 }
 
@@ -118,12 +118,12 @@ void SnapshotSender::on_timer() {
   // Who lives and takes nothing must not keep the store from giving back space. Once all is read the other side may take its time.
   if (stage_ == Stage::open && source_ != nullptr && now - moved_at_ >= options_.snapshot_stall_timeout) {
     world_.observer.reached(base::Mark::snapshot_stalled);
-    return give_up(base::Code::unavailable, "the member has taken nothing more for a long time");
+    return give_up(base::Code::unavailable, "the transfer stalled: the peer stopped accepting snapshot data");
   }
   const base::Instant given_up_at = heard_at_ + options_.silence_timeout;
   if (now < given_up_at) return world_.clock.arm(*this, given_up_at);
   world_.observer.reached(base::Mark::snapshot_receiver_silent);
-  give_up(base::Code::unavailable, "nothing has been heard of the member");
+  give_up(base::Code::unavailable, "timed out waiting for the peer to respond");
 }
 
 // --- the end ----------------------------------------------------------------------------------------

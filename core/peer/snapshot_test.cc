@@ -86,9 +86,9 @@ TEST_CASE("the addresses are tried in turn, and the last one's fate counts") {
   const auto source = group.give(1, 2, 100'000);
   CHECK_FALSE(source->is_alive);
   CHECK(group.recorder(1).overs.empty());  // on a later turn
-  check_outcome(group.outcome(1), base::Code::unavailable, "no address of the member is known");
+  check_outcome(group.outcome(1), base::Code::unavailable, "the member has no known peer address");
   group.give(1, 77, 100'000);
-  check_outcome(group.outcome(1), base::Code::unavailable, "no address of the member is known");
+  check_outcome(group.outcome(1), base::Code::unavailable, "the member has no known peer address");
   CHECK_EQ(group.sinks.at(2).size(), 1);
 }
 

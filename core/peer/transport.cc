@@ -53,7 +53,7 @@ void Transport::set_group(const Identity& identity, const std::map<base::MemberI
     }
     const base::MemberId gone = peer->first;
     if (peer->second.snapshot != nullptr) {
-      on_sender_over(gone, base::fail(base::Code::unavailable, "the member is not in the group any more"));
+      on_sender_over(gone, base::fail(base::Code::unavailable, "the member is no longer in the cluster"));
     }
     lost_.erase(std::remove(lost_.begin(), lost_.end(), gone), lost_.end());
     peer = peers_.erase(peer);
@@ -149,7 +149,7 @@ void Transport::send_snapshot(base::MemberId to, const raft::Snapshot& snapshot,
   if (found != peers_.end()) addresses = is_reversed ? std::vector{address_in_name(to)} : members_.at(to);
   if (addresses.empty()) {
     source.reset();
-    return on_sender_over(to, base::fail(base::Code::unavailable, "no address of the member is known"));
+    return on_sender_over(to, base::fail(base::Code::unavailable, "the member has no known peer address"));
   }
   SnapshotSenderOwner& owner = *this;
   Hello hello = hello_to(to);

@@ -378,9 +378,9 @@ TEST_CASE("a group may change while it talks: connections that stay are kept, ot
   CHECK(group.recorder(3).heard.empty());
   CHECK_EQ(group.transport(1).active_since(base::MemberId(2)), since);
   CHECK_FALSE(group.is_active(3, 1));
-  CHECK_EQ(group.log_count(3, "member 3 no longer belongs to the group"), 2 + 2);  // once on each lane, and etcd's two lines
-  CHECK_EQ(group.log_count(3, "member 3 is not known to belong to the group"), 2);
-  CHECK_EQ(group.log_count(1, "member 3 is not known to belong to the group"), 1);
+  CHECK_EQ(group.log_count(3, "member 3 is no longer in the cluster"), 2 + 2);  // once on each lane, and etcd's two lines
+  CHECK_EQ(group.log_count(3, "member 3 is not a known member of the cluster"), 2);
+  CHECK_EQ(group.log_count(1, "member 3 is not a known member of the cluster"), 1);
   group.transport(1).set_group({kCluster, base::MemberId(1)}, group.members);
   CHECK(group.until([&] { return group.all_active(); }, 6s));
   group.send(3, 1, heartbeat(3));
