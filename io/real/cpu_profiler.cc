@@ -107,7 +107,7 @@ base::Status CpuProfiler::begin() {
   std::call_once(installed, install_handler);
   // Memory that nobody has touched costs nothing.
   auto* const memory = static_cast<StackSample*>(std::calloc(kSamplesMax, sizeof(StackSample)));
-  if (memory == nullptr) return base::fail(error_of(ENOMEM, "no memory for samples"));
+  if (memory == nullptr) return base::fail(error_of(ENOMEM, "allocate the profile buffer"));
   profile_ = CpuProfile();
   profile_.memory = std::shared_ptr<StackSample>(memory, std::free);
   profile_.began = wall_time();

@@ -58,7 +58,7 @@ base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
     return base::fail(refused(errno, path, "cannot be locked"));
   }
   if (const int error_number = sync_names_above(result.directory_); error_number != 0) {
-    return base::fail(refused(error_number, path, "cannot be made durable"));
+    return base::fail(refused(error_number, path, "cannot be synced"));
   }
   return result;
 }

@@ -18,8 +18,8 @@ std::string_view dns_error_text(int resolver_error) {
   switch (resolver_error) {
     case HOST_NOT_FOUND: return "no such host";
     case NO_DATA: return "no such record";
-    case TRY_AGAIN: return "no name server answers";
-    default: return "the name server refuses";
+    case TRY_AGAIN: return "no response from the DNS server";
+    default: return "the DNS server refused the query";
   }
 }
 
@@ -43,7 +43,7 @@ base::Result<std::vector<DnsRecord>> query_dns(const std::string& name, DnsType 
 }
 
 base::Result<std::vector<DnsRecord>> parse_dns_response(std::span<const unsigned char> response, DnsType type) {
-  const auto damaged = [] { return base::fail(base::Code::damaged, "the answer of the name server cannot be read"); };
+  const auto damaged = [] { return base::fail(base::Code::damaged, "malformed DNS response"); };
   ns_msg message{};
   if (::ns_initparse(response.data(), static_cast<int>(response.size()), &message) != 0) return damaged();
   const std::size_t number_bytes = type == DnsType::srv ? 6 : 0;

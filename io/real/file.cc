@@ -83,7 +83,7 @@ base::Result<std::size_t> File::read_at_once(std::uint64_t offset, std::span<std
   std::size_t done = 0;
   while (tells_waits_ && done < into.size()) {
     const ssize_t count = read_from_memory(offset + done, into.subspan(done));
-    if (count < 0 && tells_waits_) return base::fail(base::Code::unavailable, "read " + path_ + ": memory does not have it");
+    if (count < 0 && tells_waits_) return base::fail(base::Code::unavailable, "read " + path_ + ": not in the page cache");
     if (count == 0) break;  // the end of the file
     if (count > 0) done += static_cast<std::size_t>(count);
   }
@@ -99,7 +99,7 @@ base::Status File::write(std::uint64_t offset, std::span<const std::byte> data) 
     if (count < 0 && is_worth_another_try(rest_count)) continue;
     if (count < 0) return failed("write");
     // A device that takes nothing and gives no reason would have us loop for ever.
-    if (count == 0) return base::fail(base::Code::io, "write " + path_ + ": nothing was taken");
+    if (count == 0) return base::fail(base::Code::io, "write " + path_ + ": no bytes were written");
     done += static_cast<std::size_t>(count);
   }
   return {};

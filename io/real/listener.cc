@@ -89,7 +89,7 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
   for (int i = 0; i < kAcceptCountPerTurn; ++i) {
     if (!devices_.limiter.has_free(*taken_)) {
       devices_.limiter.wait(*this);
-      return pause("this process may open no more files");
+      return pause("connection limit reached");
     }
     sockaddr_storage storage{};
     auto* const peer = reinterpret_cast<sockaddr*>(&storage);
@@ -102,7 +102,7 @@ void RealListener::on_ready(std::uint32_t /*events*/) {
         devices_.clock.arm(*this, devices_.clock.now() + kPauseAfterShortage);
         return pause(reason_text(error_number));
       }
-      if (std::exchange(is_short_, false)) devices_.observer.log(Level::info, "no connection waits to be accepted any more");
+      if (std::exchange(is_short_, false)) devices_.observer.log(Level::info, "accepting new connections again");
       return;
     }
     // Callers of a unix socket have no name. They are known by that of the socket.
@@ -117,7 +117,7 @@ void RealListener::pause(std::string_view why) {
   loop_.watch_other(id_, socket_.get(), 0);
   if (std::exchange(is_short_, true)) return;
   const std::string text = to_text(address());
-  devices_.observer.log(Level::warn, "new connections wait until others end; raise the limit on open files (ulimit -n, LimitNOFILE)",
+  devices_.observer.log(Level::warn, "not accepting new connections until others close; raise the limit on open files (ulimit -n, LimitNOFILE)",
                         {{"address", std::string_view(text)},
                          {"open", static_cast<std::int64_t>(devices_.limiter.taken())},
                          {"reason", why}});

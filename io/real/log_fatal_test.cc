@@ -62,7 +62,7 @@ TEST_CASE("a crash or a shortage leaves a fatal line in the log") {
   const Case cases[] = {
       {[](RealWorld&) { ASSERT(::getpid() == 0); }, "ASSERT(::getpid() == 0)\"}\n"},
       {[](RealWorld&) { std::terminate(); }, R"("msg":"the process has crashed","error":"std::terminate() was called"})"},
-      {[](RealWorld&) { cannot_start_without("epoll", EMFILE); }, R"("msg":"cannot start","error":"the system has no epoll)"},
+      {[](RealWorld&) { cannot_start_without("epoll", EMFILE); }, R"("msg":"cannot start","error":"failed to allocate epoll)"},
   };
   for (const Case& each : cases) {
     const ChildEnd end = run_in_child(each.body);

@@ -94,7 +94,7 @@ bool LogTextFile::write(Level /*level*/, std::string_view line) {
 // Whoever put the log into a file may still look here.
 void LogTextFile::complain(int error) {
   if (std::exchange(is_failing_, true)) return;
-  const std::string text = "log file " + path_ + ": " + reason_text(error) + "; its lines are lost until it can be written again\n";
+  const std::string text = "log file " + path_ + ": " + reason_text(error) + "; log lines are dropped until the file is writable again\n";
   write_to_stderr(text);
 }
 

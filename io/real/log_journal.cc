@@ -30,7 +30,7 @@ std::string_view priority_of(Level level) {
 base::Result<std::unique_ptr<LogJournal>> LogJournal::open(const std::string& socket_path, std::string program) {
   sockaddr_un there{};
   there.sun_family = AF_UNIX;
-  if (socket_path.size() >= sizeof there.sun_path) return base::fail(base::Code::invalid, socket_path + " is too long for a socket");
+  if (socket_path.size() >= sizeof there.sun_path) return base::fail(base::Code::invalid, socket_path + " is too long for a Unix socket path");
   std::memcpy(there.sun_path, socket_path.data(), socket_path.size());
   Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open() || ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&there), sizeof there) != 0) {

@@ -9,7 +9,7 @@
 namespace io::real {
 
 base::Result<std::unique_ptr<Listener>> RealNetwork::listen(const Address& address, ListenHandler& handler) {
-  if (address.security != Security::none) return base::fail(base::Code::invalid, "listen " + to_text(address) + ": there are no certificates for TLS");
+  if (address.security != Security::none) return base::fail(base::Code::invalid, "listen " + to_text(address) + ": no TLS certificates are configured");
   std::vector<SocketAddress> candidates;
   // Whoever means all of IPv4 means `localhost` too, which is ::1 to many clients.
   if (address.host.empty() || address.host == "0.0.0.0") {

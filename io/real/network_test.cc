@@ -82,11 +82,11 @@ TEST_CASE("a network without certificates speaks no TLS, rather than nothing but
   Acceptor acceptor;
   const auto listener = fixture.network.listen(Address{"127.0.0.1", 0, Security::clients}, acceptor);
   REQUIRE_FALSE(listener.has_value());
-  CHECK_NE(listener.error().detail.find("there are no certificates for TLS"), std::string::npos);
+  CHECK_NE(listener.error().detail.find("no TLS certificates are configured"), std::string::npos);
   Handler handler;
   const auto stream = fixture.network.connect(Address{"127.0.0.1", 1, Security::members}, handler);
   while (!handler.closed) fixture.real.run_turn(kForEver);
-  CHECK_EQ(*handler.closed, "connect 127.0.0.1:1: there are no certificates for TLS");
+  CHECK_EQ(*handler.closed, "connect 127.0.0.1:1: no TLS certificates are configured");
 }
 
 TEST_CASE("a lookup may outlive its stream and its world") {
@@ -236,7 +236,7 @@ TEST_CASE("the name of a unix socket whose process is dead is taken over, and no
   CHECK(std::filesystem::file_size(file.host) == 4);
   const auto too_long = fixture.network.listen(Address{directory.path(std::string(120, 'x')), 0}, acceptor);
   REQUIRE_FALSE(too_long.has_value());
-  CHECK_NE(too_long.error().detail.find("may have 107 bytes"), std::string::npos);
+  CHECK_NE(too_long.error().detail.find("must not exceed 107 bytes"), std::string::npos);
 }
 
 TEST_CASE("two processes share a port if both want that") {
@@ -255,7 +255,7 @@ TEST_CASE("a look-up for which there is no thread is refused, and the next one w
   const auto stream = fixture.network.connect(Address{"localhost", 1}, refused);
   test_system().has_threads = true;
   while (!refused.closed) fixture.real.run_turn(kForEver);
-  CHECK_NE(refused.closed->find("the system has no thread for it"), std::string::npos);
+  CHECK_NE(refused.closed->find("cannot create a resolver thread"), std::string::npos);
   Handler next;
   const auto other = fixture.network.connect(Address{"localhost", 1}, next);
   while (!next.closed) fixture.real.run_turn(kForEver);

@@ -48,7 +48,7 @@ void RealObserver::write(Level level, std::string_view message, std::span<const 
 void RealObserver::on_event(const Event& event) {
   count(event);
   if (const auto* stopped = std::get_if<Stopped>(&event)) {
-    log(Level::error, "the member cannot go on", {{"reason", stopped->reason}});
+    log(Level::error, "member stopped after a fatal error", {{"reason", stopped->reason}});
   } else if (least_level_ == Level::debug) {
     describe(event);
   }
@@ -116,20 +116,20 @@ void RealObserver::describe(const Event& event) {
             log(Level::debug, "wrote a vote", {{"term", base::to_text(wrote.term)}, {"voted-for", base::to_text(wrote.voted_for)}});
           },
           [this](const WroteStart& wrote) {
-            log(Level::debug, "wrote where the log begins",
+            log(Level::debug, "wrote the log start record",
                 {{"last-dropped", base::to_text(wrote.last)}, {"store", base::to_text(wrote.store)}, {"is-reset", wrote.is_reset}});
           },
           [this](const LogSynced& synced) { log(Level::debug, "synced the log", {{"last-index", number(synced.last)}}); },
           [this](const Committed& committed) { log(Level::debug, "committed an entry", {{"entry", base::to_text(committed.id)}}); },
           [this](const PartTaken& taken) {
             constexpr std::string_view kParts[] = {"follower", "candidate", "leader"};
-            log(Level::debug, "took a part",
+            log(Level::debug, "changed Raft role",
                 {{"term", base::to_text(taken.term)},
                  {"part", kParts[static_cast<std::size_t>(taken.part)]},
                  {"leader", base::to_text(taken.leader)}});
           },
           [this](const VoteGiven& vote) {
-            log(Level::debug, "gave a vote", {{"term", base::to_text(vote.term)}, {"to", base::to_text(vote.to)}});
+            log(Level::debug, "granted a vote", {{"term", base::to_text(vote.term)}, {"to", base::to_text(vote.to)}});
           },
           [this](const Applied& applied) {
             log(Level::debug, "applied an entry",
@@ -160,7 +160,7 @@ void RealObserver::describe(const Event& event) {
           [](const Forwarding&) {},
           [](const InvalidMessage&) {},  // the replica logs a warning
           [this](const AppendAnswered& answer) {
-            log(Level::debug, answer.is_accepted ? "acknowledged log entries" : "declined log entries",
+            log(Level::debug, answer.is_accepted ? "acknowledged log entries" : "rejected log entries",
                 {{"to", base::to_text(answer.to)}, {"term", base::to_text(answer.term)}, {"index", number(answer.index)}});
           },
           [this](const SnapshotRefused& refused) {
@@ -171,7 +171,7 @@ void RealObserver::describe(const Event& event) {
             log(Level::debug, "sending a snapshot", {{"to", base::to_text(begun.to)}, {"last", base::to_text(begun.last)}});
           },
           [this](const SnapshotEnded& ended) {
-            log(Level::debug, "a snapshot is over", {{"to", base::to_text(ended.to)}, {"is-complete", ended.is_complete}});
+            log(Level::debug, "snapshot transfer ended", {{"to", base::to_text(ended.to)}, {"is-complete", ended.is_complete}});
           },
           [](const Stopped&) {}},
       event);

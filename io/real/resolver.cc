@@ -74,7 +74,7 @@ void Resolver::refuse_all(Shared& shared) {
     questions.swap(shared.questions);
   }
   for (const Shared::Question& question : questions) {
-    const std::string detail = "look up " + question.address.host + ": the system has no thread for it";
+    const std::string detail = "look up " + question.address.host + ": cannot create a resolver thread";
     shared.answers.hand_over(Shared::Resolved{question.ticket, base::fail(base::Code::overloaded, detail)});
   }
 }

@@ -15,9 +15,9 @@ namespace {
 const char* advice(int error_number) {
   switch (error_number) {
     case EMFILE: return "raise the limit on open files (ulimit -n)";
-    case ENFILE: return "raise fs.file-max, or end other processes";
-    case ENOSPC: return "raise fs.epoll.max_user_watches, or end other processes of this user";
-    case EAGAIN: return "raise the limits on processes and threads (ulimit -u, TasksMax, pids.max), or end other processes";
+    case ENFILE: return "raise fs.file-max, or stop other processes";
+    case ENOSPC: return "raise fs.epoll.max_user_watches, or stop other processes of this user";
+    case EAGAIN: return "raise the limits on processes and threads (ulimit -u, TasksMax, pids.max), or stop other processes";
     default: return "free some memory";
   }
 }
@@ -25,9 +25,9 @@ const char* advice(int error_number) {
 }  // namespace
 
 void cannot_start_without(std::string_view what, int error_number) {
-  const std::string error = "the system has no " + std::string(what) + ": " + reason_text(error_number) + "; " + advice(error_number);
+  const std::string error = "failed to allocate " + std::string(what) + ": " + reason_text(error_number) + "; " + advice(error_number);
   log_fatal("cannot start", error);
-  write_to_stderr(std::string(program_invocation_short_name) + ": cannot start, " + error + "\n");
+  write_to_stderr(std::string(program_invocation_short_name) + ": cannot start: " + error + "\n");
   std::fflush(stdout);
   std::_Exit(EXIT_FAILURE);  // threads that did start may be at work
 }

@@ -44,7 +44,7 @@ class SocketAddress {
 base::Result<std::vector<SocketAddress>> look_up(const Address& address);
 
 // Behind the name of a unix socket that SocketAddress::from_literal() does not take.
-inline constexpr std::string_view kTooLongPath = ": the path of a unix socket may have 107 bytes";
+inline constexpr std::string_view kTooLongPath = ": a Unix socket path must not exceed 107 bytes";
 
 // Advice to the kernel: a socket without it still works.
 void set_option(int fd, int level, int option, int value);

@@ -44,7 +44,7 @@ RealStream::RealStream(RealLoop& loop, io::Clock& clock, Resolver& resolver, con
       stage_(Stage::resolving),
       wants_to_write_(true) {
   if (address.security != Security::none) {
-    become_failed(base::Error{base::Code::invalid, "connect " + to_text(peer_) + ": there are no certificates for TLS"});
+    become_failed(base::Error{base::Code::invalid, "connect " + to_text(peer_) + ": no TLS certificates are configured"});
   } else if (const auto literal = SocketAddress::from_literal(address)) {
     candidates_.push_back(*literal);
     try_next_candidate(0);

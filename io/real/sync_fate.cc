@@ -15,7 +15,7 @@ base::Status SyncFate::settle(int error_number, const std::string& what) {
 
 base::Error SyncFate::error(const std::string& what) const {
   ASSERT(is_sealed());
-  return base::Error{base::Code::io, what + ": a sync on this disk failed before, and a failed sync is final"};
+  return base::Error{base::Code::io, what + ": refused because an earlier fsync on this disk failed"};
 }
 
 }  // namespace io::real

@@ -28,7 +28,7 @@ void tell_if_long(base::Duration length, const Budget& done, io::Observer& obser
   if (length <= kLong) return;
   const std::string took = std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(length).count()) + "ms";
   const std::string work = to_text(done);
-  observer.log(Level::warn, "everybody waited for one turn of the loop; the machine may be overloaded", {{"took", took}, {"work", work}});
+  observer.log(Level::warn, "slow event loop turn delayed all requests; the machine may be overloaded", {{"took", took}, {"work", work}});
 }
 
 }  // namespace io::real

@@ -29,7 +29,7 @@ class OutsideSections {
 
 template <typename T>
 void check_copy(Log& log, const base::Result<T>& result) {
-  if (!result) log.differ("the copy of its files fails: " + result.error().detail);
+  if (!result) log.differ("an operation on the copy of the member's files failed: " + result.error().detail);
 }
 
 // A call that changes nothing that a later read could see.

@@ -90,7 +90,7 @@ std::optional<Record> Log::take() {
     } else if (const std::optional<Record> record = take_record(rest_.records)) {
       return record;
     } else {
-      differ("the tape has a record that cannot be read");
+      differ("the recording has a malformed record");
     }
   }
   return std::nullopt;
@@ -98,12 +98,12 @@ std::optional<Record> Log::take() {
 
 void Log::let_other_strand_run() {
   if (job_strand() != nullptr) {
-    if (stacks_ == nullptr) return differ("a job goes on; on the tape it is over");
+    if (stacks_ == nullptr) return differ("a job is still running; in the recording it has ended");
     return stacks_->suspend();
   }
   const std::uint64_t other = rest_.strand;
   if (stacks_ != nullptr && stacks_->resume(other)) return;
-  if (!start_job || !start_job(other)) differ("on the tape a job runs that the member has not submitted");
+  if (!start_job || !start_job(other)) differ("the recording has a job that the member did not submit");
 }
 
 std::optional<Response> Log::expect(const Request& question) {
@@ -112,16 +112,16 @@ std::optional<Response> Log::expect(const Request& question) {
   const bool has_shape = record->entry == question.entry && record->object == question.object && record->asked == question.asked;
   if (has_shape && (record->content == 0 || record->content == hash_of(question.content))) return Response{record->number, record->bytes};
   // By the hash one sees whether two playbacks also differ from each other.
-  const std::string taped = has_shape ? "other bytes than these, whose hash is " + std::to_string(hash_of(question.content))
+  const std::string recorded = has_shape ? "different bytes; the replayed bytes have hash " + std::to_string(hash_of(question.content))
                                       : words_of(record->entry, record->object, record->asked);
-  differ("it " + words_of(question.entry, question.object, question.asked) + "; on the tape: " + taped);
+  differ("the member " + words_of(question.entry, question.object, question.asked) + "; in the recording: " + recorded);
   return std::nullopt;
 }
 
 std::optional<Record> Log::next_input() {
   const std::optional<Record> record = take();
   if (!record) return std::nullopt;
-  if (!is_input(record->entry)) differ("it has nothing more to do; on the tape: " + words_of(record->entry, record->object, record->asked));
+  if (!is_input(record->entry)) differ("the member is idle; in the recording: " + words_of(record->entry, record->object, record->asked));
   if (record->entry == Entry::end) finish();
   if (is_played_) return std::nullopt;
   ++input_count_;

@@ -119,7 +119,7 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
     const std::optional<Response> reply = log_.expect({Entry::read, id_});
     if (!reply) return {};
     if (reply->bytes.size() > into.size()) {
-      log_.differ("it reads less of a stream than on the tape");
+      log_.differ("the member reads fewer bytes from a stream than in the recording");
       return {};
     }
     std::ranges::copy(base::as_bytes(reply->bytes), into.begin());

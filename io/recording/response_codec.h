@@ -96,7 +96,7 @@ struct Dead {
 };
 template <typename T>
 struct Dead<base::Result<T>> {
-  static base::Result<T> answer() { return base::fail(base::Code::io, "the tape is over"); }
+  static base::Result<T> answer() { return base::fail(base::Code::io, "the recording has ended"); }
 };
 
 }  // namespace io::recording

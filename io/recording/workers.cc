@@ -28,7 +28,7 @@ class Results final : public io::ResultVisitor {
   void compare(T& found) {
     const std::string bytes = to_bytes(found);
     const std::optional<Response> kept = log_.exchange({Entry::found, queue_}, [&] { return Response{0, bytes}; });
-    if (kept && kept->bytes != bytes) log_.differ("it has found out in a job something else than on the tape");
+    if (kept && kept->bytes != bytes) log_.differ("a job's result differs from the recording");
   }
 
   Log& log_;

@@ -103,7 +103,7 @@ Playback::Playback(Source& source, Driver& driver, const PlaybackOptions& option
                .is_complete = options.files == nullptr} {
   log_.start_job = [this](std::uint64_t strand) { return parts_.workers.run(strand); };
   log_.on_over = [this] { driver_.on_over(log_.difference()); };
-  if (step() && turn() == 0) log_.differ("the tape does not begin with a turn");
+  if (step() && turn() == 0) log_.differ("the recording does not begin with a turn");
   log_.say({Entry::settings, 0, context_.is_complete ? 1U : 0U});
   parts_.observer.follow_level();
 }
@@ -117,7 +117,7 @@ bool Playback::step() {
   const std::optional<Record> input = log_.next_input();
   if (!input) return false;
   parts_.loop.pay_up_to(input->asked);
-  if (turn() > 0 && !perform(*input)) log_.differ("it does not wait for what the tape has: " + std::string(to_text(input->entry)));
+  if (turn() > 0 && !perform(*input)) log_.differ("the member does not expect the next recorded input: " + std::string(to_text(input->entry)));
   return true;
 }
 

@@ -207,7 +207,7 @@ TEST_CASE("what reaches a member past its world is noticed") {
     LooksAside aside;
     std::string_view difference;
   };
-  for (const Case& c : {Case{LooksAside::to_write_it, "it writes a file"}, Case{LooksAside::to_report_it, "it has found out in a job"}}) {
+  for (const Case& c : {Case{LooksAside::to_write_it, "the member writes a file"}, Case{LooksAside::to_report_it, "the member reports a job's result"}}) {
     CAPTURE(c.difference);
     hidden = 1;
     Life life(true, c.aside);

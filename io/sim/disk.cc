@@ -200,7 +200,7 @@ class Disk::PageFile final : public io::PageFile {
     if (has_waited_) disk_.life_.host.count(FaultKind::disk_cold);
     if (has_waited_ && !may_wait) {
       has_waited_ = false;
-      return base::fail(base::Code::unavailable, "read " + path_ + ": memory does not have it");
+      return base::fail(base::Code::unavailable, "read " + path_ + ": not in the page cache");
     }
     disk_.life_.host.spend(call.span.end - disk_.life_.host.instant());
     disk_.count_delay(call);

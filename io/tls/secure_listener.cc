@@ -63,7 +63,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   void on_writable() override { say(); }
   void on_closed(const base::Error& /*why*/) override { owner_.forget(number_); }
   void on_timer() override {
-    if (handshake_ != nullptr) complain("the handshake took longer than 10 seconds", Level::debug);
+    if (handshake_ != nullptr) complain("the TLS handshake timed out after 10 seconds", Level::debug);
     owner_.forget(number_);
   }
 

@@ -178,7 +178,7 @@ class PathBuilder {
     if (!has_secure_signature_algorithm(child.x509.get())) {
       return "insecure or unsupported signature algorithm " + std::string(OBJ_nid2sn(X509_get_signature_nid(child.x509.get())));
     }
-    return X509_verify(child.x509.get(), key) == 1 ? "" : "a CA has the issuer's name, but another key";
+    return X509_verify(child.x509.get(), key) == 1 ? "" : "a CA has the issuer's name but a different key";
   }
 
   std::optional<Rejection> check_alone(const ChainCertificate& certificate) const {

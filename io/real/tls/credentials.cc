@@ -168,7 +168,7 @@ base::Result<ContextPtr> Credentials::context(Role role, Complaints& complaints)
   if (!settings_.trusted_ca_file.empty()) {
     base::Result<std::shared_ptr<const Authorities>> found = refresh(
         authorities_, {settings_.trusted_ca_file}, [this] { return read_authorities(settings_.trusted_ca_file); },
-        "the trusted CA file cannot be read", complaints);
+        "failed to reload the trusted CA file", complaints);
     if (!found) return base::fail(found.error());
     authorities = std::move(*found);
   }
@@ -183,20 +183,20 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
   ERR_clear_error();
   const bool is_accepting = role == Role::accepting;
   const ContextPtr context(SSL_CTX_new(is_accepting ? TLS_server_method() : TLS_client_method()), &SSL_CTX_free);
-  if (context == nullptr) return base::fail(broken("no TLS on this machine"));
+  if (context == nullptr) return base::fail(broken("cannot create an OpenSSL context"));
   set_versions(*context, settings_);
   set_habits(*context);
   const std::string suites =
       (settings_.cipher_suites.empty() ? std::string(kUsualSuites) : settings_.cipher_suites) + ":" + std::string(kSecurityLevel);
-  if (SSL_CTX_set_cipher_list(context.get(), suites.c_str()) != 1) return base::fail(broken("the cipher suites cannot be used"));
-  if (SSL_CTX_set1_sigalgs_list(context.get(), kSignatureSchemes) != 1) return base::fail(broken("the signature schemes cannot be used"));
+  if (SSL_CTX_set_cipher_list(context.get(), suites.c_str()) != 1) return base::fail(broken("OpenSSL rejected the cipher suites"));
+  if (SSL_CTX_set1_sigalgs_list(context.get(), kSignatureSchemes) != 1) return base::fail(broken("OpenSSL rejected the signature schemes"));
 
   if (shown != nullptr) {
     bool is_taken = SSL_CTX_use_certificate(context.get(), shown->chain.front().get()) == 1;
     for (std::size_t i = 1; i < shown->chain.size(); ++i)
       is_taken = is_taken && SSL_CTX_add1_chain_cert(context.get(), shown->chain[i].get()) == 1;
     if (!is_taken || SSL_CTX_use_PrivateKey(context.get(), shown->key.get()) != 1)
-      return base::fail(broken("the certificate cannot be used"));
+      return base::fail(broken("OpenSSL rejected the certificate or its key"));
   }
   const bool demands = is_accepting ? settings_.demands_certificates || authorities != nullptr : settings_.verifies_dialled;
   if (authorities != nullptr) {

@@ -125,8 +125,8 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   CHECK(contains(with(own.certificate_file, other.key_file, ""), "private key does not match public key: " + other.key_file));
   CHECK(contains(with(bad, own.key_file, ""), "read " + bad + ": no such file or directory"));
   CHECK(contains(with(files.path("."), own.key_file, ""), "is a directory"));
-  CHECK(contains(with(own.key_file, own.key_file, ""), "has no certificate, but a block `EC PRIVATE KEY`"));
-  CHECK(contains(with(own.certificate_file, own.certificate_file, ""), "has no private key that can be read, but a block `CERTIFICATE`"));
+  CHECK(contains(with(own.key_file, own.key_file, ""), "has no certificate (found a PEM block of type `EC PRIVATE KEY`)"));
+  CHECK(contains(with(own.certificate_file, own.certificate_file, ""), "has no private key that can be read (found a PEM block of type `CERTIFICATE`)"));
   CHECK(contains(with("/dev/zero", own.key_file, ""), "/dev/zero: is larger than 64 MiB"));
   replace(bad, "");
   CHECK(contains(with(bad, own.key_file, ""), "is empty"));
@@ -134,7 +134,7 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   CHECK(contains(with(bad, own.key_file, ""), "has no PEM block: convert it from DER"));
   const std::string text = read_all(own.certificate_file);
   replace(bad, text + text.substr(0, text.size() / 2));
-  CHECK(contains(with(own.certificate_file, own.key_file, bad), "certificate 2 is damaged or cut off"));
+  CHECK(contains(with(own.certificate_file, own.key_file, bad), "certificate 2 is corrupt or truncated"));
 
   // Nobody types a passphrase for a server.
   const auto key = read_key(own.key_file);

@@ -71,7 +71,7 @@ std::string failure_text(const std::string& refusal) {
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_UNKNOWN_PROTOCOL:
     case SSL_R_BAD_RECORD_TYPE: return "tls: first record does not look like a TLS handshake";
-    case SSL_R_UNSUPPORTED_PROTOCOL: return "tls: the other side offers no version that is allowed here";
+    case SSL_R_UNSUPPORTED_PROTOCOL: return "tls: the remote side offered only unsupported TLS versions";
     case SSL_R_NO_SHARED_CIPHER: return "tls: no cipher suite supported by both client and server";
     case SSL_R_NO_APPLICATION_PROTOCOL: return "tls: client requested unsupported application protocols";
     default: break;

@@ -70,7 +70,7 @@ std::string canonical_host(std::string_view host) {
 
 base::Result<std::vector<std::string>> MachineNames::names_of(const std::string& ip_address) {
   const std::optional<SocketAddress> address = SocketAddress::from_literal({ip_address, 0});
-  if (!address) return base::fail(base::Code::invalid, "look up " + ip_address + ": no IP address");
+  if (!address) return base::fail(base::Code::invalid, "look up " + ip_address + ": not an IP address");
   std::array<char, NI_MAXHOST> name{};
   const int result = ::getnameinfo(address->data(), address->size(), name.data(), name.size(), nullptr, 0, NI_NAMEREQD);
   if (result != 0) return base::fail(base::Code::io, "look up " + ip_address + ": " + ::gai_strerror(result));

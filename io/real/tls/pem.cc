@@ -104,7 +104,7 @@ base::Result<std::vector<X509Ptr>> read_certificates(const std::string& file) {
     const bool is_whole = certificate && end == begin + der.size();
     // OpenSSL's trust settings follow the certificate. They may forbid its use, so it does not count.
     if (certificate && !is_whole && block.label == "TRUSTED CERTIFICATE") continue;
-    if (!is_whole) return base::fail(bad_file(file, "certificate " + std::to_string(certificates.size() + 1) + " is damaged or cut off"));
+    if (!is_whole) return base::fail(bad_file(file, "certificate " + std::to_string(certificates.size() + 1) + " is corrupt or truncated"));
     certificates.push_back(std::move(certificate));
   }
   if (certificates.empty()) return base::fail(bad_file(file, base::pem_lacks(*text, "certificate")));

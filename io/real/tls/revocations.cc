@@ -40,7 +40,7 @@ base::Result<std::set<std::string>> read_revoked(const std::string& file) {
   std::size_t count = 0;
   const auto damaged = [&] {
     return base::fail(base::Code::invalid, file + ": certificate revocation list " + std::to_string(count + 1) +
-                                               " is missing, damaged or cut off: expected CRLs in DER, or in PEM with one text encoding");
+                                               " is missing, corrupt or truncated: expected CRLs in DER, or in PEM with one text encoding");
   };
   std::string_view rest = *bytes;
   for (; take_crl(rest, serials); ++count) rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
