@@ -71,7 +71,7 @@ base::Status Cursor::begin() {
   const base::Result<std::string_view> bytes = headers_.view(0, kHeaderBytes, level.end);
   if (!bytes) return base::fail(bytes.error());
   const PageHeader header = parse_page_header(*bytes);
-  if (!is_kind(header, PageKind::leaf)) return damaged(level, "is no leaf");
+  if (!is_kind(header, PageKind::leaf)) return damaged(level, "is not a leaf");
   return begin_page(std::move(level), header);
 }
 
@@ -80,20 +80,20 @@ base::Status Cursor::enter(std::uint64_t page, std::string first_key, std::optio
   level.page = page;
   level.first_key = std::move(first_key);
   level.limit = std::move(limit);
-  if (page < kMetaCount || page >= space_.page_count) return damaged(level, "is referred to, and there is none");
-  if (levels_.size() == kDepthMax) return damaged(level, "stands too deep in a tree");
+  if (page < kMetaCount || page >= space_.page_count) return damaged(level, "is referenced but does not exist");
+  if (levels_.size() == kDepthMax) return damaged(level, "exceeds the maximum tree depth");
   level.begin = page * space_.page_bytes;
   level.end = level.begin + space_.page_bytes;
   const base::Result<std::string_view> bytes = headers_.view(level.begin, kHeaderBytes, level.end);
   if (!bytes) return base::fail(bytes.error());
   const PageHeader header = parse_page_header(*bytes);
-  if (header.number != page) return damaged(level, "says that it is page " + std::to_string(header.number));
-  if (header.overflow >= space_.page_count - page) return damaged(level, "goes on behind the end of the file");
+  if (header.number != page) return damaged(level, "has the header of page " + std::to_string(header.number));
+  if (header.overflow >= space_.page_count - page) return damaged(level, "extends past the end of the file");
   const std::uint64_t page_count = std::uint64_t{header.overflow} + 1;
   level.end = level.begin + page_count * space_.page_bytes;
   pages_entered_ += page_count;
   if (pages_entered_ > space_.page_count || (reached_ != nullptr && !reached_->add(page, page_count))) {
-    return damaged(level, "is referred to more than once");
+    return damaged(level, "is referenced more than once");
   }
   if (!is_kind(header, PageKind::leaf) && !is_kind(header, PageKind::branch)) {
     return damaged(level, "is neither branch nor leaf, but of kind " + std::to_string(header.kind));
@@ -106,7 +106,7 @@ base::Status Cursor::begin_page(Level level, const PageHeader& header) {
   level.is_leaf = is_kind(header, PageKind::leaf);
   level.count = header.count;
   level.data = level.begin + kHeaderBytes + kElementBytes * std::uint64_t{header.count};
-  if (level.data > level.end) return damaged(level, "has no room for the elements that it counts");
+  if (level.data > level.end) return damaged(level, "is too small for its element count");
   levels_.push_back(std::move(level));
   return {};
 }
@@ -125,7 +125,7 @@ base::Result<BranchElement> Cursor::read_branch(const Level& branch, std::uint32
   const BranchElement element = parse_branch_element(*bytes);
   const std::uint64_t key_begin = place + element.position;
   if (element.key_bytes > kKeyBytesMax || key_begin < branch.data || key_begin + element.key_bytes > branch.end) {
-    return damaged(branch, "has a key outside of it");
+    return damaged(branch, "has a key outside its bounds");
   }
   const base::Result<std::string_view> key_bytes = read(branch, key_begin, element.key_bytes);
   if (!key_bytes) return base::fail(key_bytes.error());
@@ -156,11 +156,11 @@ base::Result<Element> Cursor::read_element(Level& leaf) {
   const std::uint64_t size = std::uint64_t{element.key_bytes} + element.value_bytes;
   const std::uint64_t begin = place + element.position;
   // Whoever writes a page puts them one behind the other. Records that share their bytes would make much of a small file.
-  if (begin < leaf.data || begin + size > leaf.end) return damaged(leaf, "has a record outside of it, or within another one");
+  if (begin < leaf.data || begin + size > leaf.end) return damaged(leaf, "has a record that is out of bounds or overlaps another");
   if (element.key_bytes > kKeyBytesMax) return damaged(leaf, "has a key of " + std::to_string(element.key_bytes) + " bytes");
   if (element.value_bytes > space_.value_bytes_max) {
-    return damaged(leaf, "has a value of " + std::to_string(element.value_bytes) + " bytes, and " + std::to_string(space_.value_bytes_max) +
-                             " are the most that are read");
+    return damaged(leaf, "has a value of " + std::to_string(element.value_bytes) + " bytes, above the limit of " + std::to_string(space_.value_bytes_max) +
+                             " bytes");
   }
   const base::Result<std::string_view> data = read(leaf, begin, static_cast<std::size_t>(size));
   if (!data) return base::fail(data.error());
@@ -175,7 +175,7 @@ base::Result<Element> Cursor::read_element(Level& leaf) {
 base::Status Cursor::check_order(const Level& leaf, std::string_view key) {
   if (key.empty()) return damaged(leaf, "has an empty key");
   if (key <= last_key_) return damaged(leaf, "has keys that are not in order");
-  if (key < leaf.first_key || (leaf.limit && key >= *leaf.limit)) return damaged(leaf, "has a key that belongs into another page");
+  if (key < leaf.first_key || (leaf.limit && key >= *leaf.limit)) return damaged(leaf, "has a key that belongs in another page");
   return {};
 }
 

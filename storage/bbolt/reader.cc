@@ -42,13 +42,13 @@ base::Result<std::optional<Meta>> read_newest_meta(Source& source) {
 base::Status check_meta(const Meta& meta, std::uint64_t file_bytes) {
   const std::uint64_t page_bytes = meta.page_bytes;
   if (page_bytes < kPageBytesMin || page_bytes > kPageBytesMax || (page_bytes & (page_bytes - 1)) != 0) {
-    return damaged_file("the file says that its pages have " + std::to_string(page_bytes) + " bytes");
+    return damaged_file("the file has an invalid page size of " + std::to_string(page_bytes) + " bytes");
   }
   if (meta.page_count > file_bytes / page_bytes) {
-    return damaged_file("the file is cut short: it has " + std::to_string(file_bytes) + " bytes and should have " +
+    return damaged_file("the file is truncated: it has " + std::to_string(file_bytes) + " bytes and should have " +
                         std::to_string(meta.page_count) + " pages of " + std::to_string(page_bytes));
   }
-  if (meta.root < kMetaCount || meta.root >= meta.page_count) return damaged_file("the file says that its buckets are outside of it");
+  if (meta.root < kMetaCount || meta.root >= meta.page_count) return damaged_file("the root bucket's page is outside the file");
   return {};
 }
 
@@ -59,7 +59,7 @@ base::Result<Reader> Reader::open(Source& source, std::size_t value_bytes_max) {
   if (!size) return base::fail(size.error());
   const base::Result<std::optional<Meta>> meta = read_newest_meta(source);
   if (!meta) return base::fail(meta.error());
-  if (!*meta) return base::fail(base::Code::invalid, "this is no bbolt file, or both of its metas are damaged");
+  if (!*meta) return base::fail(base::Code::invalid, "not a bbolt file, or both meta pages are corrupt");
   if (base::Status sound = check_meta(**meta, *size); !sound) return base::fail(sound.error());
   return Reader(source, **meta, value_bytes_max);
 }
@@ -89,15 +89,15 @@ base::Result<std::optional<Cursor>> Reader::find(std::string_view name) const {
 
 base::Status Reader::check_free_pages(const PageSet& reached) const {
   if (meta_.freelist == kNoFreelist) return {};
-  const auto damaged_list = [](const std::string& what) { return damaged_file("the list of free pages " + what); };
-  if (meta_.freelist < kMetaCount || meta_.freelist >= meta_.page_count) return damaged_list("is outside of the file");
+  const auto damaged_list = [](const std::string& what) { return damaged_file("the freelist " + what); };
+  if (meta_.freelist < kMetaCount || meta_.freelist >= meta_.page_count) return damaged_list("is outside the file");
   const std::uint64_t begin = meta_.freelist * meta_.page_bytes;
   Window window(*source_);
   const base::Result<std::string_view> bytes = window.view(begin, kHeaderBytes, begin + meta_.page_bytes);
   if (!bytes) return base::fail(bytes.error());
   const PageHeader header = parse_page_header(*bytes);
-  if (header.kind != static_cast<std::uint16_t>(PageKind::freelist)) return damaged_list("is none");
-  if (header.overflow >= meta_.page_count - meta_.freelist) return damaged_list("goes on behind the end of the file");
+  if (header.kind != static_cast<std::uint16_t>(PageKind::freelist)) return damaged_list("page has the wrong type");
+  if (header.overflow >= meta_.page_count - meta_.freelist) return damaged_list("extends past the end of the file");
   const std::uint64_t end = begin + (std::uint64_t{header.overflow} + 1) * meta_.page_bytes;
   constexpr std::uint64_t kNumberBytes = 8;
   const auto number_at = [&](std::uint64_t place) -> base::Result<std::uint64_t> {
@@ -117,8 +117,8 @@ base::Status Reader::check_free_pages(const PageSet& reached) const {
   for (; count > 0; --count, place += kNumberBytes) {
     const base::Result<std::uint64_t> page = number_at(place);
     if (!page) return base::fail(page.error());
-    if (*page < kMetaCount || *page >= meta_.page_count) return damaged_list("names page " + std::to_string(*page) + ", and there is none");
-    if (reached.has(*page)) return damaged_list("names page " + std::to_string(*page) + ", which is in use");
+    if (*page < kMetaCount || *page >= meta_.page_count) return damaged_list("contains page " + std::to_string(*page) + ", which does not exist");
+    if (reached.has(*page)) return damaged_list("contains page " + std::to_string(*page) + ", which is in use");
   }
   return {};
 }

@@ -166,7 +166,7 @@ TEST_SUITE("bbolt reader") {
     }
     const base::Result<Contents> contents = read_all(bytes);
     REQUIRE_FALSE(contents.has_value());
-    CHECK_NE(contents.error().detail.find("goes on behind the end of the file"), std::string::npos);
+    CHECK_NE(contents.error().detail.find("extends past the end of the file"), std::string::npos);
   }
 
   TEST_CASE("a key that stands twice in a page is refused") {
@@ -189,7 +189,7 @@ TEST_SUITE("bbolt reader") {
     bytes[place + 3] = 2;
     const base::Result<Contents> contents = read_all(bytes);
     REQUIRE_FALSE(contents.has_value());
-    CHECK(contents.error().detail == "page 2 is referred to more than once");
+    CHECK(contents.error().detail == "page 2 is referenced more than once");
   }
 
   TEST_CASE("a free page that is in use is found") {
@@ -200,7 +200,7 @@ TEST_SUITE("bbolt reader") {
     bytes[list + bbolt::kHeaderBytes] = 2;
     const base::Result<Contents> contents = read_all(bytes);
     REQUIRE_FALSE(contents.has_value());
-    CHECK(contents.error().detail == "the list of free pages names page 2, which is in use");
+    CHECK(contents.error().detail == "the freelist contains page 2, which is in use");
   }
 
   TEST_CASE("any byte that changes leaves a tree or an error") {

@@ -25,7 +25,7 @@ inline base::Result<Revision> parse_compacted_row(const sqlite::RowView& row) {
   const std::uint64_t value = reader.u64();
   const bool is_whole = reader.ok() && reader.at_end() && row.id == kCompactedRowId;
   if (!is_whole || value > static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) {
-    return base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `compaction` is no revision");
+    return base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `compaction` is not a valid revision");
   }
   return Revision(value);
 }

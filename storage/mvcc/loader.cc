@@ -31,10 +31,10 @@ void Loader::on_row(const sqlite::RowView& row) {
 }
 
 void Loader::on_key_row(const sqlite::RowView& row) {
-  if (row.main <= 0 || row.sub < 0 || row.id <= last_row_.value()) return refuse(row, "its numbers are out of order");
+  if (row.main <= 0 || row.sub < 0 || row.id <= last_row_.value()) return refuse(row, "its ID is out of order or its revision is invalid");
   const Revision main = revision_from(row.main);
   const bool later = main > current_ || (main == current_ && !items_.empty() && sub_of(row) > last_sub_);
-  if (!later) return refuse(row, "its revision goes back");
+  if (!later) return refuse(row, "its revision is not above that of the previous row");
   const base::Result<Record> record = decode(row.value);
   if (!record) {
     status_ = base::fail(record.error());
@@ -44,7 +44,7 @@ void Loader::on_key_row(const sqlite::RowView& row) {
   if (kind_of(row) == RowKind::put) {
     if (record->mod_revision != row.main || record->version <= 0 || record->create_revision <= 0 ||
         record->create_revision > row.main) {
-      return refuse(row, "its record is of another revision");
+      return refuse(row, "its record does not match its revision");
     }
     version.created = revision_from(record->create_revision);
     version.version = static_cast<std::uint64_t>(record->version);

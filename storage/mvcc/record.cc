@@ -58,10 +58,10 @@ base::Result<Record> decode(std::string_view bytes) {
   Record record;
   while (!bytes.empty()) {
     if (!take_field(bytes, record)) {
-      return base::fail(base::Code::damaged, "a row of the bucket `key` is not a record of a key");
+      return base::fail(base::Code::damaged, "a row of the bucket `key` is not a valid key-value record");
     }
   }
-  if (record.key.empty()) return base::fail(base::Code::damaged, "a row of the bucket `key` names no key");
+  if (record.key.empty()) return base::fail(base::Code::damaged, "a row of the bucket `key` has an empty key");
   return record;
 }
 

@@ -53,7 +53,7 @@ base::Result<std::string_view> Store::read(const KeyVersion& version, sqlite::Ro
   base::Result<std::optional<std::string_view>> row = wait == nullptr ? backend_.read(sqlite::Bucket::key, id) : backend_.read_at_once(id, *wait);
   if (!row) return base::fail(std::move(row.error()));
   if (!row->has_value()) {
-    return base::fail(base::Code::damaged, "row " + std::to_string(id) + " of the bucket `key` is gone");
+    return base::fail(base::Code::damaged, "row " + std::to_string(id) + " of the bucket `key` is missing");
   }
   return **row;
 }

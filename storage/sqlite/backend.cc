@@ -489,7 +489,7 @@ void Backend::Impl::fail(const base::Error& error) {
 void Backend::Impl::wait_for_room(const base::Error& error) {
   world_.observer.reached(base::Mark::store_without_space);
   if (!std::exchange(told_no_space_, true)) {
-    world_.observer.log(io::Level::warn, "no space left for the store; trying again", {{"error", error.detail}});
+    world_.observer.log(io::Level::warn, "no space left for the store; retrying", {{"error", error.detail}});
   }
   sources_.cut_off_all();  // without them `-wal` begins anew, where space was before
   retry_after(options_.retry_delay);
@@ -537,7 +537,7 @@ void Backend::Impl::on_scrubbed() {
 bool Backend::Impl::has_room_for(std::uint64_t row_bytes) {
   if (room_.has_room_for(tail_->bytes() + row_bytes, sizes_)) return true;
   if (!std::exchange(refuses_data_, true)) {
-    world_.observer.log(io::Level::error, "the disk is nearly full: new data is refused, and the rest of it is kept for what makes room",
+    world_.observer.log(io::Level::error, "the disk is nearly full; rejecting new data and reserving the remaining space for deletes and compaction",
                         {{"what-helps", "delete keys and compact, or enlarge the disk"}});
   }
   // The next look at the disk comes with a checkpoint.
@@ -551,7 +551,7 @@ void Backend::Impl::measure(const std::optional<Space>& space) {
   // A little more than for one row, or the operator would hear of it again and again.
   if (!refuses_data_ || !room_.has_room_for(tail_->bytes() + options_.free_bytes_min / 4, sizes_)) return;
   refuses_data_ = false;
-  world_.observer.log(io::Level::info, "the disk has room for new data again");
+  world_.observer.log(io::Level::info, "disk space is available again; accepting new data");
 }
 
 // Reading.
@@ -646,7 +646,7 @@ base::Result<std::unique_ptr<Snapshot>> Backend::Impl::take_snapshot() {
 
 base::Result<std::unique_ptr<RowSnapshot>> Backend::Impl::take_rows(unsigned times) {
   ASSERT(store_ != nullptr);
-  if (closed_ != nullptr) return base::fail(base::Code::unavailable, "the store closes");
+  if (closed_ != nullptr) return base::fail(base::Code::unavailable, "the store is closing");
   if (row_queue_ == nullptr) row_queue_ = world_.workers.open_queue("store rows");
   return sources_.take_rows(*store_, *row_queue_, times, (sizes_.pages - sizes_.free_pages) * kPageBytes, wal_bytes());
 }

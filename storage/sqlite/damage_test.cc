@@ -69,7 +69,7 @@ TEST_CASE("a flipped bit in any page of the database is found, or the page holds
       ++found;
       CHECK_EQ(opened.error().code, base::Code::damaged);
       CHECK(says(opened.error(), "store-1/db: page " + std::to_string(page + 1) + " does not match its checksum"));
-      CHECK(says(opened.error(), "restored from a snapshot"));
+      CHECK(says(opened.error(), "restore it from a snapshot"));
     }
     member.flip_bit("store-1/db", offset);
     if (member.disk().exists("store-1/db-wal").value()) REQUIRE(member.disk().remove("store-1/db-wal"));
@@ -172,11 +172,11 @@ TEST_CASE("a store below the store mark, or below the log, is refused and left a
   Full full(5);
   TestMember& member = full.member;
   member.mark().applied = base::LogIndex(201);
-  CHECK(says(full.refused(), "the store stands at log index 200, but was durable up to 201"));
+  CHECK(says(full.refused(), "the store is at log index 200, but was durable up to 201"));
   member.mark().applied = base::LogIndex(200);
   const base::Status opened = member.open(base::LogIndex(202));
   REQUIRE_FALSE(opened.has_value());
-  CHECK(says(opened.error(), "the store stands at log index 200, but the log begins at 202"));
+  CHECK(says(opened.error(), "the store is at log index 200, but the WAL begins at 202"));
   REQUIRE(member.open(base::LogIndex(201)));
   CHECK_EQ(member.opened_rows.size(), 200);
 }
@@ -200,7 +200,7 @@ TEST_CASE("rows that do not add up are refused") {
   REQUIRE(changed);
   const base::Error error = full.refused();
   CHECK_EQ(error.code, base::Code::damaged);
-  CHECK(says(error, "the rows add up to"));
+  CHECK(says(error, "the rows have checksum"));
 }
 
 TEST_CASE("a missing store is damage, unless nothing was ever durable in it") {
@@ -233,9 +233,9 @@ TEST_CASE("files of somebody else are refused and not touched") {
     std::string_view text;
   };
   constexpr Case cases[] = {
-      {"not SQLite", 1, 'X', base::Code::damaged, "does not begin like a store"},
-      {"another program's database", 69, 'X', base::Code::damaged, "does not begin like a store"},
-      {"a bit of the format's version", 63, 3, base::Code::damaged, "its checksum is not that of this one"},
+      {"not SQLite", 1, 'X', base::Code::damaged, "does not have a valid store header"},
+      {"another program's database", 69, 'X', base::Code::damaged, "does not have a valid store header"},
+      {"a bit of the format's version", 63, 3, base::Code::damaged, "newer format version and the checksum does not match"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);

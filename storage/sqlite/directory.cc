@@ -85,19 +85,19 @@ base::Status check_database(Store& store) {
   std::vector<std::byte> page(kPageBytes);
   const base::Result<std::size_t> count = (*file)->read(0, page);
   if (!count) return base::fail(count.error());
-  if (*count < kFileHeaderBytes) return base::fail(base::Code::damaged, path + ": the file is cut short");
+  if (*count < kFileHeaderBytes) return base::fail(base::Code::damaged, path + ": the file is truncated");
   switch (classify_header(std::span(page).first(kFileHeaderBytes))) {
     case HeaderKind::ours: return {};
     case HeaderKind::newer:
       // A later format may have other checksums, but one bit that has changed looks like it, too.
       if (!is_sealed(ConstPage(page), PageNumber{1}, store.generation())) {
-        return base::fail(base::Code::damaged, path + ": the file begins like one of a newer version, but its checksum is not that of this one: if no newer "
+        return base::fail(base::Code::damaged, path + ": the header names a newer format version and the checksum does not match: if no newer "
                                                       "version has run here, the store is damaged");
       }
       return base::fail(base::Code::invalid, path + ": this store was written by a newer version; run that version");
     case HeaderKind::foreign: break;
   }
-  return base::fail(base::Code::damaged, path + ": the file does not begin like a store");
+  return base::fail(base::Code::damaged, path + ": the file does not have a valid store header");
 }
 
 // `to` may be the same file.
@@ -120,7 +120,7 @@ base::Status copy_wal(Store& store, io::PageFile& from, base::Marks& marks) {
   if (!size) return base::fail(size.error());
   const base::Result<std::uint64_t> free = disk.free_bytes();
   if (!free) return base::fail(free.error());
-  if (*free < *size + *size / 8) return base::fail(base::Code::no_space, store.path(kWalCopy) + ": no room");
+  if (*free < *size + *size / 8) return base::fail(base::Code::no_space, store.path(kWalCopy) + ": not enough disk space");
   const auto to = disk.open_page_file(store.path(kWalCopy), io::Open::create);
   if (!to) return base::fail(to.error());
   if (base::Status done = copy(from, **to, marks); !done) return done;

@@ -41,7 +41,7 @@ std::uint64_t hash_of(std::span<const std::byte> page) { return base::hash64(bas
 
 base::Status unexpected(const std::string& path, std::string_view what, std::uint64_t offset, std::size_t size) {
   return base::fail(base::Code::io, path + ": SQLite " + std::string(what) + " " + std::to_string(size) + " bytes at " +
-                                        std::to_string(offset) + ", which this format does not know");
+                                        std::to_string(offset) + ", which the store format does not allow");
 }
 
 }  // namespace
@@ -88,7 +88,7 @@ base::Result<std::size_t> MainFile::read_page(PageNumber number, Page into) {
   if (!count || *count == 0) return count;
   if (*count < kPageBytes || !store().is_intact(into, number)) {
     return base::fail(base::Code::damaged, path() + ": page " + std::to_string(number.value) +
-                                               (*count < kPageBytes ? " is cut short" : " does not match its checksum"));
+                                               (*count < kPageBytes ? " is truncated" : " does not match its checksum"));
   }
   clear_seal(into);
   return count;
@@ -173,7 +173,7 @@ base::Status WalFile::check_frame(std::uint64_t frame, std::span<const std::byte
   }
   if (store().replay_hook().verdict(known && *known == hash_of(page))) return {};
   return base::fail(base::Code::damaged,
-                    path() + ": the page in frame " + std::to_string(frame) + " is not what was written");
+                    path() + ": the page in frame " + std::to_string(frame) + " does not match what was written");
 }
 
 base::Status WalFile::write(std::uint64_t offset, std::span<const std::byte> data) {

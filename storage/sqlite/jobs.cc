@@ -18,8 +18,8 @@ namespace {
 base::Error with_advice(base::Error error) {
   if (error.code != base::Code::damaged) return error;
   error.detail +=
-      "; the store is damaged and is not used. In a cluster remove this member, delete its data directory and add "
-      "it again; a single member is restored from a snapshot";
+      "; the store is damaged and cannot be used. In a cluster, remove this member, delete its data directory and add "
+      "it again; otherwise restore it from a snapshot";
   return error;
 }
 
@@ -73,8 +73,8 @@ base::Status OpenJob::open_connections() {
   const base::Result<base::Hash128> rows = writer_->visit(request.visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows != writer_->meta().rows)) {
-    return base::fail(base::Code::damaged, store_->directory() + ": the rows add up to " + base::to_text(*rows) +
-                                               ", but were written with the sum " +
+    return base::fail(base::Code::damaged, store_->directory() + ": the rows have checksum " + base::to_text(*rows) +
+                                               ", but the stored checksum is " +
                                                base::to_text(writer_->meta().rows));
   }
   request.visitor.on_last_row_seen();
@@ -90,16 +90,16 @@ base::Status OpenJob::check(const Meta& meta) {
   const std::string& directory = store_->directory();
   if (meta.generation != request.mark.generation) {
     return base::fail(base::Code::damaged,
-                      directory + ": the store says that it is of generation " + base::to_text(meta.generation));
+                      directory + ": the store has the unexpected generation " + base::to_text(meta.generation));
   }
-  const std::string stands = directory + ": the store stands at log index " + base::to_text(meta.applied.index);
+  const std::string stands = directory + ": the store is at log index " + base::to_text(meta.applied.index);
   if (meta.applied.index < request.mark.applied) {
     return base::fail(base::Code::damaged,
                       stands + ", but was durable up to " + base::to_text(request.mark.applied));
   }
   if (meta.applied.index.next() < request.first_kept) {
     return base::fail(base::Code::damaged,
-                      stands + ", but the log begins at " + base::to_text(request.first_kept));
+                      stands + ", but the WAL begins at " + base::to_text(request.first_kept));
   }
   return {};
 }
@@ -155,7 +155,7 @@ void CheckpointJob::checkpoint() {
     }
   }
   if (has_room_to_grow()) covered_ = writer_->checkpoint();
-  else covered_ = base::fail(base::Code::no_space, store_->path(kDatabaseFile) + ": no room to grow");
+  else covered_ = base::fail(base::Code::no_space, store_->path(kDatabaseFile) + ": not enough disk space to grow the file");
   // What cannot be copied yet can be made durable where it is: then the log in front of it goes, and that makes room.
   shortage_.reset();
   if (!covered_ && covered_.error().code == base::Code::no_space) {

@@ -34,8 +34,8 @@ base::Status ScrubJob::read(io::PageFile& file) {
       const bool is_whole = *count - at >= kPageBytes;
       if (is_whole && store_->is_intact(ConstPage(std::span(buffer_).subspan(at).first<kPageBytes>()), PageNumber{next_})) continue;
       return base::fail(base::Code::damaged, store_->path(kDatabaseFile) + ": page " + std::to_string(next_) +
-                                                 (is_whole ? " does not match its checksum" : " is cut short") +
-                                                 ": it has changed on the disk");
+                                                 (is_whole ? " does not match its checksum" : " is truncated") +
+                                                 ": the file was corrupted on disk");
     }
     if (*count < wanted * kPageBytes) {
       next_ = PageNumber{}.value;

@@ -61,7 +61,7 @@ base::Status SnapshotBuilder::write(std::string piece) {
     rows.push_back(**row);
   }
   if (parser_.header() && parser_.header()->applied.index != mark_.applied) {
-    return invalid("says that it is one at " + base::to_text(parser_.header()->applied.index));
+    return invalid("has a header for log index " + base::to_text(parser_.header()->applied.index));
   }
   if (base::Status written = writer_->fill(rows); !written) return written;
   if (writer_->wal_bytes() < options_.wal_bytes_max / 2) return {};
@@ -81,9 +81,9 @@ base::Status SnapshotBuilder::finish() {
 }
 
 base::Status SnapshotBuilder::check_whole() {
-  if (!parser_.has_ended()) return base::fail(base::Code::damaged, "a snapshot ends too early");
+  if (!parser_.has_ended()) return base::fail(base::Code::damaged, "the snapshot is truncated");
   if (store_->replay_hook().verdict(rows_ != parser_.header()->rows)) {
-    return base::fail(base::Code::damaged, "the rows of a snapshot add up to " + base::to_text(rows_) + ", and were sent with the sum " +
+    return base::fail(base::Code::damaged, "the snapshot's rows have checksum " + base::to_text(rows_) + ", but its header states " +
                                                base::to_text(parser_.header()->rows));
   }
   return {};
@@ -98,7 +98,7 @@ base::Status SnapshotBuilder::check_written() {
   const base::Result<base::Hash128> rows = writer_->visit(visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows == writer_->meta().rows)) return {};
-  return base::fail(base::Code::damaged, store_->directory() + ": the rows are not what was written");
+  return base::fail(base::Code::damaged, store_->directory() + ": the rows read back do not match their checksum");
 }
 
 base::Status SnapshotBuilder::remove() {

@@ -21,7 +21,7 @@ static_assert(kEndTag >= kBucketCount);
 
 std::size_t prefix_bytes(Bucket bucket) { return kRowBytes + (bucket == Bucket::key ? kRevisionBytes : 0); }
 
-base::Status damaged(std::string_view what) { return base::fail(base::Code::damaged, "a snapshot " + std::string(what)); }
+base::Status damaged(std::string_view what) { return base::fail(base::Code::damaged, "the snapshot " + std::string(what)); }
 
 bool comes_after(const RowView& row, const RowView& last) {
   return row.bucket != last.bucket ? row.bucket > last.bucket : row.id > last.id;
@@ -79,18 +79,18 @@ base::Result<std::optional<RowView>> SnapshotParser::next() {
     if (base::Status parsed = parse_header(); !parsed) return base::fail(parsed.error());
   }
   if (stage_ == Stage::rows) return parse_row();
-  if (!rest().empty()) return base::fail(damaged("goes on behind its end").error());
+  if (!rest().empty()) return base::fail(damaged("has trailing data").error());
   return std::optional<RowView>();
 }
 
 base::Status SnapshotParser::parse_header() {
   const std::string_view bytes = rest().substr(0, kHeaderBytes);
   base::ByteReader reader(bytes);
-  if (reader.u32() != kMagic) return damaged("does not begin like one");
+  if (reader.u32() != kMagic) return damaged("has an invalid magic number");
   // First the version: another one may sum up otherwise.
   if (const std::uint32_t version = reader.u32(); version != kSnapshotVersion) {
-    return base::fail(base::Code::invalid, "a snapshot has format version " + std::to_string(version) +
-                                               ", and this server knows version " + std::to_string(kSnapshotVersion) + " alone");
+    return base::fail(base::Code::invalid, "the snapshot has format version " + std::to_string(version) +
+                                               ", but this server supports only version " + std::to_string(kSnapshotVersion));
   }
   SnapshotHeader header;
   header.applied.index = base::LogIndex(reader.u64());
@@ -99,7 +99,7 @@ base::Status SnapshotParser::parse_header() {
   header.rows.low = reader.u64();
   header.state.high = reader.u64();
   header.state.low = reader.u64();
-  if (reader.u64() != base::hash64(bytes.substr(0, kHeaderBytesSummed))) return damaged("has a header that was not written so");
+  if (reader.u64() != base::hash64(bytes.substr(0, kHeaderBytesSummed))) return damaged("has a header checksum mismatch");
   ASSERT(reader.ok());
   header_ = header;
   used_ += kHeaderBytes;
@@ -117,7 +117,7 @@ base::Result<std::optional<RowView>> SnapshotParser::parse_row() {
     if (base::Status ended = parse_end(); !ended) return base::fail(ended.error());
     return std::optional<RowView>();
   }
-  if (tag >= kBucketCount) return base::fail(damaged("has a row of no bucket").error());
+  if (tag >= kBucketCount) return base::fail(damaged("has a row in an unknown bucket").error());
   RowView row;
   row.bucket = static_cast<Bucket>(tag);
   const std::size_t prefix = prefix_bytes(row.bucket);
@@ -129,7 +129,7 @@ base::Result<std::optional<RowView>> SnapshotParser::parse_row() {
   }
   const std::uint32_t size = reader.u32();
   // Refused before anybody waits for the rest of it.
-  if (row.id >> 63U != 0) return base::fail(damaged("has a row with an id that no row has").error());
+  if (row.id >> 63U != 0) return base::fail(damaged("has a row with an invalid ID").error());
   if (size > kRowValueBytesMax) return base::fail(damaged("has a row that is too large for a store").error());
   if (last_ && !comes_after(row, *last_)) return base::fail(damaged("has rows that are not in order").error());
   if (reader.remaining() < size) return std::optional<RowView>();
@@ -144,10 +144,10 @@ base::Result<std::optional<RowView>> SnapshotParser::parse_row() {
 
 base::Status SnapshotParser::parse_end() {
   base::ByteReader reader(rest().substr(1));
-  if (reader.u64() != row_count_) return damaged("has another number of rows than it says");
+  if (reader.u64() != row_count_) return damaged("does not have the number of rows that it states");
   used_ += kEndBytes;
   stage_ = Stage::ended;
-  return rest().empty() ? base::Status() : damaged("goes on behind its end");
+  return rest().empty() ? base::Status() : damaged("has trailing data");
 }
 
 }  // namespace sqlite

@@ -61,7 +61,7 @@ class Sources::Source final : public Snapshot, public Pin {
   base::Result<bool> read(std::size_t bytes, std::string& piece) override {
     if (reader_ == nullptr) {
       return base::fail(base::Code::overloaded, "the snapshot at log index " + base::to_text(applied_) +
-                                                    " was cut off: it keeps more of the store's -wal than it may");
+                                                    " was aborted: the store's -wal file grew past its limit during the transfer");
     }
     const std::size_t before = piece.size();
     const base::Result<bool> more = reader_->read(bytes, piece);
@@ -109,9 +109,9 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
   }
 
   void cut_off() override {
-    cut_off_for({base::Code::overloaded, "it was read so slowly that it kept more of the store's -wal than it may"});
+    cut_off_for({base::Code::overloaded, "the snapshot was read too slowly: the store's -wal file grew past its limit"});
   }
-  void end_work() override { cut_off_for({base::Code::unavailable, "the store closes"}); }
+  void end_work() override { cut_off_for({base::Code::unavailable, "the store is closing"}); }
 
  private:
   // The file has more than the rows, and how much differs.

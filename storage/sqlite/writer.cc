@@ -48,7 +48,7 @@ base::Status upgrade_tables(Connection& connection) {
 base::Result<Meta> read_meta(Statement& select) {
   const base::Result<bool> row = select.step();
   if (!row) return base::fail(row.error());
-  if (!*row) return base::fail(base::Code::damaged, "the table meta is empty");
+  if (!*row) return base::fail(base::Code::damaged, "the table `meta` is empty");
   const auto column = [&](int i) { return as_unsigned(select.integer(i)); };
   Meta meta;
   meta.generation = base::StoreGeneration(column(0));
@@ -151,7 +151,7 @@ base::Status Writer::check_structure(const Store& store) {
   // SQLite reports a read that failed as a finding, and that is no damage.
   if (const std::optional<base::Error>& error = Call::current()->error()) return base::fail(*error);
   std::replace(finding.begin(), finding.end(), '\n', ' ');
-  return base::fail(base::Code::damaged, store.directory() + ": its pages do not fit together (" + finding + ")");
+  return base::fail(base::Code::damaged, store.directory() + ": SQLite's integrity check failed (" + finding + ")");
 }
 
 std::optional<Space> Writer::space(Store& store) const {

@@ -99,7 +99,7 @@ base::Result<std::vector<base::Entry>> Archive::ReadJob::load() {
 
 void Archive::ReadJob::finished() {
   if (!found) {
-    owner.observer_.log(io::Level::warn, "the log could not be read for a member that lags: it will need a snapshot",
+    owner.observer_.log(io::Level::warn, "failed to read the WAL for a lagging member; it will need a snapshot",
                         {{"error", std::string_view(found.error().detail)}});
     found = std::vector<base::Entry>();
   }

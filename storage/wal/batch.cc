@@ -24,7 +24,7 @@ void write_record_header(base::ByteWriter& out, RecordKind kind, std::uint64_t b
 }
 
 tl::unexpected<base::Error> malformed(std::string_view what) {
-  return base::fail(base::Code::damaged, "a batch with a fitting checksum holds " + std::string(what));
+  return base::fail(base::Code::damaged, "a batch with a valid checksum contains " + std::string(what));
 }
 
 base::Result<base::Entry> decode_entry(base::ByteReader body) {
@@ -32,9 +32,9 @@ base::Result<base::Entry> decode_entry(base::ByteReader body) {
   entry.id.term = base::Term(body.u64());
   entry.id.index = base::LogIndex(body.u64());
   const std::uint8_t kind = body.u8();
-  if (!body.ok() || entry.id.index == base::LogIndex()) return malformed("an entry that is none");
+  if (!body.ok() || entry.id.index == base::LogIndex()) return malformed("an invalid entry");
   if (kind > static_cast<std::uint8_t>(base::EntryKind::configuration)) {
-    return base::fail(base::Code::invalid, "an entry of the unknown kind " + std::to_string(kind) + ": start a newer program");
+    return base::fail(base::Code::invalid, "unknown WAL entry kind " + std::to_string(kind) + ": run the newer version that wrote this WAL");
   }
   entry.kind = static_cast<base::EntryKind>(kind);
   const std::string_view data = body.raw(body.remaining());
@@ -55,14 +55,14 @@ base::Status decode_record(std::uint8_t kind, base::ByteReader body, Contents& o
       hard_state.term = base::Term(body.u64());
       hard_state.voted_for = base::MemberId(body.u64());
       hard_state.committed = base::LogIndex(body.u64());
-      if (!body.ok() || !body.at_end()) return malformed("a hard state of another size");
+      if (!body.ok() || !body.at_end()) return malformed("a hard state of the wrong size");
       return {};
     }
     case RecordKind::store_mark: {
       base::StoreMark& mark = out.store_mark.emplace();
       mark.generation = base::StoreGeneration(body.u64());
       mark.applied = base::LogIndex(body.u64());
-      if (!body.ok() || !body.at_end()) return malformed("a store mark of another size");
+      if (!body.ok() || !body.at_end()) return malformed("a store mark of the wrong size");
       return {};
     }
     case RecordKind::log_start: {
@@ -70,17 +70,17 @@ base::Status decode_record(std::uint8_t kind, base::ByteReader body, Contents& o
       start.last_dropped.term = base::Term(body.u64());
       start.last_dropped.index = base::LogIndex(body.u64());
       out.oldest_segment = SegmentNumber(body.u64());
-      if (!body.ok()) return malformed("a log start that is cut short");
+      if (!body.ok()) return malformed("a truncated log start record");
       start.configuration = std::string(body.raw(body.remaining()));
       return {};
     }
     case RecordKind::reset:
-      if (!body.at_end()) return malformed("a reset of another size");
-      if (!out.entries.empty()) return malformed("a reset behind entries");
+      if (!body.at_end()) return malformed("a reset of the wrong size");
+      if (!out.entries.empty()) return malformed("a reset after entries");
       out.is_reset = true;
       return {};
   }
-  return base::fail(base::Code::invalid, "a record of the unknown kind " + std::to_string(kind) + ": start a newer program");
+  return base::fail(base::Code::invalid, "unknown WAL record kind " + std::to_string(kind) + ": run the newer version that wrote this WAL");
 }
 
 }  // namespace
@@ -202,17 +202,17 @@ std::optional<SegmentNumber> claimed_segment(std::string_view file, std::uint64_
 }
 
 base::Result<Contents> decode_records(const BatchView& batch) {
-  if (batch.place.synced_before > batch.place.number) return malformed("a promise about later batches");
+  if (batch.place.synced_before > batch.place.number) return malformed("a claim that later batches were synced");
   Contents contents;
   base::ByteReader reader(batch.records);
   for (std::uint32_t i = 0; i < batch.record_count; ++i) {
     const std::uint8_t kind = reader.u8();
     const std::string_view body = reader.bytes();
-    if (!reader.ok()) return malformed("fewer records than it counts");
+    if (!reader.ok()) return malformed("fewer records than its header states");
     const base::Status status = decode_record(kind, base::ByteReader(body), contents);
     if (!status) return base::fail(status.error());
   }
-  if (!reader.at_end()) return malformed("more records than it counts");
+  if (!reader.at_end()) return malformed("more records than its header states");
   return contents;
 }
 

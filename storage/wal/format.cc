@@ -96,12 +96,12 @@ base::Result<SegmentHeader> decode_header(std::string_view sector) {
   const bool magic_fits = reader.raw(kMagic.size()) == kMagic;
   const std::uint32_t version = reader.u32();
   if (base::ByteReader(sector.substr(kChecksumOffset)).u64() != base::hash64(sector.substr(0, kChecksumOffset))) {
-    return base::fail(base::Code::damaged, "the header of the segment is not what was written");
+    return base::fail(base::Code::damaged, "the segment header is corrupt");
   }
-  if (!magic_fits) return base::fail(base::Code::invalid, "this is not a segment of a log");
+  if (!magic_fits) return base::fail(base::Code::invalid, "not a WAL segment");
   if (version != kFormatVersion) {
-    return base::fail(base::Code::invalid, "log format version " + std::to_string(version) + "; this program reads version " +
-                                               std::to_string(kFormatVersion) + ": start a newer one");
+    return base::fail(base::Code::invalid, "WAL format version " + std::to_string(version) + "; this program reads version " +
+                                               std::to_string(kFormatVersion) + ": run the version that wrote this WAL");
   }
   const std::uint32_t first_batch_offset = reader.u32();
   SegmentHeader header;
@@ -112,7 +112,7 @@ base::Result<SegmentHeader> decode_header(std::string_view sector) {
   header.bytes = reader.u64();
   ASSERT(reader.ok());
   if (first_batch_offset != kFirstBatchOffset || header.bytes < kFirstBatchOffset) {
-    return base::fail(base::Code::invalid, "the header of the segment makes no sense, though its checksum fits");
+    return base::fail(base::Code::invalid, "the segment header has a valid checksum but invalid fields");
   }
   return header;
 }
@@ -125,7 +125,7 @@ tl::unexpected<base::Error> damaged(std::string_view path, std::string_view deta
   std::string text(path);
   text.append(": ").append(detail);
   text.append(
-      ". The log of this member is damaged and cannot be trusted. In a cluster, remove the member, empty its data directory "
+      ". The WAL of this member is damaged and cannot be trusted. In a cluster, remove the member, empty its data directory "
       "and add it again; otherwise restore it from a snapshot");
   return base::fail(base::Code::damaged, std::move(text));
 }

@@ -22,7 +22,7 @@ base::Result<SegmentNumber> oldest_needed(std::string_view directory, const std:
     }
     return oldest;
   }
-  return damaged(segment_path(directory, found.front().number), kFirstBatchOffset, "the log holds no batch at all");
+  return damaged(segment_path(directory, found.front().number), kFirstBatchOffset, "the WAL contains no batches");
 }
 
 // Drops leftovers; then every segment is there and readable, and all are of one member.
@@ -36,7 +36,7 @@ base::Status check_segments(std::string_view directory, SegmentNumber oldest, st
     if (segment.number != expected) return damaged(path, 0, "the file is missing");
     if (!segment.scan) return base::fail(segment.scan.error());
     if (segment.scan->header.identity != found.front().scan->header.identity) {
-      return base::fail(base::Code::invalid, path + ": this segment is another member's");
+      return base::fail(base::Code::invalid, path + ": this segment belongs to another member");
     }
     expected = expected.next();
   }
@@ -53,7 +53,7 @@ class Joining {
     log_.marks.add(scan.marks);
     proven_ = std::max(proven_, scan.proven);
     if (scan.batches.empty()) {
-      if (log_.batches.empty()) return damaged(path, kFirstBatchOffset, "the first batch of the segment is not there");
+      if (log_.batches.empty()) return damaged(path, kFirstBatchOffset, "the segment's first batch is missing");
       // Its first batch is what is missing if others of it are there; otherwise it was never used.
       if (scan.proven > BatchNumber() && !is_broken_) {
         stops_at(path, kFirstBatchOffset);
@@ -84,7 +84,7 @@ class Joining {
     const BatchNumber end = log_.batches.back().number.next();
     if (proven_ > end) {
       return damaged(broken_at_, broken_offset_,
-                     "batch " + base::to_text(end) + " is gone or changed, and batches up to " +
+                     "batch " + base::to_text(end) + " is missing or corrupt, but batches up to " +
                          base::to_text(proven_.previous()) + " were durable");
     }
     log_.batches_end = end;
@@ -97,11 +97,11 @@ class Joining {
   // A restart wrote the batches from `first` on again, into the segment at `path`.
   base::Status drop_rewritten(BatchNumber first, std::string_view path) {
     if (first <= log_.last_first_batch) {
-      return damaged(path, kFirstBatchOffset, "the segment begins with a batch that an older segment begins with");
+      return damaged(path, kFirstBatchOffset, "the segment's first batch is not later than that of an older segment");
     }
     while (log_.batches.back().number >= first) {
       if (log_.batches.back().synced_before > first) {
-        return damaged(path, kFirstBatchOffset, "the segment replaces batches that were durable before");
+        return damaged(path, kFirstBatchOffset, "the segment replaces batches that were already durable");
       }
       log_.marks.add(base::Mark::log_rewritten_over);
       log_.batches.pop_back();

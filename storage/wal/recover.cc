@@ -36,7 +36,7 @@ base::Result<Listing> list_log(io::Disk& disk, const std::string& directory) {
   for (const std::string& name : *names) {
     const std::optional<FileName> ours = parse_file_name(name);
     if (!ours) {
-      return base::fail(base::Code::invalid, directory + "/" + name + ": not a file of a log; move it elsewhere");
+      return base::fail(base::Code::invalid, directory + "/" + name + ": not a WAL file; move it out of this directory");
     }
     if (ours->kind == FileKind::segment) {
       listing.segments.push_back(ours->number);
@@ -113,7 +113,7 @@ base::Result<std::unique_ptr<Segments>> begin(io::Disk& disk, io::Random& random
 base::Result<Recovered> create(io::Disk& disk, io::Random& random, const Options& options, const State& initial,
                                const std::vector<FileName>& junk) {
   if (initial.identity == Identity{}) {
-    return base::fail(base::Code::invalid, options.directory + ": there is no log to take the member's identity from");
+    return base::fail(base::Code::invalid, options.directory + ": there is no WAL to read the member's identity from");
   }
   ASSERT(initial.entries.empty());
   if (base::Status status = disk.create_directory(options.directory); !status) return base::fail(status.error());
@@ -146,7 +146,7 @@ base::Result<Log> read_log(io::Disk& disk, const Options& options, const Identit
   const Identity& identity = judged->last_header.identity;
   if (expected != Identity{} && expected != identity) {
     return base::fail(base::Code::invalid,
-                      options.directory + ": this log belongs to member " + base::to_text(identity.member) + " of cluster " +
+                      options.directory + ": this WAL belongs to member " + base::to_text(identity.member) + " of cluster " +
                           base::to_text(identity.cluster) + ", not to member " + base::to_text(expected.member) +
                           " of cluster " + base::to_text(expected.cluster));
   }

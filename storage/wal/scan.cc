@@ -33,10 +33,10 @@ base::Result<SegmentHeader> read_header(std::string_view front, std::uint64_t fi
 // What the first batch of a segment owes the others (docs/formats/wal.md, "Records").
 base::Status check_first(const BatchView& batch, const Contents& contents) {
   if (batch.place.synced_before != batch.place.number) {
-    return base::fail(base::Code::damaged, "a segment was begun before the one before it was durable");
+    return base::fail(base::Code::damaged, "the segment was started before the previous one was durable");
   }
   if (!contents.hard_state || !contents.store_mark || !contents.start) {
-    return base::fail(base::Code::damaged, "the first batch of a segment lacks a part of the state");
+    return base::fail(base::Code::damaged, "the segment's first batch lacks the hard state, store mark or log start record");
   }
   return {};
 }
@@ -86,7 +86,7 @@ base::Result<SegmentScan> scan_segment(std::string_view file, SegmentNumber numb
     if (!status && status.error().code == base::Code::damaged) return damaged(path, scan.end, status.error().detail);
     if (!status) return base::fail(status.error().code, std::string(path) + ": " + status.error().detail);
     if (contents->start && contents->oldest_segment > number) {
-      return damaged(path, scan.end, "a batch calls its own segment superfluous");
+      return damaged(path, scan.end, "a batch marks its own segment as obsolete");
     }
     scan.proven = std::max(scan.proven, batch->place.synced_before);
     scan.batches.push_back({number, batch->place.number, batch->place.synced_before, std::move(*contents)});

@@ -27,8 +27,8 @@ base::Status check_room(io::Disk& disk, const std::string& path, std::uint64_t b
   const base::Result<std::uint64_t> free = disk.free_bytes();
   if (!free) return base::fail(free.error());
   if (*free >= bytes + bytes / 8) return {};
-  return base::fail(base::Code::no_space, path + ": a log segment of " + std::to_string(bytes) + " bytes finds " + std::to_string(*free) +
-                                              " free; make room on the disk");
+  return base::fail(base::Code::no_space, path + ": a WAL segment needs " + std::to_string(bytes) + " bytes, but only " + std::to_string(*free) +
+                                              " are free; free up disk space");
 }
 
 // Header and first batch, and, in a new file, everything behind them.

@@ -322,7 +322,7 @@ void Wal::Impl::on_prepared(base::Status status) {
     is_prepare_put_off_ = true;
     world_.observer.reached(base::Mark::log_segment_put_off);
     if (!std::exchange(is_put_off_told_, true)) {
-      world_.observer.log(io::Level::warn, "no space for the next log segment; trying again when it is needed",
+      world_.observer.log(io::Level::warn, "no disk space for the next WAL segment; will retry when it is needed",
                           {{"error", status.error().detail}});
     }
   }
@@ -334,7 +334,7 @@ void Wal::Impl::wait_for_room(const base::Error& error) {
   if (is_room_given_up_) return fail(error);
   if (!std::exchange(no_room_, error)) return pump();  // a smaller one may fit
   if (!std::exchange(is_full_told_, true)) {
-    world_.observer.log(io::Level::error, "the disk is full: the log waits until there is room", {{"error", error.detail}});
+    world_.observer.log(io::Level::error, "the disk is full; WAL writes are blocked until space is freed", {{"error", error.detail}});
   }
   world_.clock.arm(*this, world_.clock.now() + options_.room_retry_delay);
 }
