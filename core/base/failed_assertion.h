@@ -1,11 +1,11 @@
-// core/base/failed_assertion.h: the assertion that ends this process, for a handler of SIGABRT.
+// core/base/failed_assertion.h: gives a SIGABRT handler access to the assertion that is ending the process.
 #pragma once
 
 #include <string_view>
 
 namespace base {
 
-// `file:line: ASSERT(condition)`; empty: none has failed.
+// Returns `file:line: ASSERT(condition)`, or an empty string if no assertion has failed.
 std::string_view failed_assertion() noexcept;
 
 // `reporter` receives that text instead of stderr, before the process aborts. Null restores the default.

@@ -10,7 +10,7 @@ constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr std::string_view kBegin = "-----BEGIN ";
 
 std::string from_utf16(std::string_view text) {
-  const std::size_t low = text.front() == '\xFF' ? 0 : 1;  // the order of the two
+  const std::size_t low = text.front() == '\xFF' ? 0 : 1;  // the byte order
   std::string narrow;
   for (std::size_t at = 2; at + 1 < text.size(); at += 2) narrow += text[at + 1 - low] == '\0' ? text[at + low] : '?';
   return narrow;

@@ -1,4 +1,4 @@
-// core/base/pem_text.h: files with certificates and keys, as people save them, made fit for a library that reads PEM.
+// core/base/pem_text.h: normalizes certificate and key files so that a PEM parser can read them.
 #pragma once
 
 #include <string>
@@ -6,11 +6,12 @@
 
 namespace base {
 
-// The lines of a file, without the byte order mark, the indentation, the empty lines and the line ends that editors and templates leave
-// behind. Text of two bytes for each character, which PowerShell writes, becomes plain.
+// Returns the lines of a file without a byte order mark, indentation, empty lines or the other line endings that editors and templates
+// produce. Converts UTF-16, which PowerShell writes, to single bytes.
 std::string pem_lines(std::string_view bytes);
 
-// What is in such lines that lack what was wanted: "has no private key, but a block `CERTIFICATE`".
+// Describes, for an error message, what `lines` contain instead of `wanted`: "has no private key (found a PEM block of type
+// `CERTIFICATE`)".
 std::string pem_lacks(std::string_view lines, std::string_view wanted);
 
 }  // namespace base

@@ -1,4 +1,4 @@
-// Files of certificates and keys, as editors leave them.
+// Certificate and key files in the forms that editors save them.
 #include "core/base/pem_text.h"
 
 #include <doctest/doctest.h>
@@ -10,7 +10,7 @@ namespace base {
 
 using namespace std::string_view_literals;
 
-TEST_CASE("lines of a file with two bytes for each character are read in both orders") {
+TEST_CASE("UTF-16 files are read in both byte orders") {
   CHECK_EQ(pem_lines("\xFF\xFE"
                      "a\0\r\0\n\0b\0"sv),
            "a\nb\n");
@@ -19,7 +19,7 @@ TEST_CASE("lines of a file with two bytes for each character are read in both or
            "a\nb\n");
 }
 
-TEST_CASE("of a file that was cut in the midst of a character the rest is read") {
+TEST_CASE("a file that is truncated inside a character is read up to that character") {
   CHECK_EQ(pem_lines("\xFF\xFE"
                      "a\0b"sv),
            "a\n");

@@ -8,7 +8,7 @@ namespace {
 
 // The length of the sequence that begins with `first`, and the bounds of its second byte (Unicode, table 3-7).
 struct Sequence {
-  std::size_t length;  // 0: nothing begins so
+  std::size_t length;  // 0: `first` cannot begin a character
   std::uint8_t second_min = 0x80;
   std::uint8_t second_max = 0xbf;
 };

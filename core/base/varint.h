@@ -23,7 +23,8 @@ inline void append_varint(std::string& out, std::uint64_t value) {
   out.push_back(static_cast<char>(value));
 }
 
-// Removes a varint from the front of `in`. Returns nothing if `in` ends first or the varint is too long; the bytes read are then removed too.
+// Removes a varint from the front of `in`. Returns nullopt if `in` ends first or the varint is too long; the bytes read are then removed
+// too.
 inline std::optional<std::uint64_t> take_varint(std::string_view& in) {
   std::uint64_t value = 0;
   for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
