@@ -33,7 +33,7 @@ TEST_CASE("a message that contradicts the leader or the committed log is ignored
   CHECK_EQ(test.raft.role(), Role::leader);
 }
 
-// Draws whatever core/peer/message_codec.h lets through, with terms and indices close to those of the receiver.
+// Generates any message that core/peer/message_codec.h accepts, with terms and indices close to those of the receiver.
 class ArbitraryMessages {
  public:
   ArbitraryMessages(std::uint64_t seed, const Raft& raft) : seed_(seed), raft_(raft) {}
