@@ -1,4 +1,5 @@
-// A leader brings a learner up to date while clients write: a snapshot, then the log behind it, most of which is only on the disk by then.
+// A leader catches a learner up while clients write: it sends a snapshot and then the later entries, most of which are only on disk by
+// then.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -24,7 +25,7 @@ constexpr base::MemberId kLearner{2};
 
 raft::Configuration pair() { return {{{kLeader, false, ""}, {kLearner, true, ""}}}; }
 
-// The link, and the other end: raft without disk and store. What is sent waits until deliver().
+// The link and the remote member, which is Raft without a disk or store. Messages are held until deliver().
 class FarEnd final : public Transport {
  public:
   void start(TransportListener& listener) override { listener_ = &listener; }
@@ -103,7 +104,7 @@ struct CatchUpFixture final : ReplicaListener, io::sim::ObserverListener {
     if (std::holds_alternative<io::StoreDurable>(event)) ++times_durable;
   }
 
-  // One after the other, while the far end does what it does.
+  // Writes sequentially while the remote member runs.
   void write(int count) {
     for (int i = 0; i < count; ++i) {
       Answer answer;
@@ -120,7 +121,7 @@ struct CatchUpFixture final : ReplicaListener, io::sim::ObserverListener {
     }
     return false;
   }
-  // It has all that there is.
+  // Runs until the learner has all entries.
   bool catch_up() {
     return run_until([&] { return far_end.last() == replica->status().applied; });
   }
@@ -145,7 +146,7 @@ TEST_CASE("one snapshot is enough, however much is written before it has arrived
   REQUIRE(f.run_until([&] { return f.far_end.snapshot_count == 1; }));
   const base::LogIndex begun = f.replica->status().applied;
   f.write(1000);
-  CHECK_GT(f.truncated_through, begun.plus(900));  // memory keeps its bound
+  CHECK_GT(f.truncated_through, begun.plus(900));  // the in-memory log stays within its limit
   f.far_end.takes_snapshots = true;
   REQUIRE(f.catch_up());
   CHECK_EQ(f.far_end.snapshot_count, 1);
@@ -161,7 +162,7 @@ TEST_CASE("one snapshot is enough, however much is written before it has arrived
   CHECK_LE(std::count_if(names->begin(), names->end(), [](const std::string& name) { return name.ends_with(".spare"); }), 2);
 }
 
-TEST_CASE("a member for which there is no room on the disk gets another snapshot") {
+TEST_CASE("a member gets another snapshot if the entries that it needs do not fit on the disk") {
   CatchUpFixture f(64U << 10U);
   f.write(200);
   f.far_end.is_up = true;
@@ -172,8 +173,8 @@ TEST_CASE("a member for which there is no room on the disk gets another snapshot
   CHECK_EQ(f.far_end.snapshot_count, 2);
 }
 
-TEST_CASE("a leader that slows writes for a member loses none that are forwarded to it") {
-  constexpr int kForwarded = 20;  // the gate lets so many in
+TEST_CASE("a leader that throttles writes loses no forwarded proposals") {
+  constexpr int kForwarded = 20;  // the most that the gate admits
   CatchUpFixture f(64U << 10U);
   f.write(200);
   f.far_end.is_up = true;
@@ -181,7 +182,7 @@ TEST_CASE("a leader that slows writes for a member loses none that are forwarded
   f.write(10);
   f.far_end.takes_snapshots = true;
   f.far_end.deliver();
-  f.sim.run_for(300ms);  // it has its snapshot, and takes nothing of the log yet
+  f.sim.run_for(300ms);  // it has its snapshot but accepts no entries yet
   const base::LogIndex all = f.replica->status().applied.plus(kForwarded);
   for (int i = 0; i < kForwarded; ++i) f.far_end.forward(std::string(4000, 'x'));
   f.sim.run_for(50ms);
@@ -190,7 +191,7 @@ TEST_CASE("a leader that slows writes for a member loses none that are forwarded
   CHECK_EQ(f.replica->status().applied, all);
 }
 
-TEST_CASE("a log that stays half full for members that lag does not ask the store to be durable for each entry") {
+TEST_CASE("a log that stays half full for lagging members does not request a store sync for each entry") {
   CatchUpFixture f(64U << 20U);
   f.write(100);
   const int before = f.times_durable;

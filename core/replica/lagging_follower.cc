@@ -12,26 +12,25 @@ namespace {
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 
-constexpr base::Duration kWindow = 5s;    // over which a speed is taken, to twice as much
-constexpr base::Duration kPatience = 3s;  // a disk that syncs a lot may stand still for as long
+constexpr base::Duration kWindow = 5s;        // a rate is measured over one to two windows
+constexpr base::Duration kStallTimeout = 3s;  // a disk under heavy sync load may stall for this long
 constexpr base::Duration kAWhile = 1s;
-constexpr base::Duration kShortest = 100ms;                    // nothing is known to be quicker
-constexpr std::uint64_t kLongestMs = 7ULL * 24 * 3600 * 1000;  // nobody waits for what takes longer
+constexpr base::Duration kShortest = 100ms;                    // the minimum estimate
+constexpr std::uint64_t kLongestMs = 7ULL * 24 * 3600 * 1000;  // no throttling for a longer estimate
 
-// What the other side does with a snapshot that has come, as a part of the time that it took to come: it reads its new store once to check it,
-// and once to open it.
+// The follower reads its new store twice, to verify it and to open it. These are the durations as fractions of the transfer time.
 constexpr int kCheckingPart = 4;
 constexpr int kOpeningPart = 4;
 
-constexpr std::uint64_t kFloorSeconds = 2000;  // at the floor the room is full after this
-constexpr std::uint64_t kFloorBytes = 1000;    // for one that is small
-constexpr std::uint64_t kFloorEntries = 100;   // where the store sets the pace
+constexpr std::uint64_t kFloorSeconds = 2000;  // at the floor rate, the WAL space fills in this time
+constexpr std::uint64_t kFloorBytes = 1000;    // the minimum floor, for a small WAL space
+constexpr std::uint64_t kFloorEntries = 100;   // the floor when the store's limit sets the rate
 
 std::uint64_t milliseconds(base::Duration duration) { return static_cast<std::uint64_t>(std::max(duration, kShortest) / 1ms); }
 
 std::uint64_t less(std::uint64_t most, std::uint64_t used) { return most - std::min(most, used); }
 
-// Of a bound: so much may be used in a second. None: the floor would be too much.
+// How much of a limit may be used per second. Returns nullopt if even the floor rate would exhaust the limit.
 std::optional<std::uint64_t> share(std::uint64_t left_to_aim, std::uint64_t left, std::uint64_t floor, base::Duration time) {
   const std::uint64_t ms = milliseconds(time);
   if (floor * ms / 1000 > left) return std::nullopt;
@@ -51,9 +50,9 @@ void Speed::look(base::Instant now, std::uint64_t amount) {
   newer_ = {now, amount};
 }
 
-std::optional<base::Duration> Speed::time_for(std::uint64_t amount, base::Instant now, base::Duration patience) const {
+std::optional<base::Duration> Speed::time_for(std::uint64_t amount, base::Instant now, base::Duration timeout) const {
   const std::uint64_t way = moved_.amount - std::min(moved_.amount, older_.amount);
-  if (way == 0 || now - moved_.at > patience) return std::nullopt;
+  if (way == 0 || now - moved_.at > timeout) return std::nullopt;
   const std::uint64_t ms = amount / way * milliseconds(now - older_.at) + amount % way * milliseconds(now - older_.at) / way;
   return base::Duration(1ms) * static_cast<std::int64_t>(std::min(ms, kLongestMs));
 }
@@ -101,7 +100,7 @@ std::optional<base::Duration> LaggingFollower::time_to_read(base::Instant now) c
   const SourceProgress& progress = reading_->progress;
   const bool has_just_begun = now - phase_began_ < kAWhile && progress.read_bytes < progress.bytes / 100;
   if (progress.bytes == 0 || has_just_begun) return std::nullopt;
-  return read_.time_for(less(progress.bytes, progress.read_bytes), now, kPatience);
+  return read_.time_for(less(progress.bytes, progress.read_bytes), now, kStallTimeout);
 }
 
 std::optional<base::Duration> LaggingFollower::time_left(base::Instant now, base::LogIndex last) const {
@@ -115,22 +114,22 @@ std::optional<base::Duration> LaggingFollower::time_left(base::Instant now, base
       return *rest + whole / kCheckingPart + whole / kOpeningPart;
     }
     case Phase::ending: {
-      // Nothing is heard of how far it is: whoever has needed long will need some more.
-      if (so_far > 2 * reading_took_ + kPatience) return std::nullopt;
+      // The follower reports no progress in this phase, so the estimate grows with the time already spent.
+      if (so_far > 2 * reading_took_ + kStallTimeout) return std::nullopt;
       return std::max(reading_took_ / kCheckingPart - so_far, so_far / 4) + opening;
     }
     case Phase::following: {
-      // While its store is being opened its log may be full, and take nothing more.
-      const base::Duration patience = reading_took_ + kPatience;
-      const std::optional<base::Duration> rest = followed_.time_for(last.since(std::min(last, matched_)), now, patience);
-      if (!rest && so_far > patience) return std::nullopt;
+      // While the follower opens its store, its log may be full and accept no entries.
+      const base::Duration timeout = reading_took_ + kStallTimeout;
+      const std::optional<base::Duration> rest = followed_.time_for(last.since(std::min(last, matched_)), now, timeout);
+      if (!rest && so_far > timeout) return std::nullopt;
       return std::max(opening - so_far, base::Duration()) + rest.value_or(base::Duration(kAWhile));
     }
   }
   return std::nullopt;
 }
 
-// What the store may still pin before it cuts the source off, in entries, each at what it has taken so far.
+// How many more entries can be written, at the average cost so far, before the store pins too much and aborts the snapshot.
 std::optional<std::uint64_t> LaggingFollower::entries_by_store(base::Instant now, base::LogIndex last) const {
   constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
   const SourceProgress& progress = reading_->progress;
@@ -145,7 +144,7 @@ std::optional<std::uint64_t> LaggingFollower::entries_by_store(base::Instant now
 std::optional<Rate> LaggingFollower::pace(base::Instant now, base::LogIndex last, const WalSpace& room) const {
   const std::optional<base::Duration> time = time_left(now, last);
   if (!time) return std::nullopt;
-  // What the member has taken counts all the same: writers who went on as fast as it takes more would stay ahead of it for ever.
+  // Entries that the follower already has count too. Otherwise writes could keep pace with the follower, and it would never catch up.
   const std::uint64_t behind = last.since(std::min(last, applied_)) * room.entry_bytes;
   const std::uint64_t floor = std::max(room.bytes / kFloorSeconds, kFloorBytes);
   const std::optional<std::uint64_t> bytes = share(less(room.bytes / 4 * 3, behind), less(room.bytes, room.used_bytes), floor, *time);

@@ -1,14 +1,14 @@
-// core/replica/lagging_follower.h: a member that this leader brings up to date, and how fast writers may go on meanwhile.
+// core/replica/lagging_follower.h: tracks a follower that catches up from a snapshot, and computes how fast the leader may write.
 //
 //   reading -> ending -> following -> caught up
 //
-// Reading: the snapshot's source is read at the pace of the link and of the other side's disk. Ending: the other side has all of it, and checks
-// it. Following: it opens its new store, and takes the log behind the snapshot. All the while this leader has to keep what comes behind the
-// snapshot, on the disk, where there is room for so much.
+// Reading: the leader sends the snapshot as fast as the link and the follower's disk allow. Ending: the follower has the whole snapshot and
+// verifies it. Following: the follower opens its new store and receives the entries after the snapshot. Throughout, the leader retains
+// those entries in its WAL, where the space for them is limited.
 //
-// The rule: what is left to do for the member and what is left of the room end together. Writers who are faster than that are slowed. They are
-// never slowed below a floor, a two-thousandth of the room in a second; and not at all for a member that would not be through before it is
-// full even at the floor, or that gets nowhere.
+// The leader throttles writes so that the follower catches up before the retained WAL fills that space. The rate never drops below a floor
+// of 1/2000 of the space per second. Writes are not throttled at all for a follower that makes no progress, or that would not catch up in
+// time even at the floor.
 #pragma once
 
 #include <cstdint>
@@ -22,57 +22,57 @@
 
 namespace replica {
 
-// On the disk, for what the log has dropped and some member needs.
+// The disk space for entries that the in-memory log has dropped and a follower still needs.
 struct WalSpace {
   std::uint64_t used_bytes = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t entry_bytes = 0;  // of one, about
+  std::uint64_t entry_bytes = 0;  // the approximate size of one entry
 };
 
-// How fast something has come forward lately.
+// Estimates the recent rate of a growing counter.
 class Speed {
  public:
   void begin(base::Instant now, std::uint64_t amount);
   void look(base::Instant now, std::uint64_t amount);
-  // How long it takes for so much more. None: not known yet, or it has not moved for `patience`.
-  std::optional<base::Duration> time_for(std::uint64_t amount, base::Instant now, base::Duration patience) const;
+  // The time that `amount` more will take. Returns nullopt if the rate is not known yet, or the counter has not grown for `timeout`.
+  std::optional<base::Duration> time_for(std::uint64_t amount, base::Instant now, base::Duration timeout) const;
 
  private:
   struct Sample {
     base::Instant at;
     std::uint64_t amount = 0;
   };
-  Sample older_;  // what counts is the way from here
-  Sample newer_;  // the next one
-  Sample moved_;  // the last one that said more than the one before
+  Sample older_;  // the rate is measured from this sample
+  Sample newer_;  // becomes older_ next
+  Sample moved_;  // the last sample that showed progress
 };
 
 class LaggingFollower {
  public:
-  // What the source tells of itself, which may outlive the recipient.
+  // The progress that the snapshot source reports. The source may outlive the LaggingFollower.
   struct Reading {
     SourceProgress progress;
     bool is_over = false;
   };
 
-  // Of a snapshot whose last entry is `applied`.
+  // `applied` is the last entry of the snapshot.
   LaggingFollower(base::LogIndex applied, base::Instant now);
   const std::shared_ptr<Reading>& reading() const { return reading_; }
 
-  // The other side has all of the snapshot, durably.
+  // The follower has stored the whole snapshot durably.
   void on_arrived(base::Instant now);
 
-  // Once a tick. `matched`: as far as the member is known to have the log, whose last entry is `last`.
+  // Call once per tick. `matched` is the follower's match index, and `last` is the leader's last index.
   void look(base::Instant now, base::LogIndex matched, base::LogIndex last);
-  // Its log has what this one had a second ago, and its store has had the time to open.
+  // Whether the follower has the entries that the leader had a second ago, and has had time to open its store.
   bool has_caught_up() const { return has_caught_up_; }
 
-  // The log has to be kept behind this.
+  // The leader must retain the entries after this index.
   base::LogIndex needs_behind() const { return matched_; }
 
-  // How fast the log, which ends at `last`, may grow. None: nobody waits for this member.
+  // The rate at which the log, which ends at `last`, may grow. Returns nullopt if writes are not throttled for this follower.
   std::optional<Rate> pace(base::Instant now, base::LogIndex last, const WalSpace& room) const;
-  // Until it has caught up; none if that is not known, or if it gets nowhere.
+  // The estimated time to catch up. Returns nullopt if it is unknown, or if the follower makes no progress.
   std::optional<base::Duration> time_left(base::Instant now, base::LogIndex last) const;
 
  private:
@@ -88,11 +88,11 @@ class LaggingFollower {
   base::Instant phase_began_;
   base::Duration reading_took_{};
   Speed read_;                                  // bytes
-  std::optional<std::uint64_t> pinned_before_;  // by the store, at the first look,
-  base::LogIndex pinned_from_;                  // when the log ended here
+  std::optional<std::uint64_t> pinned_before_;  // what the store had pinned at the first look()
+  base::LogIndex pinned_from_;                  // the leader's last index at that time
   Speed followed_;                              // entries
   base::LogIndex matched_;
-  base::LogIndex goal_;  // the end of the log a while ago
+  base::LogIndex goal_;  // a recent last index of the leader
   base::Instant goal_at_;
   bool has_caught_up_ = false;
 };

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t kRoomBytes = 256U << 20U;
 constexpr base::LogIndex kSnapshotAt{1'000'000};
 
-// A member that gets a snapshot of so many bytes, and writers who write as fast as they may, at most so many entries a second.
+// A follower that receives a snapshot of a given size, while clients write as fast as allowed, up to a given rate.
 struct Run {
   explicit Run(std::uint64_t writers_per_second, std::uint64_t bytes = 1000) : wish(writers_per_second), entry_bytes(bytes) {}
 
@@ -41,7 +41,7 @@ struct Run {
   void wait(base::Duration time) {
     for (; time > 0s; time -= 100ms) tick();
   }
-  // Takes the log at this speed, until it has caught up.
+  // Receives entries at this rate until it has caught up.
   bool follow(std::uint64_t entries_per_second, base::Duration at_most) {
     recipient.on_arrived(now);
     for (; at_most > 0s && !recipient.has_caught_up(); at_most -= 100ms) {
@@ -60,13 +60,13 @@ struct Run {
   base::LogIndex last = kSnapshotAt;
   LaggingFollower recipient{kSnapshotAt, now};
   std::optional<Rate> pace;
-  std::uint64_t least = ~std::uint64_t{0};  // that went in a second
+  std::uint64_t least = ~std::uint64_t{0};  // the fewest entries written in one second
   std::uint64_t most_bytes = 0;
 };
 
 }  // namespace
 
-TEST_CASE("writers who are slow enough are not slowed") {
+TEST_CASE("slow writers are not throttled") {
   Run run(400);
   run.copy(4'000'000'000, 200s);
   run.wait(50s);
@@ -74,7 +74,7 @@ TEST_CASE("writers who are slow enough are not slowed") {
   CHECK_EQ(run.least, 400);
 }
 
-TEST_CASE("the room lasts until the member has caught up, and writers go on evenly") {
+TEST_CASE("the WAL space lasts until the follower has caught up, and the write rate is even") {
   struct Case {
     std::string name;
     std::uint64_t writers;
@@ -104,7 +104,7 @@ TEST_CASE("the room lasts until the member has caught up, and writers go on even
   }
 }
 
-TEST_CASE("nobody waits for a member that gets nowhere, or that would take for ever") {
+TEST_CASE("writes are not throttled for a follower that is stalled or far too slow") {
   Run stalled(10'000);
   stalled.copy(4'000'000'000, 5s);
   CHECK(stalled.pace);
@@ -116,7 +116,7 @@ TEST_CASE("nobody waits for a member that gets nowhere, or that would take for e
 
   Run slow(1);
   slow.copy(4'000'000'000, 4000s);
-  CHECK_EQ(slow.least, 0);  // a tenth of one a second, as they wished
+  CHECK_EQ(slow.least, 0);  // 0.1 per second, the rate that the writers wanted
   Run endless(1000);
   endless.recipient.reading()->progress.bytes = 4'000'000'000;
   for (int i = 0; i < 50; ++i) {
@@ -127,23 +127,23 @@ TEST_CASE("nobody waits for a member that gets nowhere, or that would take for e
 
   Run unknown(1000);
   for (int i = 0; i < 50; ++i) {
-    unknown.recipient.reading()->progress.read_bytes += 100'000;  // of nobody knows how many
+    unknown.recipient.reading()->progress.read_bytes += 100'000;  // of an unknown total
     unknown.tick();
     CHECK_FALSE(unknown.pace);
   }
 }
 
-TEST_CASE("the floor is a two-thousandth of the room") {
+TEST_CASE("the floor is 1/2000 of the WAL space per second") {
   Run run(10'000);
   run.copy(4'000'000'000, 20s);
-  // The check takes longer than anybody could know.
+  // Verifying the snapshot takes longer than estimated.
   run.wait(40s);
   CHECK_GE(run.least, kRoomBytes / 2000 / run.entry_bytes / 10 * 10);
   run.wait(60s);
-  CHECK_FALSE(run.pace);  // it seems to get nowhere
+  CHECK_FALSE(run.pace);  // it appears to be stalled
 }
 
-TEST_CASE("what the store pins slows writers as well") {
+TEST_CASE("the store's limit on pinned pages throttles writes too") {
   Run run(1000, 10);
   SourceProgress& progress = run.recipient.reading()->progress;
   progress = {0, 1'000'000'000, 64U << 20U, std::uint64_t{4} << 30U};

@@ -1,8 +1,7 @@
-// core/replica/proposal_quota.h: who holds how many of the gate's places, for proposals that wait to be applied.
+// core/replica/proposal_quota.h: divides the limit on unapplied proposals fairly among connections.
 //
-// Whoever is alone may fill all of them. But what a connection holds beyond a quarter takes no place from the others: as long as they hold
-// less than that each, they find as much room as if it had kept to its quarter. What has not been agreed on yet counts as well: it will be
-// before anything that is proposed behind it.
+// A single connection may use the whole limit. But its proposals beyond a quarter of the limit do not count against other connections that
+// hold less than a quarter each. Uncommitted proposals count too, because they commit before any later proposal.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +16,7 @@ class ProposalQuota {
  public:
   explicit ProposalQuota(std::uint64_t count) : count_(count), quarter_(std::max<std::uint64_t>(count / 4, 1)) {}
 
-  // `connection` 0: nobody's, and not counted.
+  // Connection 0 means no connection, and is not counted.
   void take(std::uint64_t connection) {
     if (connection == 0) return;
     if (held_[connection]++ >= quarter_) ++surplus_;
@@ -30,7 +29,7 @@ class ProposalQuota {
     if (found->second == 0) held_.erase(found);
   }
 
-  // So many proposals may wait before the next one of this connection is refused.
+  // The number of pending proposals at which this connection's next one is refused.
   std::uint64_t open_to(std::uint64_t connection) const {
     const auto found = held_.find(connection);
     return found != held_.end() && found->second >= quarter_ ? count_ : count_ + surplus_;
@@ -39,8 +38,8 @@ class ProposalQuota {
  private:
   const std::uint64_t count_;
   const std::uint64_t quarter_;
-  std::map<std::uint64_t, std::uint64_t> held_;  // by connection; none of them is zero
-  std::uint64_t surplus_ = 0;                    // held beyond a quarter, of all connections
+  std::map<std::uint64_t, std::uint64_t> held_;  // by connection; no value is zero
+  std::uint64_t surplus_ = 0;                    // the sum of what connections hold beyond a quarter
 };
 
 }  // namespace replica

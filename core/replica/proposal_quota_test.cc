@@ -12,7 +12,7 @@ void take(ProposalQuota& places, std::uint64_t connection, int count) {
 
 }  // namespace
 
-TEST_CASE("what a connection holds beyond a quarter of the places is open to the others") {
+TEST_CASE("a connection's proposals beyond a quarter of the limit do not count against others") {
   ProposalQuota places(100);
   CHECK_EQ(places.open_to(1), 100);
   take(places, 1, 25);
@@ -31,14 +31,14 @@ TEST_CASE("what a connection holds beyond a quarter of the places is open to the
   CHECK_EQ(places.open_to(2), 100);
 }
 
-TEST_CASE("a connection may have more on the way than there are places") {
+TEST_CASE("a connection may have more proposals in flight than the limit") {
   ProposalQuota places(100);
   take(places, 1, 1000);
   CHECK_EQ(places.open_to(1), 100);
   CHECK_EQ(places.open_to(2), 1075);
 }
 
-TEST_CASE("where there are very few places each connection finds one") {
+TEST_CASE("with a very small limit, each connection can still propose") {
   ProposalQuota places(2);
   take(places, 1, 2);
   CHECK_EQ(places.open_to(1), 2);

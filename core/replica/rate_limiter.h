@@ -1,6 +1,6 @@
-// core/replica/rate_limiter.h: lets proposals into the log at a rate, while one is set (lagging_follower.h says why).
+// core/replica/rate_limiter.h: limits the rate at which proposals enter the log (lagging_follower.h explains why).
 //
-// What is not used is saved up for a second. So a burst goes through, and a flood is spread out evenly.
+// It is a token bucket that holds one second's worth. A short burst passes immediately, and sustained load is spread evenly.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 namespace replica {
 
-struct Rate {  // in a second
+struct Rate {  // per second
   std::uint64_t entries = 0;
   std::uint64_t bytes = 0;
   friend bool operator==(const Rate&, const Rate&) = default;
@@ -23,16 +23,16 @@ class RateLimiter {
  public:
   static constexpr std::uint64_t kAny = std::numeric_limits<std::uint64_t>::max();
 
-  // None: as fast as anybody likes.
+  // nullopt removes the limit.
   void set(std::optional<Rate> rate, base::Instant now) {
     ASSERT(!rate || (rate->entries > 0 && rate->bytes > 0));
     refill(now);
-    if (rate && !rate_) entries_ = bytes_ = kSecond;  // the first second's
+    if (rate && !rate_) entries_ = bytes_ = kSecond;  // start with a full bucket
     rate_ = rate;
   }
   const std::optional<Rate>& rate() const { return rate_; }
 
-  // What may go now; one that has more bytes goes alone. 0: nothing before a little later.
+  // How much may be proposed now. An entry larger than the byte allowance may pass alone. Zero means that the caller must wait.
   Rate take_now(base::Instant now) {
     if (!rate_) return {kAny, kAny};
     refill(now);
@@ -42,18 +42,18 @@ class RateLimiter {
   void spend(std::uint64_t entries, std::uint64_t bytes) {
     if (!rate_) return;
     entries_ -= time_of(entries, rate_->entries);
-    bytes_ = std::max(bytes_ - time_of(bytes, rate_->bytes), -kSecond);  // however large it was, another goes after a second
+    bytes_ = std::max(bytes_ - time_of(bytes, rate_->bytes), -kSecond);  // even the largest entry blocks the next for only a second
   }
 
-  // So many wait, and no more should: the last of them waits for some seconds.
+  // Whether the queue should accept no more, because its last proposal already has to wait several seconds.
   bool is_too_long(std::uint64_t waiting_entries, std::uint64_t waiting_bytes) const {
-    constexpr std::uint64_t kSeconds = 3;  // in each of which one goes, however large
+    constexpr std::uint64_t kSeconds = 3;  // at least one entry passes per second, however large
     if (!rate_ || waiting_entries < kSeconds) return false;
     return waiting_entries > kSeconds * rate_->entries || waiting_bytes > kSeconds * rate_->bytes;
   }
 
  private:
-  // Both are kept as time: so much of the rate has been saved up.
+  // Both allowances are stored as nanoseconds' worth of the rate.
   static constexpr std::int64_t kSecond = 1'000'000'000;
   static std::uint64_t part(std::uint64_t rate, std::int64_t time) {
     if (time <= 0) return 0;

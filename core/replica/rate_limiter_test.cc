@@ -10,7 +10,7 @@ namespace {
 
 constexpr base::Instant at(base::Duration since_start) { return base::Instant(since_start); }
 
-// What goes in so many seconds, when as many wait as may go, and each has so many bytes.
+// How many entries of `entry_bytes` pass in `seconds` under unlimited demand.
 std::uint64_t taken(RateLimiter& pace, base::Instant from, int seconds, std::uint64_t entry_bytes) {
   std::uint64_t count = 0;
   for (base::Instant now = from; now < from + base::Duration(1s) * seconds; now = now + 5ms) {
@@ -25,7 +25,7 @@ std::uint64_t taken(RateLimiter& pace, base::Instant from, int seconds, std::uin
 
 }  // namespace
 
-TEST_CASE("without a rate everything goes at once") {
+TEST_CASE("without a rate nothing is limited") {
   RateLimiter pace;
   CHECK_EQ(pace.take_now(at(1s)), Rate{RateLimiter::kAny, RateLimiter::kAny});
   pace.spend(1'000'000, 1'000'000'000);
@@ -33,7 +33,7 @@ TEST_CASE("without a rate everything goes at once") {
   CHECK_FALSE(pace.is_too_long(1'000'000, 1'000'000'000));
 }
 
-TEST_CASE("entries and bytes go at their rates, whichever is less, and what was saved up for a second") {
+TEST_CASE("the lower of the entry and byte rates applies, with a burst of one second") {
   struct Case {
     Rate rate;
     std::uint64_t entry_bytes;
@@ -52,13 +52,13 @@ TEST_CASE("entries and bytes go at their rates, whichever is less, and what was 
     const std::uint64_t count = taken(pace, at(7s), 10, c.entry_bytes);
     CHECK_GE(count, c.in_ten_seconds * 97 / 100);
     CHECK_LE(count, c.in_ten_seconds + 1);
-    // A change of the rate gives nothing away.
+    // Changing the rate does not refill the bucket.
     pace.set(Rate{c.rate.entries / 10, c.rate.bytes}, at(17s));
     CHECK_LE(taken(pace, at(17s), 1, c.entry_bytes), c.rate.entries / 10 + 1);
   }
 }
 
-TEST_CASE("one entry goes each second, however large it is") {
+TEST_CASE("one entry passes each second, however large it is") {
   RateLimiter pace;
   pace.set(Rate{100, 1000}, at(0s));
   const std::uint64_t count = taken(pace, at(0s), 20, 100'000'000);
@@ -66,7 +66,7 @@ TEST_CASE("one entry goes each second, however large it is") {
   CHECK_LE(count, 21);
 }
 
-TEST_CASE("no more may wait than go within seconds") {
+TEST_CASE("the queue is limited to what can pass within a few seconds") {
   RateLimiter pace;
   pace.set(Rate{100, 10'000}, at(0s));
   CHECK_FALSE(pace.is_too_long(0, 0));

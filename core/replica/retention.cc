@@ -1,4 +1,4 @@
-// How much of the log stays behind the store.
+// Decides how much of the log to retain after the store has made it durable.
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -11,8 +11,7 @@ namespace replica {
 
 namespace {
 
-// What the log may keep in memory and on the disk. Of a disk that is nearly full it gets no more than some segments, so that those who lag
-// behind may need a snapshot instead.
+// The limit for the log in memory and on disk. On a nearly full disk it is only a few segments, so lagging followers may need a snapshot.
 std::uint64_t kept_bytes_of(const Options& options, const StateMachine& machine) {
   constexpr std::uint64_t kSegments = 4;
   return machine.is_short_of_space() ? std::min(options.kept_bytes_max, kSegments * options.wal.segment_bytes) : options.kept_bytes_max;
@@ -24,24 +23,25 @@ bool is_past(std::uint64_t eighths, const raft::Log& log, const Options& options
 
 }  // namespace
 
-// The log of a busy group is always half full. A store that were asked for each entry beyond would do nothing but sync.
+// The log of a busy cluster is always half full. If each entry beyond that requested a store sync, the store would do nothing else.
 bool Replica::is_crowded() const { return is_past(5, raft_->log(), options_, machine_); }
 
-// Drops what the store holds durably, but leaves some for members that lag, while there is room for it.
+// Drops the entries that are durable in the store, but retains some for lagging followers while there is space.
 void Replica::truncate_log() {
   const raft::Log& log = raft_->log();
   const bool crowded = is_past(4, log, options_, machine_);
-  // One that joins may read in its log of a group of one that was not it.
+  // A joining member may read an old configuration whose only member is another one.
   const bool is_alone = raft_->configuration().members.size() == 1 && raft_->configuration().is_voter(identity_.member);
   if (!is_alone && !crowded) return;
-  // A group drops only what lies beyond half of the bounds: whoever needs that gets a snapshot. Beyond half of the bytes all goes that the
-  // store has, however large each entry is: when it is at rest it says no more, and a log that were still full then would stay so.
+  // A cluster drops only entries beyond half of the limits; a follower that needs those gets a snapshot. Above half of the byte limit it
+  // drops everything that the store has, however large the entries are. An idle store reports no more progress, so a log that was still
+  // full then would stay full.
   const base::LogIndex durable = std::max(durable_.applied, log.last_dropped().index);
   const std::uint64_t durable_entries = durable.since(log.last_dropped().index);
   const std::uint64_t half_of_them = std::min(log.entry_count(), options_.kept_entries_max / 2);
   const std::uint64_t catch_up = !is_alone ? half_of_them : crowded ? 0 : options_.catch_up_entries;
   base::LogIndex through = log.last_dropped().index.plus(durable_entries - std::min(durable_entries, catch_up));
-  // And who is alone has nobody that lags: on a disk that is nearly full a segment is all that it keeps.
+  // A single member has no followers, so on a nearly full disk it retains only one segment.
   const bool gives_way = is_alone && machine_.is_short_of_space();
   if (!is_alone || gives_way) {
     const std::uint64_t kept = gives_way ? options_.wal.segment_bytes : kept_bytes_of(options_, machine_) / 2;
@@ -49,7 +49,7 @@ void Replica::truncate_log() {
   }
   const std::uint64_t count = through.since(log.last_dropped().index);
   if (count < options_.truncate_step_entries && !((crowded || gives_way) && count > 0)) return;
-  if (count > options_.cut_entries_max) {  // the rest goes with the next ticks
+  if (count > options_.cut_entries_max) {  // later ticks drop the rest
     world_.observer.reached(base::Mark::log_cut_in_parts);
     through = log.last_dropped().index.plus(options_.cut_entries_max);
   }
@@ -59,8 +59,8 @@ void Replica::truncate_log() {
   world_.observer.on_event(io::LogTruncated{through});
 }
 
-// Who gets a snapshot needs what comes behind it, or the next one would be due when this one arrives. What the log drops of that stays on the
-// disk, while there is room; a disk that is nearly full has a better use for its own.
+// The receiver of a snapshot needs the entries after it, or it would need another snapshot immediately. So the WAL retains those entries
+// while there is space, unless the disk is nearly full.
 void Replica::keep_for_recipients() {
   wal::Wal& log = writer_->log();
   const std::optional<base::LogIndex> needed = machine_.is_short_of_space() ? std::nullopt : outgoing_.oldest();
@@ -75,7 +75,7 @@ void Replica::on_recalled(const raft::Recalled& recalled) {
   wake();
 }
 
-// Once a tick. Only a leader has any.
+// Called once per tick. Only a leader has lagging followers.
 void Replica::look_after_recipients() {
   if (raft_->role() != raft::Role::leader) proposals_.forget_forwarded();
   outgoing_.look(*raft_);
@@ -87,7 +87,7 @@ void Replica::look_after_recipients() {
   if (!incoming_.is_installing()) truncate_log();
 }
 
-// What others propose waits in the same queue as what is proposed here.
+// Forwarded proposals wait in the same queue as local ones.
 bool Replica::slow_down(const raft::Message& message) {
   const auto* const proposal = std::get_if<raft::ForwardedProposal>(&message);
   if (proposal == nullptr || !pace_.rate() || raft_->role() != raft::Role::leader || proposal->term != raft_->term()) return false;
@@ -98,7 +98,7 @@ bool Replica::slow_down(const raft::Message& message) {
   return true;
 }
 
-// Requires: this member leads, and proposals wait.
+// Requires: this member is the leader, and proposals are waiting.
 Rate Replica::room_for_proposals() {
   constexpr base::Duration kPause = std::chrono::milliseconds(5);
   const Rate room = pace_.take_now(world_.clock.now());

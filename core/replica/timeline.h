@@ -1,7 +1,7 @@
-// core/replica/timeline.h: when this member's log got how far, for who asks where a slow request has waited.
+// core/replica/timeline.h: records when log entries reached each stage, to show where a slow request waited.
 //
-// Nothing is noted for each request. A turn notes how far it got, and the time at which an entry passed is found by its index. The older half of
-// what is noted is thinned out when there is too much of it, so that times long ago are less exact.
+// There is no cost per request. Each turn records the highest index that reached a stage, and a lookup finds an entry's time by its index.
+// When there are too many points, the older half is thinned out, so older times are less exact.
 #pragma once
 
 #include <array>
@@ -18,16 +18,16 @@ namespace replica {
 enum class Milestone : std::uint8_t {
   appended,     // to the log in memory
   write_begun,  // to this member's disk
-  synced,       // there
+  synced,       // on that disk
   committed,
 };
 inline constexpr std::size_t kMilestoneCount = 4;
 
 class Timeline {
  public:
-  static constexpr std::size_t kPointsMax = 1024;  // of each
+  static constexpr std::size_t kPointsMax = 1024;  // per milestone
 
-  // All entries up to `index` have got there, at the latest now.
+  // Records that all entries up to `index` have reached `what` by `now`.
   void reached(Milestone what, base::LogIndex index, base::Instant now) {
     std::vector<Point>& points = points_[static_cast<std::size_t>(what)];
     if (!points.empty() && points.back().index == index) return;
@@ -35,10 +35,10 @@ class Timeline {
     points.push_back({index, now});
   }
 
-  // nullopt: it has not, or nothing is known of a time so long ago.
+  // Returns nullopt if the entry has not reached the milestone, or is too old to be recorded.
   std::optional<base::Instant> when(Milestone what, base::LogIndex index) const {
     const std::vector<Point>& points = points_[static_cast<std::size_t>(what)];
-    // A leader may have taken entries back. So it counts when the log last grew past this one.
+    // A leader may have replaced entries, so use the last time that the log grew past this index.
     std::size_t at = points.size();
     while (at > 0 && points[at - 1].index >= index) {
       --at;

@@ -8,7 +8,7 @@ namespace {
 base::Instant after(std::int64_t milliseconds) { return base::Instant(std::chrono::milliseconds(milliseconds)); }
 }  // namespace
 
-TEST_CASE("an entry passes with the first that is noted at or behind it") {
+TEST_CASE("an entry has the time of the first recorded index at or after it") {
   Timeline timeline;
   timeline.reached(Milestone::synced, base::LogIndex(3), after(10));
   timeline.reached(Milestone::synced, base::LogIndex(7), after(20));
@@ -20,7 +20,7 @@ TEST_CASE("an entry passes with the first that is noted at or behind it") {
   CHECK_FALSE(timeline.when(Milestone::committed, base::LogIndex(3)));
 }
 
-TEST_CASE("an entry that another leader replaced counts from when it came again") {
+TEST_CASE("an entry that another leader replaced has the time of its replacement") {
   Timeline timeline;
   timeline.reached(Milestone::appended, base::LogIndex(9), after(10));
   timeline.reached(Milestone::appended, base::LogIndex(5), after(20));
@@ -29,7 +29,7 @@ TEST_CASE("an entry that another leader replaced counts from when it came again"
   CHECK(timeline.when(Milestone::appended, base::LogIndex(6)) == after(30));
 }
 
-TEST_CASE("what is long ago is less exact, and never earlier than it was") {
+TEST_CASE("old times are less exact, but never too early") {
   constexpr std::int64_t kCount = 100'000;
   Timeline timeline;
   for (std::int64_t i = 1; i <= kCount; ++i)

@@ -1,6 +1,6 @@
-// core/replica/wal_read_queue.h: entries that only the disk still has, on their way back for members that lag.
+// core/replica/wal_read_queue.h: reads entries that are no longer in memory back from the WAL, for lagging followers.
 //
-// One read at a time, for each member in turn. Raft asks for the next ones when it has sent these.
+// One read runs at a time, and followers take turns. Raft requests the next entries after it has sent the previous ones.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace replica {
 
 class WalReadListener {
  public:
-  virtual void on_recalled(const raft::Recalled& recalled) = 0;  // on a turn of its own
+  virtual void on_recalled(const raft::Recalled& recalled) = 0;  // called on a separate turn
 
  protected:
   ~WalReadListener() = default;
@@ -24,10 +24,10 @@ class WalReadListener {
 
 class WalReadQueue final : private wal::EntryReader {
  public:
-  // `bytes_max`: of entries in one answer.
+  // `bytes_max` limits the entries of one read.
   WalReadQueue(WalReadListener& listener, std::uint64_t bytes_max) : listener_(listener), bytes_max_(bytes_max) {}
 
-  // `log` is the same each time, and outlives what was asked.
+  // `log` must be the same in each call, and must outlive the read.
   void ask(const raft::Recall& recall, wal::Wal& log) {
     log_ = &log;
     asked_[recall.peer] = recall.first;
