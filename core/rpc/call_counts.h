@@ -1,4 +1,4 @@
-// core/rpc/call_counts.h: what became of the calls of one path since the server began; for metrics.
+// core/rpc/call_counts.h: per-method counters and latencies of gRPC calls, for metrics.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 
 namespace rpc {
 
-// How long calls took, within the bounds of Prometheus' own clients.
+// A histogram of call durations, with the default buckets of the Prometheus client libraries.
 class CallTimes {
  public:
   static constexpr std::array<base::Duration, 11> kBounds = {
@@ -25,7 +25,7 @@ class CallTimes {
     ++between_[static_cast<std::size_t>(bound - kBounds.begin())];
     sum_ += duration;
   }
-  // Above the bound before, and not above this one; the last has those above all of them.
+  // The count of each bucket, not cumulative. The last one counts the durations above all bounds.
   const std::array<std::uint64_t, kBounds.size() + 1>& between() const { return between_; }
   base::Duration sum() const { return sum_; }
 
@@ -40,8 +40,8 @@ struct CallCounts {
   std::uint64_t received_bytes = 0;
   std::uint64_t sent = 0;
   std::uint64_t sent_bytes = 0;
-  std::array<std::uint64_t, 17> handled{};  // by status code; a call that its client gave up counts as cancelled
-  CallTimes times;                          // where ServerOptions::times_calls wants them
+  std::array<std::uint64_t, 17> handled{};  // by status code; a call that its client abandoned counts as cancelled
+  CallTimes times;                          // only with ServerOptions::times_calls
 
   void receive(std::size_t bytes) {
     ++received;

@@ -1,6 +1,7 @@
-// core/rpc/call_observer.h: for who wants to know what unary calls did, once they have ended: slow ones, and those that are traced.
+// core/rpc/call_observer.h: reports finished unary calls that were slow or traced.
 //
-// A call that is answered in the turn in which its request came costs it a few instructions. One that waits keeps the begin of its request as well.
+// A call that finishes in the turn of its request costs a few instructions. A call that waits also keeps a copy of the start of its
+// request.
 #pragma once
 
 #include <cstddef>
@@ -15,24 +16,24 @@ namespace rpc {
 
 class CallContext;
 
-// Where a call has been, as far as its handler says so.
+// The stages that a call went through, as reported by its handler.
 struct CallSteps {
-  std::uint64_t entry = 0;   // of the log, which decided it; 0: none did
-  base::Instant applied;     // when that took effect here
-  base::Instant agreed;      // the members had agreed on what it has to see; the zero instant: it did not ask them
-  base::Instant read_began;  // likewise: it read nothing
+  std::uint64_t entry = 0;   // the index of its log entry; 0: it has none
+  base::Instant applied;     // when that entry was applied on this member
+  base::Instant agreed;      // when its ReadIndex was confirmed; zero: it needed none
+  base::Instant read_began;  // zero: it read nothing
   std::uint64_t keys = 0;    // in the range that it read
 };
 
 struct EndedCall {
   const CallContext& context;
   std::string_view path;
-  unsigned interest = 0;  // as CallObserver::interest() had it
-  base::Instant began;    // with its request
+  unsigned interest = 0;  // the result of CallObserver::interest()
+  base::Instant began;    // when its request arrived
   base::Instant ended;
   std::string_view request;  // its first bytes
   std::size_t request_size = 0;
-  std::string_view answer;  // empty also when it is long
+  std::string_view answer;  // empty if the response is large
   std::size_t answer_size = 0;
   const Status& status;
   const CallSteps& steps;
@@ -40,10 +41,10 @@ struct EndedCall {
 
 class CallObserver {
  public:
-  // When it begins. Not 0: on_ended() follows however soon it ends.
+  // Called when a call begins. If it returns non-zero, on_ended() is called however fast the call is.
   virtual unsigned interest(const CallContext& call) = 0;
   virtual void on_ended(const EndedCall& call) = 0;
-  // Of calls that take longer it always hears.
+  // Calls that take longer than this are always reported.
   base::Duration patience() const { return patience_; }
 
  protected:
@@ -51,12 +52,12 @@ class CallObserver {
   base::Duration patience_ = std::chrono::hours(1);
 };
 
-// What a call remembers for it.
+// The state that a call keeps for its CallObserver.
 class ObservedCall {
  public:
   static constexpr std::size_t kKeptBytes = 1024;  // of a request
 
-  // Null: nobody watches.
+  // `watch` may be null.
   void begin(CallObserver* watch, const CallContext& call, std::string_view request, base::Instant now) {
     watch_ = watch;
     if (watch == nullptr) return;
@@ -67,13 +68,13 @@ class ObservedCall {
     answer_size_ = 0;
     steps_ = {};
   }
-  // The request is about to go.
+  // Copies the start of the request before its buffer is released.
   void keep_request() {
     if (watch_ == nullptr) return;
     kept_.assign(request_.substr(0, kKeptBytes));
     request_ = kept_;
   }
-  // `answer` lives until end(), or is empty.
+  // `answer` must stay valid until end(), or be empty.
   void answer(std::string_view answer, std::size_t size) {
     answer_ = answer;
     answer_size_ = size;
@@ -89,7 +90,7 @@ class ObservedCall {
   CallSteps* steps() { return watch_ == nullptr ? nullptr : &steps_; }
 
  private:
-  CallObserver* watch_ = nullptr;  // null: there is nobody, or it has been told
+  CallObserver* watch_ = nullptr;  // null: there is no observer, or it was already notified
   unsigned interest_ = 0;
   base::Instant began_;
   std::string_view request_;

@@ -58,7 +58,7 @@ void Compression::unpack_some() {
   }
 }
 
-// --- answers ---
+// --- responses ---
 
 std::optional<std::string_view> Compression::pack(std::initializer_list<std::string_view> parts) {
   std::size_t size = 0;
@@ -71,7 +71,7 @@ std::optional<std::string_view> Compression::pack(std::initializer_list<std::str
   return gzip_.packed();
 }
 
-// Fillers pack to another length than the values that they stand for. No client reads what a replay writes.
+// Placeholders compress to a different length than the values that they replace. No client reads the output of a replay.
 void Compression::record_length(std::string& packed) { packed.resize(replay_hook_.number(packed.size())); }
 
 std::unique_ptr<CompressionJob> Compression::pack_large(std::vector<std::string> parts, CompressionListener& listener) {
@@ -122,7 +122,7 @@ void Compression::on_end_of_turn() {
   if (!decompressing_.is_empty() || !compression_.is_empty()) ask_next_turn();
 }
 
-// There is new work to spend then, whether anybody waits or not.
+// The next turn renews the allowance, whether or not a job is waiting.
 void Compression::ask_next_turn() {
   if (std::exchange(is_next_turn_asked_, true)) return;
   loop_.on_next_turn(*this);

@@ -1,8 +1,8 @@
-// core/rpc/compression.h: compressed messages of the calls of one server, and a bound for what a turn spends on them.
+// core/rpc/compression.h: compresses and decompresses a server's gRPC messages, with a limit on the work per turn.
 //
-// A kilobyte of gzip can stand for a megabyte, and a read may bring hundreds of them. So what is beyond a turn's share goes on over the next
-// ones, first come, first served. A small answer does not wait: when the share is spent it goes as it is, which gRPC allows whatever
-// `grpc-encoding` says.
+// A kilobyte of gzip can expand to a megabyte, and one read may contain hundreds of such messages. Work beyond a turn's share therefore
+// continues on later turns, in FIFO order. A small response never waits: if the share is spent it is sent uncompressed, which gRPC allows
+// regardless of `grpc-encoding`.
 #pragma once
 
 #include <cstddef>
@@ -22,10 +22,10 @@ namespace rpc {
 
 class Compression;
 
-// On a later turn than the job began. The job is done, and may be destroyed.
+// Called when a job is done, on a later turn than it began. The callback may destroy the job.
 class CompressionListener {
  public:
-  // `message` lives until this returns, or unpacks another one.
+  // `message` is valid until the callback returns or decompresses another message.
   virtual void on_unpacked(Gunzip::Outcome outcome, std::string_view message) = 0;
   virtual void on_packed(std::vector<std::string> parts) = 0;
 
@@ -33,12 +33,12 @@ class CompressionListener {
   ~CompressionListener() = default;
 };
 
-// One message that takes more than a turn. To destroy it is to give it up.
+// The work on a message that takes more than one turn. Destroying the job cancels it.
 class CompressionJob final : public base::ListNode<CompressionJob> {
  public:
   CompressionJob(Compression& compression, CompressionListener& listener, std::vector<std::string> parts, std::size_t size_max);
   ~CompressionJob();
-  std::size_t size() const { return size_; }  // of what is to be packed or unpacked
+  std::size_t size() const { return size_; }  // of the input
 
  private:
   friend class Compression;
@@ -46,10 +46,10 @@ class CompressionJob final : public base::ListNode<CompressionJob> {
   CompressionListener& listener_;
   std::vector<std::string> parts_;  // each is freed once it has been read
   std::size_t next_part_ = 0;
-  std::size_t taken_ = 0;  // of that part, from its front
+  std::size_t taken_ = 0;  // bytes read of that part
   std::size_t size_ = 0;
-  const std::size_t size_max_;       // unpacking
-  std::vector<std::string> packed_;  // packing
+  const std::size_t size_max_;       // for decompression
+  std::vector<std::string> packed_;  // for compression
 };
 
 class Compression final : private io::EndOfTurn {
@@ -59,14 +59,14 @@ class Compression final : private io::EndOfTurn {
   Compression(const Compression&) = delete;
   Compression& operator=(const Compression&) = delete;
 
-  // `more`: `job` goes on with it. Otherwise that is what became of it, and message() has it when it is whole.
+  // Returns `more` if `job` continues on later turns. If it returns `whole`, message() has the result.
   Gunzip::Outcome unpack(std::string_view packed, std::size_t size_max, CompressionListener& listener,
                          std::unique_ptr<CompressionJob>& job);
   std::string_view message() const { return gunzip_.message(); }
 
-  // One message of these parts, valid until the next one; nothing: it is to go as it is.
+  // Compresses the parts as one message, which is valid until the next call. Returns nullopt if the message should be sent uncompressed.
   std::optional<std::string_view> pack(std::initializer_list<std::string_view> parts);
-  // More than any turn packs at once.
+  // Whether a message is too large to compress in one turn.
   static bool is_large(std::size_t size) { return size + kMessageWork > kPackWork; }
   std::unique_ptr<CompressionJob> pack_large(std::vector<std::string> parts, CompressionListener& listener);
 
@@ -80,12 +80,12 @@ class Compression final : private io::EndOfTurn {
   void record_length(std::string& packed);
   void forget(const CompressionJob& job);
 
-  // In bytes. On a core of 2 GHz all together take 5 ms at worst, and 8 when calls come before the work is renewed.
+  // In bytes. On a 2 GHz core they take at most 5 ms in total, or 8 ms if calls arrive before the allowance is renewed.
   static constexpr std::size_t kUnpackWork = 96U << 10U;
   static constexpr std::size_t kPackWork = 48U << 10U;
   static constexpr std::size_t kPackLargeWork = 48U << 10U;
-  static constexpr std::size_t kMessageWork = 1U << 10U;  // for each, however small
-  static constexpr std::size_t kPartBytes = 1U << 20U;    // a large answer is kept, and sent, in parts of about this size
+  static constexpr std::size_t kMessageWork = 1U << 10U;  // the fixed cost of a message
+  static constexpr std::size_t kPartBytes = 1U << 20U;    // a large response is stored and sent in parts of about this size
 
   io::Loop& loop_;
   io::ReplayHook& replay_hook_;
@@ -94,8 +94,8 @@ class Compression final : private io::EndOfTurn {
   Gzip large_gzip_;
   base::IntrusiveList<CompressionJob> decompressing_;
   base::IntrusiveList<CompressionJob> compression_;
-  const CompressionJob* begun_decompressing_ = nullptr;  // the first of its list, when gunzip_ is in the middle of it
-  const CompressionJob* begun_compressing_ = nullptr;    // likewise
+  const CompressionJob* begun_decompressing_ = nullptr;  // the first job of its list, if gunzip_ has started on it
+  const CompressionJob* begun_compressing_ = nullptr;    // the same for compression
   std::size_t unpack_work_ = kUnpackWork;                // left in this turn
   std::size_t pack_work_ = kPackWork;
   bool is_next_turn_asked_ = false;

@@ -29,7 +29,7 @@ void call(RawClient& client, std::uint32_t stream_id, const HeaderList& headers,
   }
 }
 
-// What the client is told, flag byte and all.
+// The bytes that the client receives, including the compression flag.
 std::string answer_data(const RawClient& client) {
   std::string data;
   for (const Frame& frame : client.frames(kData)) data += frame.payload;
@@ -62,7 +62,7 @@ TEST_CASE("a request in gzip is answered in gzip") {
   }
 }
 
-TEST_CASE("a message may go as it is, whatever the encoding of its stream") {
+TEST_CASE("a message may be uncompressed, whatever the encoding of its stream") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
@@ -71,13 +71,13 @@ TEST_CASE("a message may go as it is, whatever the encoding of its stream") {
   CHECK_EQ(unpacked(answer_data(client)), "hello");
 }
 
-TEST_CASE("an answer that takes several turns to pack comes in gzip, too") {
+TEST_CASE("a response that takes several turns to compress is also sent in gzip") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
   for (std::uint32_t stream_id = 1; stream_id < 9; stream_id += 2)
     client.request(stream_id, with_encoding("/test.Echo/Large", "gzip"), "1000000");
-  client.send({kReset, 0, 3, big_endian(8, 4)});  // whoever goes away meanwhile is not waited for
+  client.send({kReset, 0, 3, big_endian(8, 4)});  // a call that is reset meanwhile blocks no other
   HeaderList hurried = with_encoding("/test.Echo/Large", "gzip");
   hurried.emplace_back("grpc-timeout", "10m");
   client.request(9, hurried, "1000000");  // it has been answered in time
@@ -90,7 +90,7 @@ TEST_CASE("an answer that takes several turns to pack comes in gzip, too") {
   CHECK((unpacked(one) == std::string(1'000'000, 'x')));
 }
 
-TEST_CASE("who takes no gzip gets none") {
+TEST_CASE("a client that does not accept gzip receives none") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
@@ -102,7 +102,7 @@ TEST_CASE("who takes no gzip gets none") {
   CHECK_EQ(answer_data(client), std::string("\0\0\0\0\5hello", 10));
 }
 
-TEST_CASE("whoever sends an unknown encoding hears which ones are known") {
+TEST_CASE("a client that uses an unknown encoding receives the list of supported ones") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
@@ -141,7 +141,7 @@ TEST_CASE("a stream of compressed messages keeps their order, however many come 
   CHECK_GT(packed, 0);
 }
 
-TEST_CASE("a stream goes on sending while a message of its client is unpacked") {
+TEST_CASE("a stream keeps sending while a message of its client is decompressed") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
@@ -178,7 +178,7 @@ TEST_CASE("compressed bombs are refused one by one, and others are served meanwh
   CHECK_EQ(cluster.echo.count, 1);
 }
 
-TEST_CASE("a damaged message ends its call, and calls that end while they are unpacked are forgotten") {
+TEST_CASE("a corrupt message ends its call, and a call that ends during decompression is dropped") {
   Cluster cluster;
   RawClient client(cluster);
   client.hello();
@@ -207,7 +207,7 @@ TEST_CASE("a compressed request waits, too, while its connection has too much ou
   Cluster cluster(options);
   RawClient client(cluster);
   client.hello();
-  const std::string large = packed_frame(std::string(1'500'000, 'x'));  // more than one turn unpacks
+  const std::string large = packed_frame(std::string(1'500'000, 'x'));  // more than one turn can decompress
   call(client, 1, with_encoding("/test.Echo/Unary", "gzip"), large);
   call(client, 3, request_headers("/test.Echo/Large"), '\0' + big_endian(6, 4) + "200000");
   REQUIRE(cluster.until([&] { return cluster.large.count == 1; }));

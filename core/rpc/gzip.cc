@@ -47,7 +47,7 @@ void Gunzip::begin(std::size_t size_max) {
 Gunzip::Outcome Gunzip::run(std::string_view& packed, std::size_t& work) {
   ASSERT(stream_ != nullptr);
   while (work > 0) {
-    // One byte more than may be shows that there are too many.
+    // Allow one byte beyond the limit, to detect that it is exceeded.
     const std::size_t room = std::min({kPieceBytes, size_max_ - message_.size() + 1, work});
     const std::size_t given = std::min(packed.size(), work);
     stream_->next_in = zlib_bytes(packed);
@@ -66,7 +66,7 @@ Gunzip::Outcome Gunzip::run(std::string_view& packed, std::size_t& work) {
     message_.append(piece_, 0, written);
     if (rv == Z_STREAM_END) {
       if (packed.empty()) return Outcome::whole;
-      // What gzip wrote in several pieces is one message, too (RFC 1952 §2.2).
+      // Concatenated gzip members form one message (RFC 1952 §2.2).
       const int reset = inflateReset(stream_.get());
       ASSERT(reset == Z_OK);
       continue;

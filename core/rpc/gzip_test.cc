@@ -46,7 +46,7 @@ PROPERTY("a message survives gzip, in whatever parts it is given, and however li
   });
 }
 
-TEST_CASE("no more of a message is kept than may be") {
+TEST_CASE("decompression buffers no more than the limit") {
   const std::string bomb = packed(std::string(50'000'000, '\0'));
   CHECK_LT(bomb.size(), 500'000);
   Gunzip gunzip;
@@ -58,7 +58,7 @@ TEST_CASE("no more of a message is kept than may be") {
   CHECK_EQ(unpack(gunzip, packed(""), 0), Outcome::whole);
 }
 
-TEST_CASE("what is no gzip, or only a part of it, is damaged") {
+TEST_CASE("invalid or truncated gzip is reported as damaged") {
   const std::string whole = packed("a message of some length");
   Gunzip gunzip;
   for (std::size_t size = 0; size < whole.size(); ++size)
@@ -69,7 +69,7 @@ TEST_CASE("what is no gzip, or only a part of it, is damaged") {
     CHECK_EQ(unpack(gunzip, changed, 100), Outcome::damaged);
   }
   CHECK_EQ(unpack(gunzip, whole + "x", 100), Outcome::damaged);
-  CHECK_EQ(unpack(gunzip, whole, 100), Outcome::whole);  // and it goes on working
+  CHECK_EQ(unpack(gunzip, whole, 100), Outcome::whole);  // the decompressor is still usable
 }
 
 TEST_CASE("several members of one file are one message") {
@@ -98,7 +98,7 @@ struct Waiting final : CompressionListener {
 
 }  // namespace
 
-TEST_CASE("a turn unpacks a bounded number of bytes, whoever sent them, and all have their turn") {
+TEST_CASE("a turn decompresses a limited number of bytes in total, and no job starves") {
   io::sim::Simulation sim(1);
   Compression compression(sim.add_node("server").world().loop);
   constexpr std::size_t kSizeMax = 2U << 20U;
@@ -127,7 +127,7 @@ TEST_CASE("a turn unpacks a bounded number of bytes, whoever sent them, and all 
   CHECK_EQ(waiting.back().size, kSizeMax);
 }
 
-TEST_CASE("an answer is packed while its turn has room for that") {
+TEST_CASE("a response is compressed while its turn has allowance left") {
   io::sim::Simulation sim(1);
   Compression compression(sim.add_node("server").world().loop);
   const std::string message(10'000, 'x');
@@ -136,10 +136,10 @@ TEST_CASE("an answer is packed while its turn has room for that") {
   CHECK_EQ(count, 4);
   sim.run_for(1ms);
   CHECK(compression.pack({message}).has_value());
-  CHECK_FALSE(compression.pack({""}).has_value());  // nothing is as short as can be
+  CHECK_FALSE(compression.pack({""}).has_value());  // an empty message cannot get shorter
 }
 
-TEST_CASE("a packed answer is as long as the witness says") {
+TEST_CASE("a compressed response has the length that the replay hook returns") {
   struct Replayed final : io::ReplayHook {
     std::uint64_t number(std::uint64_t /*found*/) override { return 77; }
   } replay_hook;
@@ -148,12 +148,12 @@ TEST_CASE("a packed answer is as long as the witness says") {
   CHECK_EQ(compression.pack({"a value"}).value().size(), 77);
 }
 
-TEST_CASE("a large answer is packed over several turns, and others after it") {
+TEST_CASE("a large response is compressed over several turns, and others after it") {
   io::sim::Simulation sim(1);
   Compression compression(sim.add_node("server").world().loop);
   std::deque<Waiting> waiting(3);
   std::string whole;
-  for (std::int64_t i = 0; i < 300'000; ++i) whole += std::to_string(i * 7919 % 1'000'003);  // about two megabytes that do not pack well
+  for (std::int64_t i = 0; i < 300'000; ++i) whole += std::to_string(i * 7919 % 1'000'003);  // about 2 MB that compress badly
   for (Waiting& each : waiting) each.job = compression.pack_large({whole.substr(0, 1'000'000), "", whole.substr(1'000'000)}, each);
   for (int i = 0; i < 10; ++i) sim.step();
   waiting[0].job.reset();  // in the middle of it

@@ -16,7 +16,7 @@
 namespace rpc {
 namespace {
 
-constexpr std::size_t kPageBytes = 1U << 10U;  // about what one takes without its request
+constexpr std::size_t kPageBytes = 1U << 10U;  // the approximate memory of an exchange without its request
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void Http2Exchange::on_headers_end() {
   if (lacks_memory) answer(connection_.refuse_page_for_memory());
 }
 
-// No body is held back: it is bounded, so the window is opened again at once.
+// Bodies are limited in size, so the flow control window is reopened immediately.
 void Http2Exchange::on_data(std::string_view bytes) {
   nghttp2_session_consume(&connection_.session(), stream_id_, bytes.size());
   if (stage_ != Stage::body) return;
@@ -71,8 +71,7 @@ bool Http2Exchange::keep() {
     return false;
   }
   if (unfinished.note(*this, bytes)) return true;
-  answer(
-      http_refusal(503, "incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) + " bytes"));
+  answer(http_refusal(503, "incomplete requests on this connection exceed " + std::to_string(unfinished.bytes_max()) + " bytes"));
   return false;
 }
 
@@ -86,7 +85,7 @@ void Http2Exchange::serve() {
   }
   stage_ = Stage::serving;
   connection_.core().pages.serve(*this, connection_.core().options.http_access, common_headers_);
-  ASSERT(stage_ != Stage::serving || waiting_ != nullptr);  // a kept call needs somebody to tell
+  ASSERT(stage_ != Stage::serving || waiting_ != nullptr);  // a handler that holds the call must register for cancellation
 }
 
 std::string Http2Exchange::take_body() {
@@ -113,23 +112,23 @@ void Http2Exchange::on_gone() {
   taken_ = 0;
   base::release(body_);
   room_ = nullptr;
-  CallCancelled* const told = std::exchange(waiting_, nullptr);
-  if (told != nullptr) told->on_cancelled();
+  CallCancelled* const handler = std::exchange(waiting_, nullptr);
+  if (handler != nullptr) handler->on_cancelled();
 }
 
-// --- patience ---------------------------------------------------------------------------------------
+// --- timeout ----------------------------------------------------------------------------------------
 
 bool Http2Exchange::is_held_back() const { return stage_ != Stage::body || connection_.is_holding_back(); }
 
 void Http2Exchange::on_overdue(base::Duration) { answer(http_error(408, "408 Request Timeout")); }
 
 void Http2Exchange::on_timer() {
-  const base::Duration patience = connection_.core().options.http.body_timeout;
-  if (!is_held_back()) return on_overdue(patience);
-  connection_.core().world.clock.arm(*this, connection_.core().world.clock.now() + patience);  // it has all its time again
+  const base::Duration timeout = connection_.core().options.http.body_timeout;
+  if (!is_held_back()) return on_overdue(timeout);
+  connection_.core().world.clock.arm(*this, connection_.core().world.clock.now() + timeout);  // restart the timeout
 }
 
-// --- the answer -------------------------------------------------------------------------------------
+// --- the response -----------------------------------------------------------------------------------
 
 void Http2Exchange::respond(HttpResponse response) {
   ASSERT(stage_ == Stage::serving);
@@ -170,7 +169,7 @@ void Http2Exchange::submit(const HttpResponse& head, bool is_in_parts, bool has_
   ASSERT(rv == 0);
 }
 
-// --- in parts ---------------------------------------------------------------------------------------
+// --- streamed responses -----------------------------------------------------------------------------
 
 void Http2Exchange::begin(HttpResponse head) {
   ASSERT(stage_ == Stage::serving);
@@ -232,7 +231,7 @@ void Http2Exchange::pop(std::size_t length) {
   if (room_ != nullptr) connection_.ask_room(*this);
 }
 
-// --- who asks ---------------------------------------------------------------------------------------
+// --- the client -------------------------------------------------------------------------------------
 
 std::string Http2Exchange::peer_text() const { return connection_.stream().peer_text(); }
 

@@ -1,11 +1,11 @@
-// core/rpc/http2_exchange.h: a request for a page on an HTTP/2 connection, from the end of its headers to the end of its stream.
+// core/rpc/http2_exchange.h: a plain HTTP request on an HTTP/2 connection, from the end of its headers to the end of its stream.
 //
-//   begun -> body -> serving -> answered     at once, or in parts: serving -> sending -> answered
-//                                            a request that breaks a rule, or comes too slowly, is answered with what is wrong
-//            body -> parked -> serving       it waits while its connection has too much output already
+//   begun -> body -> serving -> answered     for a streamed response: serving -> sending -> answered
+//                                            an invalid or slow request gets an error response
+//            body -> parked -> serving       it waits while its connection has too much unsent output
 //   any   -> gone                            the stream or the connection ended
 //
-// Until it is answered it counts among the unfinished requests of its connection, which bounds what they hold together.
+// Until it has a response, the request counts towards its connection's memory limit for unfinished requests (unfinished.h).
 #pragma once
 
 #include <cstddef>
@@ -28,14 +28,14 @@ class Connection;
 
 class Http2Exchange final : public Exchange, private HttpCall, private UnfinishedRequest, private io::Timer {
  public:
-  // `request` has heard of its headers.
+  // `request` has already received the headers.
   Http2Exchange(Connection& connection, std::int32_t stream_id, std::unique_ptr<Http2Request> request);
   Http2Exchange(const Http2Exchange&) = delete;
   Http2Exchange& operator=(const Http2Exchange&) = delete;
 
   // Exchange
   std::int32_t stream_id() const override { return stream_id_; }
-  void on_header(std::string_view, std::string_view) override {}  // trailers: no page asks for them
+  void on_header(std::string_view, std::string_view) override {}  // trailers are ignored
   void on_headers_end() override;
   void on_data(std::string_view bytes) override;
   void on_half_close() override;
@@ -74,11 +74,11 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   bool is_secure() const override;
 
   void serve();
-  bool keep();  // false: together they hold too much, and this one has been refused
+  bool keep();  // false: the connection's limit is exceeded, and this request was refused
   void answer(HttpResponse response);
   void submit(const HttpResponse& head, bool is_in_parts, bool has_body);
   bool is_held_back() const override;
-  void on_overdue(base::Duration patience) override;
+  void on_overdue(base::Duration timeout) override;
   void on_timer() override;
 
   Connection& connection_;
@@ -87,10 +87,10 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   std::unique_ptr<Http2Request> request_;  // until it is answered
   bool half_closed_ = false;
   std::vector<HttpHeader> common_headers_;  // added to every response
-  CallCancelled* waiting_ = nullptr;        // the handler that keeps the call
-  HttpRoom* room_ = nullptr;                // likewise, while it waits for the client to take what there is
-  std::string body_;                        // of the answer
-  std::size_t taken_ = 0;                   // of it, by the session
+  CallCancelled* waiting_ = nullptr;        // the handler that holds the call
+  HttpRoom* room_ = nullptr;                // that handler, while it waits for the client to read
+  std::string body_;                        // of the response
+  std::size_t taken_ = 0;                   // bytes of body_ that the session has read
   HttpBacklog backlog_;
 };
 

@@ -11,8 +11,8 @@
 namespace rpc {
 namespace {
 
-constexpr std::size_t kLineBytes = 4;  // what HTTP/1 would add to a header, so that the same heads are too large
-// They speak of the connection, and HTTP/2 has other ways to do that (RFC 9113 §8.2.2).
+constexpr std::size_t kLineBytes = 4;  // HTTP/1's overhead per header, so that both versions have the same limit
+// HTTP/2 forbids connection-specific headers (RFC 9113 §8.2.2).
 constexpr std::array<std::string_view, 5> kForbidden = {"connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"};
 
 bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
@@ -28,7 +28,7 @@ void Http2Request::refuse(int status, std::string_view why) {
 // --- the head ---------------------------------------------------------------------------------------
 
 void Http2Request::on_header(std::string_view name, std::string_view value) {
-  // As etcd tells calls from pages, whatever else is wrong with the request.
+  // This is how etcd recognizes gRPC, even in an otherwise invalid request.
   if (may_be_call_ && name == "content-type" && value.find("application/grpc") != std::string_view::npos) {
     is_for_grpc_ = true;
     request_ = {};
@@ -56,7 +56,7 @@ void Http2Request::on_pseudo_header(std::string_view name, std::string_view valu
   *place = value;
 }
 
-// A client may say it in both ways, but not two things.
+// A client may send both :authority and Host, but they must agree.
 void Http2Request::on_host(std::string_view value) {
   if (!host_.empty() && value != host_) return refuse(400, "conflicting Host and :authority headers");
   host_ = value;

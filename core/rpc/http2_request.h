@@ -1,6 +1,6 @@
-// core/rpc/http2_request.h: a request for a page, from the headers and the data of an HTTP/2 stream (RFC 9113 §8).
+// core/rpc/http2_request.h: builds an HttpRequest from the headers and data of an HTTP/2 stream (RFC 9113 §8).
 //
-// As strict as http1_parser.h, and a page finds the same in it: what HTTP/2 calls :authority is the header `host`.
+// It is as strict as http1_parser.h, and handlers see the same request: :authority becomes the header `host`.
 #pragma once
 
 #include <cstddef>
@@ -16,23 +16,23 @@ namespace rpc {
 
 class Http2Request {
  public:
-  // `may_be_call`: one with the content type of a call asks for no page.
+  // With `may_be_call`, a request with a gRPC content type is not treated as plain HTTP (is_for_grpc()).
   Http2Request(const HttpLimits& limits, bool may_be_call) : limits_(limits), may_be_call_(may_be_call) {}
 
-  // In this order. What follows a refusal changes nothing.
+  // Call these in order. After a refusal they have no effect.
   void on_header(std::string_view name, std::string_view value);
   void on_headers_end();
   void on_data(std::string_view bytes);
   void on_end();
 
-  // No page is asked for: the content type is that of a call. Nothing else of the request is kept.
+  // Whether the request has a gRPC content type. If so, nothing else of it is stored.
   bool is_for_grpc() const { return is_for_grpc_; }
-  // What the client is told instead of an answer.
+  // The error response, if the request is invalid.
   const std::optional<HttpResponse>& refusal() const { return refusal_; }
   // Requires: on_end() was called, and it is not refused.
   const HttpRequest& request() const { return request_; }
   bool is_head() const { return request_.method == "HEAD"; }  // refused or not
-  // True once for a client that sends its body when it is told to (Expect: 100-continue).
+  // Returns true once if the client waits for `100 Continue` before it sends the body.
   bool take_continue();
   std::size_t size() const { return head_bytes_ + request_.body.size(); }
   std::string take_body() { return std::exchange(request_.body, {}); }
@@ -54,7 +54,7 @@ class Http2Request {
   std::string host_;
   std::size_t head_bytes_ = 0;
   std::size_t header_count_ = 0;         // without pseudo-headers
-  std::optional<std::uint64_t> length_;  // of the body, if the client has said so
+  std::optional<std::uint64_t> length_;  // the Content-Length, if there is one
   bool waits_for_continue_ = false;
 };
 

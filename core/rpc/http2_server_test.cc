@@ -1,4 +1,4 @@
-// Pages over HTTP/2, beside calls on one connection that TLS secures: what is asked for, bodies, patience, flow control and memory.
+// Plain HTTP over HTTP/2, sharing a TLS connection with gRPC calls: routing, bodies, timeouts, flow control and memory.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -32,7 +32,7 @@ HeaderList page_headers(std::string_view method, std::string_view path, std::str
 struct PageAnswer {
   HeaderList headers;
   std::string status, body;
-  bool is_over = false;  // the server has said everything
+  bool is_over = false;  // the response is complete
 };
 
 struct PageClient : RawClient {
@@ -53,7 +53,7 @@ struct PageClient : RawClient {
     for (const Frame& frame : frames(kData)) size += frame.stream_id == stream_id ? frame.payload.size() : 0;
     return size;
   }
-  // As much of it as has come.
+  // The part of the response that has arrived.
   PageAnswer so_far(std::uint32_t stream_id) const {
     PageAnswer answer;
     const std::vector<HeaderList> all = answer_headers(*this);
@@ -82,7 +82,7 @@ struct PageClient : RawClient {
   }
 };
 
-TEST_CASE("pages are served beside calls on one connection") {
+TEST_CASE("HTTP requests and gRPC calls share one connection") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.request(1, request_headers("/test.Echo/Keep"), "x");
@@ -108,7 +108,7 @@ TEST_CASE("pages are served beside calls on one connection") {
   CHECK_EQ(value_of(client.answer(1).headers, "grpc-status"), "0");
 }
 
-TEST_CASE("without TLS there are no pages over HTTP/2") {
+TEST_CASE("without TLS, HTTP/2 serves only gRPC") {
   Cluster cluster;
   PageClient client(cluster);
   client.get(1, "/echo");
@@ -116,7 +116,7 @@ TEST_CASE("without TLS there are no pages over HTTP/2") {
   CHECK_EQ(cluster.echo_page.count, 0);
 }
 
-TEST_CASE("the content type says whether a call is asked for") {
+TEST_CASE("the content type selects gRPC or plain HTTP") {
   struct Case {
     std::string_view type, status;
     bool is_page;
@@ -138,7 +138,7 @@ TEST_CASE("the content type says whether a call is asked for") {
   }
 }
 
-TEST_CASE("a secure listener for pages takes calls for pages, and one for calls has no pages") {
+TEST_CASE("an HTTP-only TLS listener treats calls as HTTP requests, and a gRPC-only one serves no HTTP") {
   SecureCluster cluster;
   PageClient pages(cluster, Cluster::kPagePort);
   pages.get(1, "/echo");
@@ -154,7 +154,7 @@ TEST_CASE("a secure listener for pages takes calls for pages, and one for calls 
   CHECK_EQ(cluster.echo.count, 1);
 }
 
-TEST_CASE("an answer has the headers that it has over HTTP/1") {
+TEST_CASE("a response has the same headers as over HTTP/1") {
   TestAccess access;
   ServerOptions options;
   options.http_access = &access;
@@ -177,7 +177,7 @@ TEST_CASE("an answer has the headers that it has over HTTP/1") {
   }
 }
 
-TEST_CASE("a page finds what it would find over HTTP/1") {
+TEST_CASE("a handler sees the same request as over HTTP/1") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.ask(1, page_headers("GET", "/echo", "accept", "*/*"));
@@ -187,7 +187,7 @@ TEST_CASE("a page finds what it would find over HTTP/1") {
   CHECK_EQ(cluster.echo_page.headers[1].name + '=' + cluster.echo_page.headers[1].value, "host=server:2379");
 }
 
-TEST_CASE("a request that breaks a rule is told which, and the connection lives on") {
+TEST_CASE("an invalid request gets an error response, and the connection stays open") {
   const auto without = [](std::string_view name) {
     HeaderList headers = page_headers("GET", "/echo");
     std::erase_if(headers, [&](const auto& header) { return header.first == name; });
@@ -246,7 +246,7 @@ TEST_CASE("a request that breaks a rule is told which, and the connection lives 
   CHECK_EQ(client.answer(stream_id).body, "");
 }
 
-TEST_CASE("a body is bounded, and what is left of it is not wanted") {
+TEST_CASE("a body is limited in size, and the stream is reset to stop the rest") {
   SecureCluster cluster;
   PageClient client(cluster);
   const std::string body(60'000, 'x');
@@ -263,7 +263,7 @@ TEST_CASE("a body is bounded, and what is left of it is not wanted") {
   CHECK_EQ(cluster.echo_page.count, 1);
 }
 
-TEST_CASE("a body that is expected to be asked for is asked for, unless it has come") {
+TEST_CASE("100 Continue is sent unless the body has already arrived") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.begin(1, page_headers("PUT", "/echo", "expect", "100-continue"));
@@ -278,11 +278,11 @@ TEST_CASE("a body that is expected to be asked for is asked for, unless it has c
   CHECK_EQ(client.frames(kHeaders).size(), 3);
 }
 
-TEST_CASE("who dribbles a body is told that it took too long, and others are served meanwhile") {
+TEST_CASE("a client that trickles its body times out, and others are served meanwhile") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.begin(1, page_headers("PUT", "/echo"));
-  client.begin(3, page_headers("PUT", "/echo"));  // of which nothing comes
+  client.begin(3, page_headers("PUT", "/echo"));  // its body never arrives
   client.get(5, "/keep?1");
   for (int i = 0; i < 29; ++i) {
     client.send({kData, 0, 1, "x"});
@@ -299,7 +299,7 @@ TEST_CASE("who dribbles a body is told that it took too long, and others are ser
   CHECK_EQ(client.answer(5).body, "1");
 }
 
-TEST_CASE("an answer that is larger than the window comes as the client opens it") {
+TEST_CASE("a response that is larger than the window arrives as the client opens it") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.open_window(0, 10'000'000);
@@ -363,7 +363,7 @@ TEST_CASE("a server that drains lets requests end, and one that is destroyed can
   CHECK(destroyed.page_keeper.kept[0].is_cancelled);
 }
 
-TEST_CASE("what requests and answers hold is counted, and given back") {
+TEST_CASE("the memory of requests and responses is counted and released") {
   SecureCluster cluster;
   const io::MemoryLedger& memory = cluster.http_memory;
   PageClient client(cluster);
@@ -402,7 +402,7 @@ TEST_CASE("requests that hold too much together are refused") {
   }
 }
 
-TEST_CASE("a client that does not take its pages is not served beyond a bound, and gets all of them later") {
+TEST_CASE("a client that does not read is served only up to a limit, and gets all responses later") {
   ServerOptions options;
   options.output_bytes_max = 4U << 20U;
   SecureCluster cluster(options);
@@ -422,7 +422,7 @@ TEST_CASE("a client that does not take its pages is not served beyond a bound, a
   for (std::uint32_t i = 0; i < kRequests; ++i) CHECK_EQ(slow.body_size(2 * i + 1), 1'000'000);
 }
 
-TEST_CASE("an answer may come in parts over HTTP/2, beside others") {
+TEST_CASE("a response can be streamed over HTTP/2 alongside others") {
   SecureCluster cluster;
   PageClient client(cluster);
   client.get(1, "/parts/3?size=5");
@@ -437,8 +437,8 @@ TEST_CASE("an answer may come in parts over HTTP/2, beside others") {
   CHECK(cluster.until([&] { return cluster.parts_page.answers.back().call == nullptr; }));
 }
 
-PROPERTY("random frames never hurt a server of pages, and leave nothing behind") {
-  property_tests::property("garbage, then a request by somebody else", [](std::uint64_t seed) {
+PROPERTY("random frames neither crash an HTTP server nor leak") {
+  property_tests::property("garbage, then a request from another client", [](std::uint64_t seed) {
     SecureCluster cluster({}, seed);
     std::string bytes = std::string(kPreface) + encode({kSettings, 0, 0, ""});
     std::uint32_t newest = 1;

@@ -48,7 +48,7 @@ std::ptrdiff_t count_with_status(const std::deque<RawClient>& clients, std::stri
 
 }  // namespace
 
-TEST_CASE("unfinished HTTP/1 bodies hold half of the HTTP ledger at most, end sooner, and shut no other client out") {
+TEST_CASE("unfinished HTTP/1 bodies get at most half of the HTTP memory, time out sooner, and block no other client") {
   const std::string body(kStalledBodyBytes, 'x');
   const std::string chunked = "PUT /echo HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nea60\r\n";
   for (const std::string& head : {put_head(body.size() + 1), chunked}) {
@@ -72,7 +72,7 @@ TEST_CASE("unfinished HTTP/1 bodies hold half of the HTTP ledger at most, end so
   }
 }
 
-TEST_CASE("unfinished HTTP/1 heads are limited too, and a small request is served when they fill the ledger") {
+TEST_CASE("unfinished HTTP/1 headers are limited too, and a small request is served when they reach the limit") {
   LimitedCluster cluster;
   std::deque<RawClient> clients;
   for (int i = 0; i < 100; ++i) clients.emplace_back(cluster).peer.send("GET /echo HTTP/1.1\r\nX: " + std::string(15'000, 'x'));
@@ -82,7 +82,7 @@ TEST_CASE("unfinished HTTP/1 heads are limited too, and a small request is serve
   CHECK_EQ(cluster.status_of("GET /echo HTTP/1.1\r\nHost: a\r\n\r\n"), "200");
 }
 
-TEST_CASE("a server without a ledger for HTTP has a limit of its own") {
+TEST_CASE("a server without a MemoryLedger for HTTP has its own limit") {
   Cluster cluster;
   const Server server(cluster.server_node.world(), {});
   CHECK_EQ(server.http_memory().bound(), 16U << 20U);
@@ -102,7 +102,7 @@ TEST_CASE("pipelined requests wait in the client's socket") {
   CHECK_LE(most, 3 * kFreeHttpBytes);
 }
 
-TEST_CASE("unread pages are limited together, and their clients lose their connections") {
+TEST_CASE("unread responses are limited in total, and their clients lose their connections") {
   LimitedCluster cluster;
   std::deque<RawClient> clients;
   for (int i = 0; i < 10; ++i) {
@@ -119,7 +119,7 @@ TEST_CASE("unread pages are limited together, and their clients lose their conne
   CHECK_EQ(cluster.http_memory.held(), 0);
 }
 
-TEST_CASE("unfinished HTTP/2 bodies are limited across connections, in the ledger of HTTP") {
+TEST_CASE("unfinished HTTP/2 bodies are limited across connections, by the HTTP memory limit") {
   LimitedCluster cluster(true);
   std::deque<RawClient> clients;
   for (int i = 0; i < 40; ++i) {

@@ -1,4 +1,4 @@
-// core/rpc/http_router.h: which handler answers a request for a page, whatever version of HTTP it came by.
+// core/rpc/http_router.h: routes a plain HTTP request to its handler, for any HTTP version.
 #pragma once
 
 #include <functional>
@@ -13,9 +13,10 @@ namespace rpc {
 
 class HttpRouter {
  public:
-  // Requires: `path` begins with `/` and is not there yet.
+  // Requires: `path` begins with `/` and is not registered yet.
   void add(std::string_view path, HttpHandler& handler);
-  // The call is answered when this returns, or a handler keeps it. `headers` get those that its answer has in any case, before that.
+  // When this returns, the call has a response or a handler holds it. Before the handler runs, `headers` receives the headers that any
+  // response to this request must have.
   void serve(HttpCall& call, HttpAccess* access, std::vector<HttpHeader>& headers) const;
 
  private:

@@ -47,7 +47,7 @@ std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
   return number;
 }
 
-// A path, perhaps behind the server's own name, or `*` (RFC 9112 §3.2). What CONNECT asks for is not served.
+// Accepts a path, an absolute URL or `*` (RFC 9112 §3.2). The authority form of CONNECT is not supported.
 std::string_view read_target(std::string_view target, HttpRequest& request, std::string& host) {
   if (target.empty() || !std::all_of(target.begin(), target.end(), is_target_letter)) return "empty or invalid request target";
   if (target == "*") {
@@ -61,7 +61,8 @@ std::string_view read_target(std::string_view target, HttpRequest& request, std:
     const std::string_view authority = target.substr(0, target.find_first_of("/?"));
     target.remove_prefix(authority.size());
     host = authority.substr(authority.rfind('@') + 1);  // without a user name and password; npos + 1 is 0
-    if (!is_target_host(host) || authority.find_first_of("\"<>\\^`{|}") != std::string_view::npos) return "malformed host in the request target";
+    if (!is_target_host(host) || authority.find_first_of("\"<>\\^`{|}") != std::string_view::npos)
+      return "malformed host in the request target";
   } else if (target.front() != '/') {
     return "the request target is not a path";
   }

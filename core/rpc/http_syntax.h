@@ -1,4 +1,4 @@
-// core/rpc/http_syntax.h: how a request is spelled in any version of HTTP (RFC 9110), for those who read one.
+// core/rpc/http_syntax.h: the request syntax that the HTTP/1 and HTTP/2 parsers share (RFC 9110).
 #pragma once
 
 #include <cstdint>
@@ -10,18 +10,18 @@
 
 namespace rpc {
 
-// A method, or the name of a header.
+// Whether `text` is a valid method or header name.
 bool is_token(std::string_view text);
-// It has no place in the value of a header.
+// Whether `c` is a control character, which a header value must not contain.
 bool is_control(char c);
-// What a Host header may say.
+// Whether `value` is valid in a Host header.
 bool is_host(std::string_view value);
 
-// All of it, without a sign or a space; nullopt beyond 64 bits.
+// Parses all of `text`, which must have no sign or spaces. Returns nullopt if that fails or the number exceeds 64 bits.
 std::optional<std::uint64_t> parse_number(std::string_view text, int base);
 
-// Gives `request` its path and query, and `host` the host and port of an absolute target. Returns what is wrong with the target; empty:
-// nothing is.
+// Sets the path and query of `request`, and sets `host` to the host and port of an absolute target. Returns an error message, or an empty
+// string if the target is valid.
 std::string_view read_target(std::string_view target, HttpRequest& request, std::string& host);
 
 }  // namespace rpc

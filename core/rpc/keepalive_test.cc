@@ -27,13 +27,13 @@ TEST_CASE("a client that answers pings stays, however short the interval is besi
     const auto expected = static_cast<std::size_t>(5min / c.interval);
     CHECK_LE(answered, expected);
     CHECK_GE(answered, expected * 8 / 10);
-    // Without an answer it ends one timeout behind the ping.
+    // Without a response, the connection ends one timeout after the ping.
     cluster.sim.run_for(c.interval + c.timeout + 1s);
     CHECK(client.is_over());
   }
 }
 
-TEST_CASE("whatever comes after a ping answers it") {
+TEST_CASE("any frame after a ping counts as its response") {
   ServerOptions options;
   options.keepalive_interval = 10s;
   options.keepalive_timeout = 20s;
@@ -88,7 +88,7 @@ TEST_CASE("keepalive times of zero are not set") {  // behaviour reference §11.
   CHECK_EQ(client.frames(kGoaway).size(), 1);
 }
 
-TEST_CASE("a client that only takes what it is sent is alive") {
+TEST_CASE("a client that only reads counts as alive") {
   ServerOptions options;
   options.output_bytes_max = 100'000;
   options.keepalive_interval = 5s;

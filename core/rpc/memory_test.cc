@@ -1,4 +1,4 @@
-// What clients make a server hold, and who gives way when it becomes too much.
+// The memory that clients make a server hold, and what waits or is refused at the limit.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kPartBytes = 10'000;
 
-// Answers with as many bytes as it is asked for, a part a turn.
+// Responds with the requested number of bytes, one part per turn.
 struct Builder final : UnaryHandler {
   struct Answer final : io::MemoryWaiter, CallCancelled, io::EndOfTurn {
     void on_memory() override { builder->world->loop.on_next_turn(*this); }
@@ -48,9 +48,9 @@ struct Builder final : UnaryHandler {
   std::deque<Answer> answers;
 };
 
-// A server that lends `bound` bytes.
-struct Lender {
-  explicit Lender(std::uint64_t bound, ServerOptions options = {})
+// A server with a memory limit of `bound` bytes.
+struct LimitedServer {
+  explicit LimitedServer(std::uint64_t bound, ServerOptions options = {})
       : sim(1), server_node(sim.add_node("server")), client_node(sim.add_node("client")), ledger(server_node.world().loop) {
     ledger.set_bound(bound);
     options.memory = &ledger;
@@ -61,7 +61,7 @@ struct Lender {
     server->add_stream("/test.Echo/Stream", streams);
     REQUIRE(server->listen({"", Cluster::kPort}).has_value());
   }
-  ~Lender() {
+  ~LimitedServer() {
     channels.clear();
     server.reset();
     CHECK_EQ(ledger.held(), 0);
@@ -86,15 +86,15 @@ struct Lender {
   std::vector<std::unique_ptr<Channel>> channels;
 };
 
-// Small calls of somebody else, one after the other, until `done`; each is served at once.
+// Makes small calls from another client until `done`, and checks that each is served immediately.
 template <typename Predicate>
-int call_until(Lender& lender, Predicate&& done) {
-  Channel& channel = lender.dial();
+int call_until(LimitedServer& limited, Predicate&& done) {
+  Channel& channel = limited.dial();
   int count = 0;
   for (; !done(); ++count) {
     TestCall call;
     channel.unary("/test.Echo/Unary", "x", {}, call);
-    REQUIRE(lender.until([&] { return call.done(); }, 1s));
+    REQUIRE(limited.until([&] { return call.done(); }, 1s));
     CHECK(call.ok());
     REQUIRE_LT(count, 200'000);
   }
@@ -107,33 +107,34 @@ bool are_done(const std::deque<TestCall>& calls) {
 
 }  // namespace
 
-TEST_CASE("large answers all come, within the bound and one message, and small calls go on beside them") {
+TEST_CASE("large responses all arrive within the limit plus one message, and small calls proceed meanwhile") {
   constexpr std::size_t kSize = 3'000'000;
-  Lender lender(4'000'000);
+  LimitedServer limited(4'000'000);
   std::deque<TestCall> calls(20);
-  for (TestCall& call : calls) lender.dial().unary("/test.Echo/Large", std::to_string(kSize), {}, call);
-  CHECK_GT(call_until(lender, [&] { return are_done(calls); }), 10);
+  for (TestCall& call : calls) limited.dial().unary("/test.Echo/Large", std::to_string(kSize), {}, call);
+  CHECK_GT(call_until(limited, [&] { return are_done(calls); }), 10);
   for (const TestCall& call : calls) {
     REQUIRE(call.ok());
     CHECK_EQ(call.messages.front().size(), kSize);
   }
-  CHECK_GT(lender.ledger.given_way_count(), 0);
-  CHECK_LE(lender.ledger.exceeded(), kSize);
-  lender.sim.run_for(1s);
-  CHECK_EQ(lender.ledger.held(), 0);
+  CHECK_GT(limited.ledger.given_way_count(), 0);
+  CHECK_LE(limited.ledger.exceeded(), kSize);
+  limited.sim.run_for(1s);
+  CHECK_EQ(limited.ledger.held(), 0);
 }
 
-TEST_CASE("however large the window of a client is, a turn writes about a megabyte of its answer") {
-  Lender lender(1'000'000'000);
+TEST_CASE("however large the window of a client is, a turn writes about a megabyte of its response") {
+  LimitedServer limited(1'000'000'000);
   ChannelOptions options;
   options.stream_window_bytes = 100U << 20U;
-  lender.channels.push_back(std::make_unique<Channel>(lender.client_node.world(), io::Address{"server", Cluster::kPort}, options, nullptr));
+  limited.channels.push_back(
+      std::make_unique<Channel>(limited.client_node.world(), io::Address{"server", Cluster::kPort}, options, nullptr));
   TestCall call;
-  lender.channels.back()->unary("/test.Echo/Large", "20000000", {}, call);
+  limited.channels.back()->unary("/test.Echo/Large", "20000000", {}, call);
   std::uint64_t held = 0;
   std::uint64_t most = 0;
-  REQUIRE(lender.until([&] {
-    const std::uint64_t before = std::exchange(held, lender.ledger.held(io::MemoryUse::answers));
+  REQUIRE(limited.until([&] {
+    const std::uint64_t before = std::exchange(held, limited.ledger.held(io::MemoryUse::answers));
     if (before > held) most = std::max(most, before - held);
     return call.done();
   }));
@@ -142,109 +143,109 @@ TEST_CASE("however large the window of a client is, a turn writes about a megaby
   CHECK_LE(most, 1'200'000);
 }
 
-TEST_CASE("who does not take a large answer while others wait for the memory loses his connection, and nobody else does") {
-  Lender lender(4'000'000);
+TEST_CASE("only a client that leaves a large response unread while others wait for memory loses its connection") {
+  LimitedServer limited(4'000'000);
   std::deque<TestCall> stuck(2);
   for (TestCall& call : stuck) {
-    Channel& channel = lender.dial();
+    Channel& channel = limited.dial();
     channel.unary("/test.Echo/Large", "5000000", {}, call);
     channel.pause_receiving(call, true);
   }
-  lender.sim.run_for(5min);
+  limited.sim.run_for(5min);
   CHECK_EQ(std::count_if(stuck.begin(), stuck.end(), [](const TestCall& call) { return call.done(); }), 1);  // the other one waited for it
-  CHECK_EQ(lender.server->connection_count(), 1);
+  CHECK_EQ(limited.server->connection_count(), 1);
   TestCall idle;
-  lender.dial().open_stream("/test.Echo/Stream", {}, idle);
+  limited.dial().open_stream("/test.Echo/Stream", {}, idle);
   TestCall call;
-  lender.dial().unary("/test.Echo/Large", "5000000", {}, call);
-  REQUIRE(lender.until([&] { return call.done(); }, 61s));
+  limited.dial().unary("/test.Echo/Large", "5000000", {}, call);
+  REQUIRE(limited.until([&] { return call.done(); }, 61s));
   CHECK(call.ok());
   CHECK(are_done(stuck));
   CHECK_FALSE(idle.done());
 }
 
-TEST_CASE("streams that nobody reads have less and less room, and others still get what is theirs") {
+TEST_CASE("unread streams get smaller buffers, and other streams still receive their messages") {
   constexpr std::size_t kStreams = 500;
-  Lender lender(4'000'000);
+  LimitedServer limited(4'000'000);
   std::deque<TestCall> calls(kStreams + 1);
   for (TestCall& call : calls) {
-    Channel& channel = lender.dial();
+    Channel& channel = limited.dial();
     channel.open_stream("/test.Echo/Stream", {}, call);
     if (&call != &calls.back()) channel.pause_receiving(call, true);
   }
-  REQUIRE(lender.until([&] { return lender.streams.receivers.size() == calls.size(); }));
+  REQUIRE(limited.until([&] { return limited.streams.receivers.size() == calls.size(); }));
   const std::string event(1'000, 'x');
   for (int round = 0; round < 2'000; ++round) {
-    for (EchoStreams::Receiver& receiver : lender.streams.receivers) {
+    for (EchoStreams::Receiver& receiver : limited.streams.receivers) {
       if (receiver.call->has_room(1U << 20U)) receiver.call->send(event);
     }
-    lender.sim.run_for(1ms);
+    limited.sim.run_for(1ms);
   }
-  CHECK_GT(lender.ledger.held(io::MemoryUse::streams), 2'000'000);
-  CHECK_LE(lender.ledger.held(io::MemoryUse::streams), 3'000'000 + event.size() + 5);
+  CHECK_GT(limited.ledger.held(io::MemoryUse::streams), 2'000'000);
+  CHECK_LE(limited.ledger.held(io::MemoryUse::streams), 3'000'000 + event.size() + 5);
   CHECK_GE(calls.back().messages.size(), 1'999);
-  CHECK_GT(call_until(lender, [&, count = 0]() mutable { return ++count > 10; }), 0);
-  lender.channels.clear();
-  lender.sim.run_for(1s);
-  CHECK_EQ(lender.ledger.held(), 0);
+  CHECK_GT(call_until(limited, [&, count = 0]() mutable { return ++count > 10; }), 0);
+  limited.channels.clear();
+  limited.sim.run_for(1s);
+  CHECK_EQ(limited.ledger.held(), 0);
 }
 
-TEST_CASE("a stream that has taken everything waits for room until somebody else has gone") {
+TEST_CASE("a stream with no unread output waits for memory until another client has gone") {
   ServerOptions options;
   options.take_timeout = 30s;
-  Lender lender(1'000'000, options);
+  LimitedServer limited(1'000'000, options);
   TestCall stuck;
-  Channel& channel = lender.dial();
+  Channel& channel = limited.dial();
   channel.open_stream("/test.Echo/Stream", {}, stuck);
   channel.pause_receiving(stuck, true);
-  REQUIRE(lender.until([&] { return lender.streams.receivers.size() == 1; }));
-  lender.streams.receivers[0].call->send(std::string(2'500'000, 'x'));  // one message is always taken
+  REQUIRE(limited.until([&] { return limited.streams.receivers.size() == 1; }));
+  limited.streams.receivers[0].call->send(std::string(2'500'000, 'x'));  // one message is always accepted
   TestCall other;
-  lender.dial().open_stream("/test.Echo/Stream", {}, other);
-  REQUIRE(lender.until([&] { return lender.streams.receivers.size() == 2; }));
-  EchoStreams::Receiver& waiting = lender.streams.receivers[1];
+  limited.dial().open_stream("/test.Echo/Stream", {}, other);
+  REQUIRE(limited.until([&] { return limited.streams.receivers.size() == 2; }));
+  EchoStreams::Receiver& waiting = limited.streams.receivers[1];
   CHECK_FALSE(waiting.call->has_room(1000));
   waiting.call->want_room();
-  lender.sim.run_for(20s);
+  limited.sim.run_for(20s);
   CHECK_EQ(waiting.rooms, 0);
   TestCall refused;
-  lender.dial().unary("/test.Echo/Unary", "x", {}, refused);
-  REQUIRE(lender.until([&] { return refused.done(); }));
+  limited.dial().unary("/test.Echo/Unary", "x", {}, refused);
+  REQUIRE(limited.until([&] { return refused.done(); }));
   CHECK_EQ(to_text(*refused.status), "RESOURCE_EXHAUSTED: " + options.no_memory_text);
-  lender.sim.run_for(41s);
+  limited.sim.run_for(41s);
   CHECK(stuck.done());
   CHECK_EQ(waiting.rooms, 1);
   CHECK_FALSE(other.done());
   TestCall served;
-  lender.dial().unary("/test.Echo/Unary", "x", {}, served);
-  REQUIRE(lender.until([&] { return served.done(); }));
+  limited.dial().unary("/test.Echo/Unary", "x", {}, served);
+  REQUIRE(limited.until([&] { return served.done(); }));
   CHECK(served.ok());
 }
 
-TEST_CASE("requests that are never finished are bounded together, end sooner, and leave room for others") {
-  Lender lender(4'000'000);
+TEST_CASE("unfinished requests are limited in total, time out sooner, and leave memory for others") {
+  LimitedServer limited(4'000'000);
   std::deque<TestCall> calls(400);
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    Channel& channel = i % 10 == 0 ? lender.dial() : *lender.channels.back();
+    Channel& channel = i % 10 == 0 ? limited.dial() : *limited.channels.back();
     channel.open_stream("/test.Echo/Unary", {}, calls[i]);
     channel.send_begin(calls[i], std::string(50'000, 'x'), 1);
   }
-  const base::Instant began = lender.server_node.world().clock.now();
-  lender.sim.run_for(1s);
-  CHECK_GT(lender.ledger.held(io::MemoryUse::requests), 2'000'000);
-  CHECK_LE(lender.ledger.exceeded(), 60'000);
-  call_until(lender, [&] { return are_done(calls); });
-  CHECK_LT(lender.server_node.world().clock.now() - began, 40s);
-  CHECK_EQ(lender.ledger.held(), 0);
+  const base::Instant began = limited.server_node.world().clock.now();
+  limited.sim.run_for(1s);
+  CHECK_GT(limited.ledger.held(io::MemoryUse::requests), 2'000'000);
+  CHECK_LE(limited.ledger.exceeded(), 60'000);
+  call_until(limited, [&] { return are_done(calls); });
+  CHECK_LT(limited.server_node.world().clock.now() - began, 40s);
+  CHECK_EQ(limited.ledger.held(), 0);
 }
 
-TEST_CASE("a request that is large for the bound is served when it is alone") {
-  Lender lender(30'000);
+TEST_CASE("a request that is large for the limit is served when it is alone") {
+  LimitedServer limited(30'000);
   for (const std::size_t size : {25'000U, 40'000U, 200'000U}) {
     CAPTURE(size);
     TestCall call;
-    lender.dial().unary("/test.Echo/Unary", std::string(size, 'x'), {}, call);
-    REQUIRE(lender.until([&] { return call.done(); }));
+    limited.dial().unary("/test.Echo/Unary", std::string(size, 'x'), {}, call);
+    REQUIRE(limited.until([&] { return call.done(); }));
     CHECK(call.ok());
   }
 }

@@ -1,4 +1,4 @@
-// core/rpc/response_headers.h: the headers of a page's answer, in any version of HTTP.
+// core/rpc/response_headers.h: builds the headers of an HTTP response, for any HTTP version.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace rpc {
 
-// In their order. How long the connection lasts is for HTTP/1 to add. `is_in_parts`: the body follows, and nobody knows its length.
+// Returns the headers in order. HTTP/1 adds the Connection header itself. `is_in_parts`: the body is streamed, with an unknown length.
 std::vector<HttpHeader> answer_headers_of(const HttpResponse& response, base::WallTime now, bool is_in_parts = false);
 
 // `Sun, 06 Nov 1994 08:49:37 GMT` (RFC 9110 §5.6.7).

@@ -1,4 +1,4 @@
-// core/rpc/secure_network.h: the simulated network with streams that say that TLS secures them, for unit tests. Their bytes are plain.
+// core/rpc/secure_network.h: for unit tests: a simulated network whose streams claim to use TLS but carry plain bytes.
 #pragma once
 
 #include <memory>
@@ -44,7 +44,7 @@ class SecureListener final : public io::Listener, private io::ListenHandler {
   std::unique_ptr<io::Listener> plain_;
 };
 
-// What is accepted is secure; what is connected is not.
+// Accepted streams claim to be secure; dialled streams do not.
 class SecureNetwork final : public io::Network {
  public:
   explicit SecureNetwork(io::Network& plain) : plain_(plain) {}

@@ -38,7 +38,7 @@ TEST_CASE("a connection whose stream ids are used up is replaced, and no call is
   CHECK_EQ(listener.disconnected, 0);
 }
 
-TEST_CASE("streams go on where they were opened") {
+TEST_CASE("open streams continue on their original connection") {
   Cluster cluster;
   Channel& channel = cluster.dial(nullptr, near_the_end());
   std::deque<TestCall> streams(10);
@@ -74,7 +74,7 @@ TEST_CASE("a call that begins within the end of another one may be the one that 
   CHECK_EQ(call.messages.size(), 50);
 }
 
-TEST_CASE("with the last connection all calls end, those of earlier ones first, and then the listener hears of it") {
+TEST_CASE("losing the last connection ends all calls, oldest connection first, and then notifies the listener") {
   Cluster cluster;
   TestListener listener;
   Channel& channel = cluster.dial(&listener, near_the_end());

@@ -1,4 +1,4 @@
-// core/rpc/test_responses.h: what a client without manners (test_programs.h) is answered, in words.
+// core/rpc/test_responses.h: decodes the responses that a RawClient (test_programs.h) has received, for tests.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -15,7 +15,7 @@ namespace rpc::testing {
 
 using HeaderList = std::vector<std::pair<std::string, std::string>>;
 
-// Of all answers and their trailers, in the order in which they came: HPACK has a memory.
+// The headers and trailers of all responses. HPACK is stateful, so they are decoded in order of arrival.
 inline std::vector<HeaderList> answer_headers(const RawClient& client) {
   nghttp2_hd_inflater* inflater = nullptr;
   REQUIRE_EQ(nghttp2_hd_inflate_new(&inflater), 0);

@@ -12,7 +12,7 @@ bool UnfinishedRequests::note(UnfinishedRequest& request, std::size_t bytes) {
   bytes_ += bytes;
   memory_->take(io::MemoryUse::requests, bytes);
   requests_.push_back(request);
-  if (!is_armed()) clock_.arm(*this, request.last_part_ + patience_ / kHaste);
+  if (!is_armed()) clock_.arm(*this, request.last_part_ + timeout_ / kShortageDivisor);
   return bytes_ <= bytes_max() || bytes_ == request.bytes_;
 }
 
@@ -23,21 +23,21 @@ void UnfinishedRequests::take_out(UnfinishedRequest& request) {
   request.unlink();
 }
 
-// The timer runs when there may be something to do, not for each request. It looks more often than usual patience needs: that can end.
+// One timer serves all requests. It fires more often than the normal timeout needs, because a memory shortage can shorten the timeout.
 void UnfinishedRequests::on_timer() {
   const base::Instant now = clock_.now();
   for (std::size_t count = 0; !requests_.is_empty(); ++count) {
     UnfinishedRequest& request = requests_.front();
-    const base::Duration patience = this->patience();
-    const base::Instant due = request.last_part_ + patience;
+    const base::Duration timeout = this->timeout();
+    const base::Instant due = request.last_part_ + timeout;
     if (now >= due && count == overdue_per_turn_) observer_.reached(base::Mark::overdue_requests_put_off);
-    if (now < due || count == overdue_per_turn_) return clock_.arm(*this, std::min(due, now + patience_ / kHaste));
+    if (now < due || count == overdue_per_turn_) return clock_.arm(*this, std::min(due, now + timeout_ / kShortageDivisor));
     if (request.is_held_back()) {
-      note(request, request.bytes_);  // it has all its time again
+      note(request, request.bytes_);  // restart its timeout
     } else {
       take_out(request);
-      if (patience < patience_) memory_->note_given_way();
-      request.on_overdue(patience);
+      if (timeout < timeout_) memory_->note_given_way();
+      request.on_overdue(timeout);
     }
   }
 }

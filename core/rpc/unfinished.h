@@ -1,6 +1,6 @@
-// core/rpc/unfinished.h: the requests of one connection of which only a part has come: what they hold together, and how long they may.
+// core/rpc/unfinished.h: limits the total size and the idle time of a connection's partly received requests.
 //
-// A client may begin as many calls as it likes, and stop in the middle of each. What has come by then is memory, for nothing.
+// Without these limits a client could start any number of calls, stop in the middle of each, and hold the server's memory indefinitely.
 #pragma once
 
 #include <algorithm>
@@ -18,12 +18,12 @@ namespace rpc {
 // Embedded in its call.
 class UnfinishedRequest : public base::ListNode<UnfinishedRequest> {
  public:
-  // Nothing of it has come for `patience`; it is not in the list any more.
-  virtual void on_overdue(base::Duration patience) = 0;
-  // The client could not send more of it if it wanted: its window is closed, or nobody reads.
+  // No data has arrived for `timeout`. The request has been removed from the list.
+  virtual void on_overdue(base::Duration timeout) = 0;
+  // Whether the server keeps the client from sending, because the flow control window is closed or reading is paused.
   virtual bool is_held_back() const = 0;
 
-  // What it was noted with; 0: it is not in the list.
+  // The size last given to note(), or 0 if the request is not in the list.
   std::size_t noted_bytes() const { return is_linked() ? bytes_ : 0; }
 
  protected:
@@ -43,20 +43,20 @@ class UnfinishedRequests final : private io::Timer {
         memory_(&memory),
         bytes_max_(options.unfinished_bytes_max),
         overdue_per_turn_(options.overdue_per_turn),
-        patience_(options.request_timeout) {}
+        timeout_(options.request_timeout) {}
   ~UnfinishedRequests() { clock_.disarm(*this); }
 
-  // Another part has come, and the request holds `bytes` now. False: together they hold too much, and this one has to go. One alone never
-  // does: how large a request may be is for others to say.
+  // Records that more data has arrived and the request now holds `bytes`. Returns false if the total exceeds the limit; the caller must
+  // then refuse the request. A single request always passes, because its size is limited elsewhere.
   bool note(UnfinishedRequest& request, std::size_t bytes);
-  // It is whole, or its call has ended. No effect on one that is not in the list.
+  // Call it when the request is complete or its call has ended. It has no effect on a request that is not in the list.
   void remove(UnfinishedRequest& request) {
     if (request.is_linked()) take_out(request);
   }
 
   std::size_t bytes() const { return bytes_; }
   std::size_t bytes_max() const { return std::min(bytes_max_, memory_->connection_bytes_max()); }
-  // Counts in another ledger from now on. Requires: the list is empty.
+  // Counts the memory in `memory` from now on. Requires: the list is empty.
   void count_in(io::MemoryLedger& memory) {
     ASSERT(requests_.is_empty());
     memory_ = &memory;
@@ -66,17 +66,17 @@ class UnfinishedRequests final : private io::Timer {
   void take_out(UnfinishedRequest& request);
   void on_timer() override;
 
-  base::Duration patience() const { return memory_->is_short_for_requests() ? patience_ / kHaste : patience_; }
+  base::Duration timeout() const { return memory_->is_short_for_requests() ? timeout_ / kShortageDivisor : timeout_; }
 
-  static constexpr int kHaste = 6;  // when memory is short
+  static constexpr int kShortageDivisor = 6;  // divides the timeout when memory is short
 
   io::Clock& clock_;
   io::Observer& observer_;
   io::MemoryLedger* memory_;
   const std::size_t bytes_max_;
   const std::size_t overdue_per_turn_;
-  const base::Duration patience_;
-  base::IntrusiveList<UnfinishedRequest> requests_;  // the one that waits longest first
+  const base::Duration timeout_;
+  base::IntrusiveList<UnfinishedRequest> requests_;  // longest idle first
   std::size_t bytes_ = 0;
 };
 

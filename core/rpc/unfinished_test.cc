@@ -27,7 +27,7 @@ void say_hello(RawClient& client) {
 
 }  // namespace
 
-TEST_CASE("what the unfinished requests of a connection hold together is bounded, and comes back") {
+TEST_CASE("a connection's unfinished requests are limited in total, and their memory is released") {
   ServerOptions options;
   options.unfinished_bytes_max = 10'000'000;
   Cluster cluster(options);
@@ -41,7 +41,7 @@ TEST_CASE("what the unfinished requests of a connection hold together is bounded
   const std::vector<HeaderList> refused = answer_headers(client);  // those that did not fit
   CHECK_EQ(refused.size(), kRequests - 9);
   for (const HeaderList& answer : refused) CHECK_EQ(value_of(answer, "grpc-status"), "8");
-  client.send({kData, kEndStream, 1, "x"});  // who held his place is served
+  client.send({kData, kEndStream, 1, "x"});  // an admitted request is served
   REQUIRE(cluster.until([&] { return cluster.echo.count == 1; }));
   cluster.sim.run_for(31s);
   CHECK_EQ(cluster.echo.count, 1);
@@ -62,7 +62,7 @@ TEST_CASE("a connection holds two requests of the largest size in any case") {
   CHECK(client.frames(kHeaders).empty());
 }
 
-TEST_CASE("a request that does not go on ends as DEADLINE_EXCEEDED, whatever of it has come, and one that does is served") {
+TEST_CASE("a stalled request ends with DEADLINE_EXCEEDED at any stage, and one that progresses is served") {
   for (const std::string path : {"/test.Echo/Unary", "/test.Echo/Stream"}) {
     CAPTURE(path);
     Cluster cluster;
@@ -77,7 +77,7 @@ TEST_CASE("a request that does not go on ends as DEADLINE_EXCEEDED, whatever of 
       client.send({kData, i == 5 ? kEndStream : std::uint8_t{0}, 5, "x"});
       cluster.sim.run_for(7s);
     }
-    // A stream says nothing for as long as it likes, but not in the middle of a message.
+    // A stream may be idle indefinitely, but not in the middle of a message.
     const bool is_unary = path == "/test.Echo/Unary";
     std::string statuses;
     for (const HeaderList& answer : answer_headers(client)) statuses += value_of(answer, "grpc-status") + " ";
@@ -86,7 +86,7 @@ TEST_CASE("a request that does not go on ends as DEADLINE_EXCEEDED, whatever of 
   }
 }
 
-TEST_CASE("a client that waits for its window is not to blame for a request that does not go on") {
+TEST_CASE("a request does not time out while its client waits for the flow control window") {
   Cluster cluster;
   Channel& channel = cluster.dial();
   TestCall call;

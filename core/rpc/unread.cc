@@ -3,7 +3,7 @@
 namespace rpc {
 namespace {
 
-constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less is no progress
+constexpr std::uint64_t kTakenBytesMin = 16U << 10U;  // less than this does not count as progress
 constexpr int kSeenPerTurn = 500;
 
 }  // namespace
@@ -11,7 +11,7 @@ constexpr int kSeenPerTurn = 500;
 void UnreadOutputs::note(UnreadOutput& output, std::uint64_t written_bytes) {
   if (output.is_linked() && written_bytes < output.written_bytes_ + kTakenBytesMin) return;
   put_last(output, written_bytes);
-  if (!is_armed()) clock_.arm(*this, output.since_ + patience_);
+  if (!is_armed()) clock_.arm(*this, output.since_ + timeout_);
 }
 
 void UnreadOutputs::put_last(UnreadOutput& output, std::uint64_t written_bytes) {
@@ -21,20 +21,20 @@ void UnreadOutputs::put_last(UnreadOutput& output, std::uint64_t written_bytes) 
   outputs_.push_back(output);
 }
 
-// The timer runs when there may be something to do, not for each output.
+// One timer serves all outputs.
 void UnreadOutputs::on_timer() {
   const base::Instant now = clock_.now();
   for (int count = 0; !outputs_.is_empty(); ++count) {
     UnreadOutput& output = outputs_.front();
-    const base::Instant due = output.since_ + patience_;
+    const base::Instant due = output.since_ + timeout_;
     if (now < due || count == kSeenPerTurn) return clock_.arm(*this, due);
     if (!output.is_in_the_way()) {
-      put_last(output, output.written_bytes_);  // it has all its time again
+      put_last(output, output.written_bytes_);  // restart its timeout
       continue;
     }
     output.unlink();
     output.on_unread();
-    if (!outputs_.is_empty()) clock_.arm(*this, now);  // one a turn: it may have been enough
+    if (!outputs_.is_empty()) clock_.arm(*this, now);  // close one per turn, since that may free enough
     return;
   }
 }

@@ -1,6 +1,7 @@
-// core/rpc/unread.h: connections whose clients do not take what they are sent, and for how long that may be.
+// core/rpc/unread.h: closes connections whose clients do not read their output, when memory is short.
 //
-// Usually for as long as they like. But when others wait for the memory that it needs, who takes nothing for too long has to go.
+// Normally a client may leave output unread indefinitely. But while others wait for the memory that it holds, a client that reads nothing
+// for too long loses its connection.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +15,9 @@ namespace rpc {
 // Embedded in its connection.
 class UnreadOutput : public base::ListNode<UnreadOutput> {
  public:
-  // Somebody waits for memory that this one would free.
+  // Whether others are waiting for memory that closing this connection would free.
   virtual bool is_in_the_way() const = 0;
-  // It ends at once. It is not in the list any more.
+  // The connection must close immediately. It has been removed from the list.
   virtual void on_unread() = 0;
 
  protected:
@@ -30,12 +31,12 @@ class UnreadOutput : public base::ListNode<UnreadOutput> {
 
 class UnreadOutputs final : private io::Timer {
  public:
-  UnreadOutputs(io::Clock& clock, base::Duration patience) : clock_(clock), patience_(patience) {}
+  UnreadOutputs(io::Clock& clock, base::Duration timeout) : clock_(clock), timeout_(timeout) {}
   ~UnreadOutputs() { clock_.disarm(*this); }
 
-  // After each write. The client has taken `written_bytes` so far, and something is left.
+  // Call it after each write that leaves output unsent. `written_bytes` is the total that the client has accepted.
   void note(UnreadOutput& output, std::uint64_t written_bytes);
-  // Nothing is left. No effect on one that is not in the list.
+  // Call it when all output is sent. It has no effect on an output that is not in the list.
   void remove(UnreadOutput& output) { output.unlink(); }
 
  private:
@@ -43,8 +44,8 @@ class UnreadOutputs final : private io::Timer {
   void on_timer() override;
 
   io::Clock& clock_;
-  const base::Duration patience_;
-  base::IntrusiveList<UnreadOutput> outputs_;  // from whom nothing was heard for longest
+  const base::Duration timeout_;
+  base::IntrusiveList<UnreadOutput> outputs_;  // longest stalled first
 };
 
 }  // namespace rpc

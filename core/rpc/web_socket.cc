@@ -33,7 +33,7 @@ void append_big_endian(std::string& out, std::uint64_t value, unsigned width) {
   for (unsigned shift = 8 * width; shift > 0; shift -= 8) out.push_back(static_cast<char>(value >> (shift - 8)));
 }
 
-// Whether one of the headers of that name has the word between its commas, in any letter case.
+// Whether a header called `name` has `word` in its comma-separated list, in any letter case.
 bool lists(const HttpRequest& request, std::string_view name, std::string_view word) {
   std::string words = ",";
   for (const HttpHeader& one : request.headers) {
@@ -82,7 +82,7 @@ std::size_t WebSocketReader::take_frame(std::string_view input) {
   const bool is_known = kind <= kBinary || (is_control && kind <= kPong);
   const bool is_in_order = is_control || (kind == kContinuation) == is_in_message_;
   const bool is_proper_control = (first & kFinal) != 0 && short_size <= kControlBytesMax;
-  // Extensions are agreed upon, and here none is; what a client sends is masked.
+  // No extension was negotiated, so the reserved bits must be 0. A client's frames must be masked.
   if ((first & 0x70U) != 0 || (second & kMasked) == 0 || !is_known || !is_in_order) return refuse(kProtocolError);
   if (is_control && !is_proper_control) return refuse(kProtocolError);
   if (input.size() < head) return 0;

@@ -11,7 +11,7 @@ namespace rpc {
 
 namespace {
 
-// Remembers what it is told, as words.
+// Records the callbacks as text.
 struct Heard final : WebSocketListener {
   void on_socket_message(std::string_view message) override { words += "[" + std::string(message) + "]"; }
   void on_socket_ping(std::string_view payload) override { words += "ping:" + std::string(payload) + ";"; }
@@ -82,7 +82,7 @@ TEST_CASE("frames of a server") {
   CHECK_EQ(web_socket_farewell(1000), std::string("\x88\x02\x03\xE8"));
 }
 
-TEST_CASE("who wants a WebSocket says so in two headers") {
+TEST_CASE("an upgrade request needs two headers") {
   HttpRequest request;
   request.method = "GET";
   CHECK_FALSE(wants_web_socket(request));
@@ -95,7 +95,7 @@ TEST_CASE("who wants a WebSocket says so in two headers") {
   CHECK_FALSE(wants_web_socket(request));
 }
 
-PROPERTY("no bytes hurt the reader, and pieces mean what they mean together") {
+PROPERTY("the reader survives any input, and the result does not depend on how the input is split") {
   property_tests::property("two ways to cut it", [](const std::string& bytes) { RC_ASSERT(heard(bytes) == heard(bytes, 1)); });
 }
 
