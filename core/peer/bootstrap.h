@@ -1,4 +1,4 @@
-// core/peer/bootstrap.h: a member's part in bootstrap checks (bootstrap_check.h): it makes its own, and responds to those of its peers.
+// core/peer/bootstrap.h: runs this member's bootstrap check (bootstrap_check.h) and responds to the checks of its peers.
 //
 //   idle -> reading (is there a WAL, and which peers has this member seen?) -> checking (only without a WAL) -> passed -> running
 #pragma once

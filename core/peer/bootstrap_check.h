@@ -37,7 +37,8 @@ class MemberHistory {
  public:
   // Requires: the replica has started.
   virtual bool has_run(base::MemberId member) const = 0;
-  // A call of the service's that provides the same. It goes to peers of an earlier release, and to peers with another cluster ID.
+  // The path of a method of the service that provides the same information. It is used for peers of an earlier release, and for peers with
+  // another cluster ID.
   virtual std::string_view fallback_path() const = 0;
   virtual bool has_run(base::MemberId member, const std::string& fallback_response) const = 0;
 
@@ -47,7 +48,7 @@ class MemberHistory {
 
 class BootstrapWaitListener {
  public:
-  // The check has no majority after half a second, and may wait for a long time. Once, on a turn of its own.
+  // Called at most once, on a separate turn, if the check has no majority after half a second. The wait may be long.
   virtual void on_waiting_for_peers() = 0;
 
  protected:
@@ -72,7 +73,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   BootstrapCheck(const BootstrapCheck&) = delete;
   BootstrapCheck& operator=(const BootstrapCheck&) = delete;
 
-  // A peer has said it unasked, in a call of its own. That is all that a member behind a firewall may learn.
+  // Records what a peer reported in a request of its own. A member behind a firewall may have no other way to learn it.
   void on_report(base::MemberId peer, bool has_seen);
 
  private:
@@ -105,7 +106,7 @@ class BootstrapCheck final : private io::Timer, private PeerQuestionListener {
   std::set<base::MemberId> confirmed_;
   base::MemberId seen_by_;
   base::Instant warn_at_;
-  // With a majority, the other peers are asked once more, and have until then to object.
+  // Once there is a majority, the remaining peers are asked again and have until this time to object.
   std::optional<base::Instant> objections_until_;
 };
 

@@ -1,5 +1,6 @@
-// core/peer/connection_log.h: log lines about peer connections, with the texts and fields of etcd. Container entry scripts and alert rules
-// match them.
+// core/peer/connection_log.h: log lines about peer connections, with the texts and fields of etcd.
+//
+// Container entry scripts and alert rules match these lines.
 #pragma once
 
 #include <string>
@@ -46,8 +47,8 @@ inline void log_if_other_cluster(io::Observer& observer, const Hello& hello, std
                 {"error", kMismatch}});
 }
 
-// This member has refused a connection. Entry scripts delete the data directory when they read "ID mismatch", so that line requires a caller
-// that is a known member.
+// This member has refused a connection. Entry scripts delete the data directory when they read "ID mismatch", so that line requires a
+// caller that is a known member.
 inline void log_if_misdirected(io::Observer& observer, const Hello& hello, const Identity& identity, bool is_member) {
   if (hello.version != kProtocolVersion) return;
   const std::string self = base::to_text(identity.self);

@@ -6,7 +6,7 @@
 
 namespace peer {
 
-TEST_CASE("a member says where it is reached, and whether by TLS") {
+TEST_CASE("a member advertises its addresses, and whether they use TLS") {
   Hello hello{.cluster = base::ClusterId(1), .from = base::MemberId(2), .to = base::MemberId(3)};
   hello.addresses = {{"a", 1}, {"::1", 2, io::Security::members}};
   rpc::Metadata metadata;

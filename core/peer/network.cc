@@ -8,15 +8,15 @@ namespace peer {
 
 class ListeningNetwork::Listener final : public io::Listener {
  public:
-  Listener(ListeningNetwork& door, io::ListenHandler& handler, std::unique_ptr<io::Listener> outer)
-      : door_(door), handler_(handler), outer_(std::move(outer)) {}
+  Listener(ListeningNetwork& listening, io::ListenHandler& handler, std::unique_ptr<io::Listener> outer)
+      : listening_(listening), handler_(handler), outer_(std::move(outer)) {}
   ~Listener() override {
-    if (door_.listener_ == &handler_) door_.listener_ = nullptr;
+    if (listening_.listener_ == &handler_) listening_.listener_ = nullptr;
   }
   io::Address address() const override { return outer_->address(); }
 
  private:
-  ListeningNetwork& door_;
+  ListeningNetwork& listening_;
   io::ListenHandler& handler_;
   const std::unique_ptr<io::Listener> outer_;
 };
@@ -33,15 +33,15 @@ void ListeningNetwork::on_accept(std::unique_ptr<io::Stream> stream) {
 }
 
 Network::Network(const io::World& outer)
-    : outer_(outer.network), door_(outer_), world_(with_network(outer, *this)), server_world_(with_network(outer, door_)) {}
+    : outer_(outer.network), listening_(outer_), world_(with_network(outer, *this)), server_world_(with_network(outer, listening_)) {}
 
 base::Result<std::unique_ptr<io::Listener>> Network::listen(const io::Address& address, io::ListenHandler& handler) {
   return outer_.listen(address, handler);
 }
 
 std::unique_ptr<io::Stream> Network::connect(const io::Address& address, io::StreamHandler& handler) {
-  if (detour_ != nullptr) {
-    if (std::unique_ptr<io::Stream> stream = detour_->connect_around(address, handler)) return stream;
+  if (route_ != nullptr) {
+    if (std::unique_ptr<io::Stream> stream = route_->connect_around(address, handler)) return stream;
   }
   return outer_.connect(address, handler);
 }

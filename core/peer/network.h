@@ -1,7 +1,7 @@
-// core/peer/network.h: a member's network, on which it also reaches members that it cannot dial.
+// core/peer/network.h: a member's view of the network, which also reaches peers that the member cannot dial.
 //
-// What is dialled at the address of such a member goes over a connection that this one has made (reverse_pool.h); and what others send over
-// connections that this member has made for them comes to the peers' server, as if they had dialled.
+// A connection to the address of such a peer uses a reverse connection that the peer has opened (reverse_pool.h). Conversely, the reverse
+// connections that this member opens for its peers are handed to its peer server as if they had been accepted.
 #pragma once
 
 #include <memory>
@@ -11,17 +11,17 @@
 
 namespace peer {
 
-// Another way than to dial.
+// A way to connect without dialing.
 class AlternateRoute {
  public:
-  // Null: there is none, and no need of one.
+  // Returns null if `address` has no alternate route and needs none.
   virtual std::unique_ptr<io::Stream> connect_around(const io::Address& address, io::StreamHandler& handler) = 0;
 
  protected:
   ~AlternateRoute() = default;
 };
 
-// Where the peers' server listens.
+// The network on which the peer server listens.
 class ListeningNetwork final : public io::Network, public io::ListenHandler {
  public:
   explicit ListeningNetwork(io::Network& outer) : outer_(outer) {}
@@ -29,7 +29,7 @@ class ListeningNetwork final : public io::Network, public io::ListenHandler {
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override {
     return outer_.connect(address, handler);
   }
-  // For whoever listens; dropped when nobody does.
+  // Hands the stream to the listener, or drops it if there is none.
   void on_accept(std::unique_ptr<io::Stream> stream) override;
 
  private:
@@ -45,23 +45,23 @@ class Network final : public io::Network {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  // `outer` with this in the place of its network: for questions to other members.
+  // `outer` with this network, for requests to other members.
   const io::World& world() const { return world_; }
-  // `outer` with the door: for the peers' server.
+  // `outer` with the ListeningNetwork, for the peer server.
   const io::World& server_world() const { return server_world_; }
-  ListeningNetwork& door() { return door_; }
-  // Null: there is none. Connections live on.
-  void set_detour(AlternateRoute* detour) { detour_ = detour; }
+  ListeningNetwork& listening() { return listening_; }
+  // Null removes the route. Open connections are not affected.
+  void set_alternate_route(AlternateRoute* route) { route_ = route; }
 
   base::Result<std::unique_ptr<io::Listener>> listen(const io::Address& address, io::ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override;
 
  private:
   io::Network& outer_;
-  ListeningNetwork door_;
+  ListeningNetwork listening_;
   const io::World world_;
   const io::World server_world_;
-  AlternateRoute* detour_ = nullptr;
+  AlternateRoute* route_ = nullptr;
 };
 
 }  // namespace peer

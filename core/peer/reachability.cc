@@ -43,8 +43,8 @@ void Reachability::forget(base::MemberId peer) {
 
 void Reachability::look() {
   const base::Instant now = world_.clock.now();
-  const auto lasts = [&](const Peer& peer, Way way) { return peer.way == way && now - peer.since >= patience_; };
-  // Nobody whom this member reaches reaches it.
+  const auto lasts = [&](const Peer& peer, Way way) { return peer.way == way && now - peer.since >= grace_period_; };
+  // True if no peer that this member can reach can connect back.
   const auto is_unseen = [](const auto& one) { return !one.second.is_reached || one.second.way == Way::only_out; };
   const bool is_hidden = std::all_of(peers_.begin(), peers_.end(), is_unseen);
   std::vector<std::string> errors;

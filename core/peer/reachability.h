@@ -1,7 +1,7 @@
-// core/peer/reachability.h: members that reach each other one way only, in words for whoever runs them.
+// core/peer/reachability.h: detects pairs of members that can connect in one direction only, and reports them to the operator.
 //
-// Such a pair works (reverse_dialer.h), but an address is wrong or a firewall is closed, and when the wrong one of the two restarts alone the
-// other one cannot find it.
+// Such a pair still works (reverse_dialer.h), but an address is wrong or a firewall blocks it. If the wrong one of the two restarts alone,
+// the other cannot find it.
 #pragma once
 
 #include <cstdint>
@@ -18,15 +18,15 @@ namespace peer {
 
 class Reachability final {
  public:
-  Reachability(const io::World& world, base::Duration patience) : world_(world), patience_(patience) {}
+  Reachability(const io::World& world, base::Duration grace_period) : world_(world), grace_period_(grace_period) {}
 
-  // This member, where the group says that it is.
+  // Sets this member's ID and the addresses that the cluster's configuration has for it.
   void set_self(base::MemberId self, std::vector<io::Address> addresses);
-  // How it stands with another member. To be said whenever that may have changed, and now and then.
+  // Records the state of the connections with `peer`. Call it whenever that may have changed, and periodically.
   void note(base::MemberId peer, bool is_reached, bool reaches_this, const std::vector<io::Address>& addresses);
   void forget(base::MemberId peer);
 
-  // Each says what is wrong and what to do. Empty: nothing that lasts.
+  // Each message states a problem and its remedy. Transient problems are not listed.
   const std::vector<std::string>& errors() const { return errors_; }
 
  private:
@@ -40,7 +40,7 @@ class Reachability final {
   void look();
 
   const io::World world_;
-  const base::Duration patience_;
+  const base::Duration grace_period_;
   base::MemberId self_;
   std::vector<io::Address> own_addresses_;
   std::map<base::MemberId, Peer> peers_;

@@ -11,7 +11,7 @@ namespace peer {
 
 namespace {
 
-constexpr std::ptrdiff_t kReady = 2;  // the lanes want one each
+constexpr std::ptrdiff_t kReady = 2;  // one for each lane
 
 }  // namespace
 
@@ -38,12 +38,12 @@ class ReverseDialer::End final : public rpc::ClientCall, public TunnelCarrier {
       tunnel->connect(*this);
       tunnel->on_bytes(bytes);
       ReverseDialer& dialer = dialer_;
-      dialer.door_.on_accept(std::move(tunnel));  // that may be the end of this
+      dialer.listener_.on_accept(std::move(tunnel));  // may destroy this object
       return dialer.make_missing();
     }
     if (tunnel_ != nullptr) tunnel_->on_bytes(bytes);
   }
-  // The last thing done with it.
+  // No callback follows this one.
   void on_status(const rpc::Status& status) override {
     if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr)) {
       if (status.code == rpc::StatusCode::ok) tunnel->on_end();
@@ -69,12 +69,12 @@ class ReverseDialer::End final : public rpc::ClientCall, public TunnelCarrier {
   const std::uint64_t number_;
   const io::Address address_;
   bool is_used_ = false;
-  Tunnel* tunnel_ = nullptr;  // null: not used yet, or the server has done with it
+  Tunnel* tunnel_ = nullptr;  // null: not used yet, or the server has closed it
   std::unique_ptr<rpc::Channel> channel_;
 };
 
-ReverseDialer::ReverseDialer(const io::World& world, const Options& options, const Hello& hello, io::ListenHandler& door)
-    : world_(world), options_(options), hello_(hello), door_(door) {}
+ReverseDialer::ReverseDialer(const io::World& world, const Options& options, const Hello& hello, io::ListenHandler& listener)
+    : world_(world), options_(options), hello_(hello), listener_(listener) {}
 
 ReverseDialer::~ReverseDialer() = default;
 

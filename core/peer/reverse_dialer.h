@@ -1,6 +1,7 @@
-// core/peer/reverse_dialer.h: connections that this member makes for another one, which cannot dial it.
+// core/peer/reverse_dialer.h: opens reverse connections to a peer that cannot dial this member.
 //
-// Some always stand ready. As soon as the other member speaks on one this member serves it there, as if that one had dialled, and makes another.
+// The dialer keeps a few idle connections open. When the peer starts to use one, this member serves it like an accepted connection, and the
+// dialer opens another.
 #pragma once
 
 #include <cstdint>
@@ -16,16 +17,16 @@ namespace peer {
 
 class ReverseDialer final {
  public:
-  // `door` is told of a connection when the other member begins to use it.
-  ReverseDialer(const io::World& world, const Options& options, const Hello& hello, io::ListenHandler& door);
-  // All of them end.
+  // `listener` receives a connection when the peer starts to use it.
+  ReverseDialer(const io::World& world, const Options& options, const Hello& hello, io::ListenHandler& listener);
+  // Closes all connections.
   ~ReverseDialer();
   ReverseDialer(const ReverseDialer&) = delete;
   ReverseDialer& operator=(const ReverseDialer&) = delete;
 
-  // The member at this address wants them. To be said again and again: what could not be made is tried again then.
+  // The peer at this address wants reverse connections. Call it periodically: each call retries the connections that failed.
   void make(const io::Address& at);
-  // It wants no more. Those in use stand.
+  // The peer wants no more reverse connections. Those in use stay open.
   void take_back();
 
  private:
@@ -35,8 +36,8 @@ class ReverseDialer final {
   const io::World world_;
   const Options& options_;
   const Hello hello_;
-  io::ListenHandler& door_;
-  std::optional<io::Address> at_;                       // nothing: none are wanted
+  io::ListenHandler& listener_;
+  std::optional<io::Address> at_;                       // nullopt: the peer wants no connections
   std::map<std::uint64_t, std::unique_ptr<End>> ends_;  // by number
   std::uint64_t next_number_ = 0;
 };

@@ -11,11 +11,11 @@ namespace peer {
 
 namespace {
 
-constexpr std::size_t kUnusedMax = 8;  // of one member; it makes fewer
+constexpr std::size_t kUnusedMax = 8;  // per peer; a correct peer opens fewer
 
 }  // namespace
 
-// One connection, whether it is used or not. Gone with the call.
+// One reverse connection, idle or in use. It is destroyed when its call ends.
 class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier {
  public:
   End(ReversePool& pool, rpc::StreamCall& call, base::MemberId from, std::uint64_t number)
@@ -26,7 +26,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
     tunnel.connect(*this);
   }
   base::MemberId from() const { return from_; }
-  // The last thing done with it.
+  // Must be the last use of this object.
   void end(rpc::StatusCode code, const std::string& why) {
     if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr)) tunnel->on_lost({base::Code::unavailable, why});
     call_.finish({code, why});
@@ -45,8 +45,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
     if (tunnel_ != nullptr) tunnel_->on_room();
   }
   void on_cancelled() override {
-    if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr))
-      tunnel->on_lost({base::Code::io, "the peer's reverse connection was lost"});
+    if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr)) tunnel->on_lost({base::Code::io, "the peer's reverse connection was lost"});
     forget();
   }
 
@@ -54,7 +53,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
   std::size_t queued_bytes() const override { return call_.queued_bytes(); }
   void want_room() override { call_.want_room(); }
   void pause_receiving(bool paused) override { call_.pause_receiving(paused); }
-  // gRPC knows no half-close of the server's side: this ends both.
+  // A gRPC server cannot half-close a stream, so this closes both directions.
   void finish() override { end(rpc::StatusCode::ok, {}); }
   void on_tunnel_gone() override {
     tunnel_ = nullptr;

@@ -1,6 +1,7 @@
-// core/peer/reverse_pool.h: connections that other members have made for this one, which cannot dial them.
+// core/peer/reverse_pool.h: holds the reverse connections that peers have opened because this member cannot dial them.
 //
-// Each is a gRPC stream on the peers' server. It waits until it is needed, and then leads to whoever made it, as if this member had dialled.
+// Each one is a gRPC stream on the peer server. It stays idle until this member needs it, and then acts as a connection dialled to that
+// peer.
 #pragma once
 
 #include <cstdint>
@@ -23,19 +24,19 @@ class ReversePool final {
   ReversePool(const ReversePool&) = delete;
   ReversePool& operator=(const ReversePool&) = delete;
 
-  // `from` has made one. Null: it has been turned away.
+  // Adds a connection that `from` has opened. Returns null if it is rejected.
   rpc::StreamReceiver* accept(rpc::StreamCall& call, base::MemberId from);
-  // On one that waits here, or on the next one that comes: whoever asks has a limit of its own.
+  // Uses an idle connection, or waits for the next one. The caller is responsible for a timeout.
   std::unique_ptr<io::Stream> connect(base::MemberId to, io::StreamHandler& handler);
-  // Those of this member end, and who waits for one hears of it.
+  // Closes the connections of `from`, and fails the streams that wait for one.
   void drop(base::MemberId from);
   void drop_all();
 
  private:
   class End;
   struct Maker {
-    std::deque<std::uint64_t> unused;     // ends, the oldest first
-    base::IntrusiveList<Tunnel> waiting;  // for the next one
+    std::deque<std::uint64_t> unused;     // keys of ends_, oldest first
+    base::IntrusiveList<Tunnel> waiting;  // streams that wait for a connection
   };
 
   io::Loop& loop_;
@@ -44,7 +45,7 @@ class ReversePool final {
   std::uint64_t next_number_ = 0;
 };
 
-// Leads to one member, whatever the address.
+// Connects to one member, regardless of the address.
 class ReverseNetwork final : public io::Network {
  public:
   ReverseNetwork(ReversePool& pool, base::MemberId to) : pool_(pool), to_(to) {}

@@ -1,4 +1,4 @@
-// Members that reach each other one way only: who cannot dial is served over connections that the other one makes.
+// Members that can connect in one direction only. A member that cannot dial a peer uses connections that the peer opens.
 #include <algorithm>
 #include <set>
 
@@ -13,14 +13,14 @@ namespace {
 
 constexpr std::string_view kReversed = "over a reverse connection";
 
-// Nobody but itself makes a connection to this member or from it: from the beginning, or once its connections are reset.
+// Prevents the other members from dialing this one. Existing connections last until they are reset.
 void hide(Group& group, std::uint64_t hidden, Dialing dialing) {
   for (std::uint64_t id = 1; id <= group.members.size(); ++id) {
     if (id != hidden) group.set_dialing(id, hidden, dialing);
   }
 }
 
-// What each says to each arrives, once, in its order on each lane.
+// Checks that messages between all pairs arrive exactly once, in order on each lane.
 void check_talk(Group& group) {
   for (std::uint64_t from = 1; from <= group.members.size(); ++from) {
     for (std::uint64_t to = 1; to <= group.members.size(); ++to) {
@@ -43,7 +43,7 @@ void check_talk(Group& group) {
   }
 }
 
-// Answers with what it is asked.
+// Responds with the request.
 struct Echo final : rpc::UnaryHandler {
   void handle(rpc::UnaryCall& call, std::string_view request) override { call.respond(request); }
 };
@@ -57,7 +57,7 @@ struct Question final : rpc::ClientCall {
 
 }  // namespace
 
-TEST_CASE("a member that can dial the others takes part, though nobody can dial it") {
+TEST_CASE("a member that can dial the others takes part although they cannot dial it") {
   for (const Dialing dialing : {Dialing::refused, Dialing::silent}) {
     Group group(3);
     hide(group, 3, dialing);
@@ -69,12 +69,12 @@ TEST_CASE("a member that can dial the others takes part, though nobody can dial 
     group.sim.run_for(60s);
     CHECK(group.all_active());
     CHECK(group.recorder(1).lost.empty());
-    CHECK_EQ(group.log_count(1, kReversed), 2);  // a lane each
+    CHECK_EQ(group.log_count(1, kReversed), 2);  // one per lane
     CHECK_EQ(group.log_count(3, kReversed), 0);
   }
 }
 
-TEST_CASE("members that dial each other at the same time speak on what they have dialled, and so they do after any loss") {
+TEST_CASE("members that can dial each other use their own connections, also after any loss") {
   Group group(3);
   REQUIRE(group.until([&] { return group.all_active(); }));
   check_talk(group);
@@ -104,7 +104,7 @@ TEST_CASE("a snapshot reaches a member that cannot be dialled, and comes from on
   }
 }
 
-TEST_CASE("what a tenant asks a member at its address arrives, though the member cannot be dialled") {
+TEST_CASE("a service's request reaches a member that cannot be dialled") {
   Group group(2);
   Echo echo;
   group.crash(2, CrashKind::process_kill);
@@ -130,10 +130,10 @@ TEST_CASE("what a tenant asks a member at its address arrives, though the member
     CHECK(question.answer == text);
   }
   group.sim.run_for(1s);
-  CHECK_EQ(group.programs.at(1)->server->connection_count(), 6);  // two lanes, and what they and the next question run over
+  CHECK_EQ(group.programs.at(1)->server->connection_count(), 6);  // two lanes, plus the connections that carry them and the next request
 }
 
-TEST_CASE("nothing comes twice while dialing fails and works by turns") {
+TEST_CASE("no message is duplicated while dialing alternately fails and works") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     Group group(2, {}, seed);
@@ -160,12 +160,12 @@ TEST_CASE("nothing comes twice while dialing fails and works by turns") {
     group.set_dialing(1, 2, Dialing::works);
     group.sim.run_for(10s);
     CHECK(group.all_active());
-    CHECK_EQ(group.programs.at(1)->server->connection_count(), 2);  // what the other side made for this one is gone
+    CHECK_EQ(group.programs.at(1)->server->connection_count(), 2);  // the reverse connections are closed
     CHECK_EQ(group.programs.at(2)->server->connection_count(), 2);
   }
 }
 
-TEST_CASE("two members that cannot dial each other at all do not keep the others from talking, nor themselves busy") {
+TEST_CASE("two members that cannot dial each other neither block the others nor spin") {
   Group group(3);
   group.set_dialing(2, 3, Dialing::silent);
   group.set_dialing(3, 2, Dialing::refused);
@@ -182,11 +182,11 @@ TEST_CASE("two members that cannot dial each other at all do not keep the others
   check_talk(group);
 }
 
-TEST_CASE("operators are told once of an address that leads nowhere, on both sides, and what to do") {
+TEST_CASE("both sides report an unreachable address once, with a remedy") {
   Group group(3);
   hide(group, 3, Dialing::refused);
   REQUIRE(group.until([&] { return group.all_active(); }));
-  CHECK(group.transport(3).reachability_errors().empty());  // it may pass
+  CHECK(group.transport(3).reachability_errors().empty());  // the problem may be transient
   group.sim.run_for(60s);
   const std::string of_others =
       "member 3 can connect to this member but is unreachable at its peer URL http://m3:2380; open the firewall, or correct the URL with "
@@ -202,15 +202,16 @@ TEST_CASE("operators are told once of an address that leads nowhere, on both sid
   group.sim.heal();
   group.sim.run_for(10s);
   for (std::uint64_t id = 1; id <= 3; ++id) CHECK(group.transport(id).reachability_errors().empty());
-  // One alone cannot.
+  // Only one peer cannot dial it.
   group.set_dialing(1, 3, Dialing::refused);
   group.sim.network().reset_connections(group.node(1).host(), group.node(3).host());
   group.sim.run_for(20s);
   REQUIRE_EQ(group.transport(3).reachability_errors().size(), 1);
-  CHECK(group.transport(3).reachability_errors()[0].starts_with("member 1 cannot connect to this member (3) at its peer URL http://m3:2380;"));
+  CHECK(group.transport(3).reachability_errors()[0].starts_with(
+      "member 1 cannot connect to this member (3) at its peer URL http://m3:2380;"));
 }
 
-TEST_CASE("a second process with the ID of a member that speaks is turned away, and takes its place when it does not") {
+TEST_CASE("a second process with the ID of a connected member is rejected until the first falls silent") {
   Group group(2);
   REQUIRE(group.until([&] { return group.all_active(); }));
   io::sim::Node& elsewhere = group.sim.add_node("elsewhere");
@@ -230,7 +231,7 @@ TEST_CASE("a second process with the ID of a member that speaks is turned away, 
   CHECK(group.until([&] { return group.recorder(1).last_round == 2000; }));
 }
 
-TEST_CASE("a member of a version that makes no connections is not asked for them") {
+TEST_CASE("a member whose version has no reverse connections is not asked for them") {
   Group group(1);
   io::sim::Node& node = group.sim.add_node("m2");
   group.members[base::MemberId(2)] = {{"m2", kPort}};
@@ -251,7 +252,7 @@ TEST_CASE("a member of a version that makes no connections is not asked for them
   CHECK_EQ(group.transport(1).reachability_errors().size(), 1);
 }
 
-TEST_CASE("either side may end while it speaks over a connection that was made for it, its server first or last") {
+TEST_CASE("either side may shut down while a reverse connection is in use, with its server first or last") {
   for (const std::uint64_t id : {1U, 2U}) {
     for (const bool server_goes_first : {false, true}) {
       CAPTURE(id);

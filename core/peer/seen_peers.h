@@ -58,7 +58,7 @@ class SeenPeers final : private io::Job, private io::Timer {
   bool has_failed_ = false;  // the last write
   bool has_wal_ = false;
   std::set<std::string> names_;
-  // A name that was read may not be durable, if its writer was killed. So each process writes the members that it meets.
+  // A file that was read may not be durable if its writer was killed. So each process writes the members that it connects with again.
   std::set<base::MemberId> met_;
   std::set<base::MemberId> unwritten_;
 

@@ -23,14 +23,14 @@ Transport::Transport(const io::World& world, Options options, rpc::Server& serve
       process_(world.random.draw("peer-process", {}) | 1U),
       acceptor_(world, options_, server, *this),
       reachability_(world, options_.one_way_patience) {
-  if (network_ != nullptr) network_->set_detour(this);
+  if (network_ != nullptr) network_->set_alternate_route(this);
   ASSERT(options_.keep_alive_interval < options_.silence_timeout);
   ASSERT(options_.receipt_interval < options_.silence_timeout);
 }
 
 Transport::~Transport() {
   stop();
-  if (network_ != nullptr) network_->set_detour(nullptr);
+  if (network_ != nullptr) network_->set_alternate_route(nullptr);
 }
 
 void Transport::set_group(const Identity& identity, const std::map<base::MemberId, std::vector<io::Address>>& members) {
@@ -192,7 +192,7 @@ void Transport::on_receipt(base::MemberId id, const io::Address& at, bool wants_
     if (peer.reverse_dialer != nullptr) peer.reverse_dialer->take_back();
     return;
   }
-  if (peer.reverse_dialer == nullptr) peer.reverse_dialer = std::make_unique<ReverseDialer>(world_, options_, hello_to(id), network_->door());
+  if (peer.reverse_dialer == nullptr) peer.reverse_dialer = std::make_unique<ReverseDialer>(world_, options_, hello_to(id), network_->listening());
   peer.reverse_dialer->make(at);
 }
 

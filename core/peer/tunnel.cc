@@ -11,8 +11,8 @@ namespace peer {
 
 namespace {
 
-constexpr std::size_t kCarriedBytesMax = 64U << 10U;     // at once
-constexpr std::size_t kTunnelBufferBytes = 256U << 10U;  // each way, beyond what the stream below has on its way
+constexpr std::size_t kCarriedBytesMax = 64U << 10U;     // per message
+constexpr std::size_t kTunnelBufferBytes = 256U << 10U;  // per direction, in addition to what the carrier has in flight
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Tunnel::~Tunnel() {
   if (carrier_ != nullptr) carrier_->on_tunnel_gone();
 }
 
-// --- the carrier's words ------------------------------------------------------------------------------
+// --- calls by the carrier -----------------------------------------------------------------------------
 
 void Tunnel::connect(TunnelCarrier& carrier) {
   ASSERT(carrier_ == nullptr);
@@ -57,7 +57,7 @@ void Tunnel::on_lost(const base::Error& why) {
   wake();
 }
 
-// --- the user's ---------------------------------------------------------------------------------------
+// --- io::Stream ---------------------------------------------------------------------------------------
 
 io::ReadResult Tunnel::read(std::span<std::byte> into) {
   const std::size_t count = std::min(into.size(), unread_bytes());
@@ -91,7 +91,7 @@ void Tunnel::pause_reading(bool paused) {
   if (is_readable()) wake();
 }
 
-// Who does not read makes the other side wait.
+// Applies backpressure to the remote side while the handler does not read.
 void Tunnel::hold_back() {
   const bool is_full = unread_bytes() >= kTunnelBufferBytes;
   if (carrier_ == nullptr || is_full == is_held_back_) return;

@@ -1,7 +1,7 @@
-// core/peer/tunnel.h: a connection that runs inside a gRPC stream: io::Stream for whoever uses it.
+// core/peer/tunnel.h: an io::Stream that runs inside a gRPC stream.
 //
-// The messages of the stream below are its bytes, in their order. So a member can be spoken to, with everything that goes over a
-// connection, by one that cannot dial it (reverse_dialer.h, reverse_pool.h).
+// The messages of the gRPC stream carry the tunnel's bytes in order. Reverse connections use tunnels to run the whole peer protocol to a
+// member that cannot be dialled (reverse_dialer.h, reverse_pool.h).
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,14 @@
 
 namespace peer {
 
-// The stream below.
+// The underlying gRPC stream.
 class TunnelCarrier {
  public:
   virtual void carry(std::string_view bytes) = 0;  // not empty
-  virtual std::size_t queued_bytes() const = 0;    // not yet on their way
-  virtual void want_room() = 0;                    // Tunnel::on_room() follows
+  virtual std::size_t queued_bytes() const = 0;    // not sent yet
+  virtual void want_room() = 0;                    // requests a call of Tunnel::on_room()
   virtual void pause_receiving(bool paused) = 0;
-  virtual void finish() = 0;          // nothing more is carried
+  virtual void finish() = 0;          // no more bytes follow
   virtual void on_tunnel_gone() = 0;  // the last call; it may destroy the carrier
 
  protected:
@@ -38,10 +38,10 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
   Tunnel(io::Loop& loop, std::string peer_text) : loop_(loop), peer_text_(std::move(peer_text)) {}
   ~Tunnel() override;
 
-  // For the carrier, which outlives this or says on_lost().
+  // Called by the carrier, which must outlive the tunnel or call on_lost().
   void connect(TunnelCarrier& carrier);  // once
   void on_bytes(std::string_view bytes);
-  void on_end();  // the other side says no more
+  void on_end();  // the remote side has finished writing
   void on_room();
   void on_lost(const base::Error& why);  // the carrier is gone
 
@@ -63,9 +63,9 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
   io::Loop& loop_;
   const std::string peer_text_;
   io::StreamHandler* handler_ = nullptr;
-  TunnelCarrier* carrier_ = nullptr;  // null: not connected yet, or not any more
+  TunnelCarrier* carrier_ = nullptr;  // null: not connected
   std::string input_;
-  std::size_t taken_ = 0;  // of the input
+  std::size_t taken_ = 0;  // bytes of the input already read
   bool is_ended_ = false;
   bool is_end_read_ = false;
   bool is_paused_ = false;
@@ -73,7 +73,7 @@ class Tunnel final : public io::Stream, public base::ListNode<Tunnel>, private i
   bool is_writable_due_ = false;
   std::optional<base::Error> lost_;
   bool is_turn_asked_ = false;
-  bool* is_gone_ = nullptr;  // while the handler is called: set if that destroys this
+  bool* is_gone_ = nullptr;  // during a handler call: set if the handler destroys this tunnel
 };
 
 }  // namespace peer

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t kRoom = 256U << 10U;  // each way
 
-// The stream below, and whoever uses the tunnel.
+// The carrier and the handler of the tunnel.
 struct Ends final : TunnelCarrier, io::StreamHandler {
   Ends() : loop(sim.add_node("m1").world().loop), tunnel(std::make_unique<Tunnel>(loop, "somebody")) { tunnel->set_handler(*this); }
   void carry(std::string_view bytes) override { carried += bytes; }
@@ -54,7 +54,7 @@ struct Ends final : TunnelCarrier, io::StreamHandler {
 
 }  // namespace
 
-TEST_CASE("a tunnel carries what is written once it is connected, as far as there is room") {
+TEST_CASE("a tunnel sends buffered writes once it is connected, as far as the carrier has space") {
   Ends ends;
   CHECK_EQ(ends.write(10), 0);
   ends.run();
@@ -80,7 +80,7 @@ TEST_CASE("a tunnel carries what is written once it is connected, as far as ther
   CHECK(ends.is_gone);
 }
 
-TEST_CASE("a tunnel that nobody reads holds the other side back, and its end comes behind all bytes") {
+TEST_CASE("an unread tunnel applies backpressure, and reports its end after all bytes") {
   Ends ends;
   ends.tunnel->connect(ends);
   ends.tunnel->pause_reading(true);
@@ -96,7 +96,7 @@ TEST_CASE("a tunnel that nobody reads holds the other side back, and its end com
   ends.reads = false;
   ends.tunnel->pause_reading(false);
   ends.sim.run_for(1ms);
-  CHECK_GT(ends.readable_turns, 1);  // again and again, as long as something is left
+  CHECK_GT(ends.readable_turns, 1);  // repeatedly, while bytes remain
   ends.reads = ends.closes_at_end = true;
   ends.run();
   CHECK(ends.read == sent);
@@ -105,7 +105,7 @@ TEST_CASE("a tunnel that nobody reads holds the other side back, and its end com
   CHECK(ends.is_gone);
 }
 
-TEST_CASE("a tunnel whose carrier is gone says so once, and carries nothing more") {
+TEST_CASE("a tunnel reports the loss of its carrier once, and sends nothing more") {
   Ends ends;
   ends.tunnel->connect(ends);
   ends.tunnel->on_bytes("unread");
