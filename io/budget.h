@@ -1,10 +1,10 @@
-// io/budget.h: the work of one turn of the loop, in the time that it is reckoned to take.
+// io/budget.h: accounts for the work of one event loop turn, in estimated time.
 //
-// One thread serves everybody, so nothing that grows with the data runs on the loop without paying. The lowest layers pay, and whoever
-// drives them in steps stops when the budget is spent and goes on with a later turn. A step is small: whose turn has come does one even when
-// others have spent everything, so that nobody starves.
+// One thread serves all clients, so all work on the loop that grows with the data is charged to the turn's budget. The lowest layers charge
+// it. The code that drives them in steps stops when the budget is spent, and continues on a later turn. Each task may do one small step
+// even if the budget is already spent, so that no task starves.
 //
-// Prices are fixed. Where work is cut follows from the work alone, never from a clock, so that a run can be repeated.
+// The cost of each kind of work is fixed. Where work is split depends only on the work, never on a clock, so that a run is repeatable.
 #pragma once
 
 #include <array>
@@ -18,27 +18,27 @@
 namespace io {
 
 enum class Work : std::uint8_t {
-  key_seen,       // in the index of keys
-  row_read,       // of the store or its tail
-  row_added,      // to the open entry and its index
-  row_kept,       // by the tail when its entry ends, and told to watchers and leases
-  operation,      // of a transaction, or a condition, besides what it reads and changes
+  key_seen,       // a key visited in the key index
+  row_read,       // a row read from the store or its write buffer
+  row_added,      // a row added to the open entry and the index
+  row_kept,       // a row moved to the write buffer when its entry ends, and reported to watchers and leases
+  operation,      // an operation or comparison of a transaction, excluding its reads and writes
   kilobyte,       // copied, encoded or decoded
-  lease_seen,     // looked at, queued or listed
-  watcher_moved,  // put into an index of watchers, or taken out
-  watcher_seen,   // looked at, or put into another state
-  watcher_told,   // given the events of a revision or more
-  stream_woken,   // had nothing to send and gets something: a write of its connection, and what the kernel does for it
-  row_copied,     // into an answer, wherever it was read
-  call_begun,     // by a client: its headers and its request are read, and somebody takes it
-  piece_parsed,   // of a request with very many parts, a kilobyte or a large part
-  token_checked,  // of a token that a client brought
-  page_fetched,   // from the device, since memory did not have it: the loop waits for that
-  slice,          // begun, of whatever works in slices, and its answer where it is the last one
+  lease_seen,     // a lease examined, queued or listed
+  watcher_moved,  // a watcher added to or removed from an index
+  watcher_seen,   // a watcher examined, or moved to another state
+  watcher_told,   // a watcher given the events of one or more revisions
+  stream_woken,   // an idle stream given output: one write on its connection, including the kernel's work
+  row_copied,     // a row copied into a response
+  call_begun,     // a client's call: reading its headers and request, and dispatching it
+  piece_parsed,   // a kilobyte, or one large part, of a request with very many parts
+  token_checked,  // a client's auth token checked
+  page_fetched,   // a page that was not in memory, read from the device while the loop waits
+  slice,          // the start of a slice of any task, including the response after the last slice
 };
 inline constexpr std::size_t kWorkCount = static_cast<std::size_t>(Work::slice) + 1;  // the last one
 
-// In nanoseconds, on a core of 2 GHz.
+// In nanoseconds, on a 2 GHz core.
 constexpr std::int64_t price_of(Work kind) {
   switch (kind) {
     case Work::key_seen: return 80;
@@ -64,7 +64,7 @@ constexpr std::int64_t price_of(Work kind) {
 
 // No turn may take longer.
 inline constexpr base::Duration kTurnMax = std::chrono::milliseconds(10);
-// Of it for long work. A quarter: several kinds of work come after each other, and each does its step.
+// The share of a turn for long work. It is a quarter, because several kinds of work run in one turn and each does at least one step.
 inline constexpr base::Duration kTurnShare = kTurnMax / 4;
 
 class Budget {
@@ -75,16 +75,16 @@ class Budget {
     spent_ += base::Duration(static_cast<std::int64_t>(count) * price_of(kind));
   }
 
-  // Time for the others.
+  // Whether long work should yield.
   bool is_spent() const { return spent_ >= kTurnShare; }
 
   // Since the turn began.
   base::Duration spent() const { return spent_; }
   std::uint64_t count(Work kind) const { return counts_[static_cast<std::size_t>(kind)]; }
-  // Of all kinds but kilobytes.
+  // The units charged, of all kinds except kilobytes.
   std::uint64_t steps() const { return steps_; }
 
-  // For the loop.
+  // Called by the loop.
   void begin_turn() { *this = Budget(); }
 
  private:
@@ -93,7 +93,7 @@ class Budget {
   std::array<std::uint64_t, kWorkCount> counts_{};
 };
 
-// "key_seen 12000, row_read 250"; empty: nothing was paid for.
+// For example "key_seen 12000, row_read 250". Empty if nothing was charged.
 std::string to_text(const Budget& budget);
 
 }  // namespace io

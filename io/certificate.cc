@@ -19,7 +19,7 @@ std::string joined(const std::vector<std::string>& texts, std::string_view separ
   return all;
 }
 
-// The star stands for one label, the first. A malformed pattern or host matches only its exact copy. Both are in lower case.
+// `*` matches exactly one label, the first. A malformed pattern or host matches only its exact copy. Both are in lower case.
 bool is_match(std::string_view pattern, std::string_view host) {
   const bool is_wildcard = pattern.starts_with("*.");
   if (!is_host_name(host) || !is_host_name(pattern.substr(is_wildcard ? 2 : 0)) || pattern.ends_with('.')) {
@@ -35,7 +35,7 @@ bool contains(const std::vector<std::string>& texts, std::string_view text) {
   return std::find(texts.begin(), texts.end(), text) != texts.end();
 }
 
-// By a name that the address has, or an address that one of the names has. Where neither fits, the resolver's last error.
+// Matches by a reverse lookup of the address, or a forward lookup of the names. If neither matches, reports the resolver's last error.
 base::Status check_caller_names(const std::vector<std::string>& dns_names, const std::string& ip_address, NameService& service) {
   base::Status failure;
   if (const auto own = service.names_of(ip_address)) {

@@ -1,6 +1,6 @@
-// io/certificate.h: what a certificate says of its owner, and who is let in for it.
+// io/certificate.h: the identity in a certificate, and the rules that admit or reject its owner.
 //
-// No file and no cryptography: whoever has verified a certificate asks here, in io/tls and in io/sim alike.
+// This file does no I/O and no cryptography. Real and simulated TLS both call it after they have verified a certificate.
 #pragma once
 
 #include <string>
@@ -13,8 +13,8 @@ namespace io {
 
 struct Certificate {
   std::string common_name;
-  std::vector<std::string> dns_names;     // subject alternative names, as this and the next
-  std::vector<std::string> ip_addresses;  // each in the one form that addresses have here, IPv4 never as IPv6
+  std::vector<std::string> dns_names;     // subject alternative names, like ip_addresses
+  std::vector<std::string> ip_addresses;  // in canonical form; IPv4 is never written as IPv6
   std::string serial;                     // in hexadecimal digits, lower case, without leading zeros
 };
 
@@ -23,18 +23,18 @@ bool is_literal_address(std::string_view host);
 // Labels of letters, digits, `_` and `-`, none of which is empty or begins with `-`. A final dot is allowed.
 bool is_host_name(std::string_view name);
 
-// Whether a server with this certificate is the one that was dialled: by alternative names only, with `*` for the first label (RFC 6125 §6.4).
-// The error says what it is valid for. A literal address has the form of those in certificates.
+// Checks that a server's certificate is valid for the dialled host. Only subject alternative names count, and `*` matches the first label
+// (RFC 6125 §6.4). The error lists the valid names. A literal address must be in canonical form.
 base::Status check_host(const Certificate& certificate, std::string_view host);
 
-// Who is let in besides having a certificate that was verified (TLS reference §3). Not both lists.
+// Restricts which verified certificates are admitted (TLS reference §3). At most one of the lists may be set.
 struct Admission {
-  std::vector<std::string> common_names;  // one of them is the certificate's; empty: any
-  std::vector<std::string> host_names;    // the certificate is valid for one of them; empty: any
+  std::vector<std::string> common_names;  // the certificate must have one of them; empty: any
+  std::vector<std::string> host_names;    // the certificate must be valid for one of them; empty: any
 };
 base::Status admit(const Certificate& certificate, const Admission& admission);
 
-// What the resolver of the machine knows. It may take its time.
+// The machine's resolver. Its calls may block.
 class NameService {
  public:
   virtual base::Result<std::vector<std::string>> names_of(const std::string& ip_address) = 0;
@@ -44,7 +44,8 @@ class NameService {
   ~NameService() = default;
 };
 
-// Whether a member that calls from this address may have this certificate (TLS reference §3): one without alternative names may come from anywhere.
+// Checks that a peer's certificate matches the address that it connects from (TLS reference §3). A certificate without subject alternative
+// names matches any address.
 base::Status check_caller(const Certificate& certificate, const std::string& ip_address, NameService& names);
 
 }  // namespace io

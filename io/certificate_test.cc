@@ -36,7 +36,7 @@ TEST_CASE("a certificate is valid for the hosts among its alternative names") {
   CHECK_EQ(refusal(check_host(bare, "cn.example")), "x509: certificate is not valid for any names, but wanted to match cn.example");
 }
 
-TEST_CASE("lists of names let in whoever has one of them") {
+TEST_CASE("an allow list admits a certificate that has one of its names") {
   const Certificate one{"one", {"one.example"}, {}, "1"};
   CHECK(admit(one, {}).has_value());
   CHECK(admit(one, {{"two", "one"}, {}}).has_value());
@@ -46,7 +46,7 @@ TEST_CASE("lists of names let in whoever has one of them") {
   }
 }
 
-TEST_CASE("a member calls from an address that its certificate has") {
+TEST_CASE("a peer must connect from an address that its certificate names") {
   KnownNames known;
   CHECK(check_caller({"cn", {}, {}, "1"}, "10.0.0.5", known).has_value());
   CHECK(check_caller({"cn", {}, {"10.0.0.5"}, "1"}, "10.0.0.5", known).has_value());

@@ -1,4 +1,4 @@
-// io/forwarding_disk.h: a disk that passes every call on, as the base of one that changes a few.
+// io/forwarding_disk.h: a Disk that forwards every call; a base class for disks that override a few.
 #pragma once
 
 #include <cstdint>

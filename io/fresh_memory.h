@@ -1,4 +1,4 @@
-// io/fresh_memory.h: the price of a copy into memory that the process has not used before.
+// io/fresh_memory.h: the budget cost of copying into memory that the process has not used before.
 //
 // The kernel clears each page when it is first written to, which takes several times as long as the copy.
 #pragma once

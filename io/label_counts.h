@@ -1,4 +1,4 @@
-// io/label_counts.h: counts by words that are not known beforehand, such as what clients call themselves.
+// io/label_counts.h: counters keyed by labels that are not known in advance, such as the versions that clients report.
 #pragma once
 
 #include <array>
@@ -13,18 +13,18 @@ namespace io {
 class LabelCounts {
  public:
   static constexpr std::size_t kWordsMax = 3;
-  static constexpr std::size_t kKeysMax = 100;  // whoever sends ever new words fills no memory with them
+  static constexpr std::size_t kKeysMax = 100;  // keeps a client that sends ever new labels from filling memory
   static constexpr std::size_t kWordBytesMax = 128;
-  static constexpr std::string_view kOther = "other";  // in place of the last word, for what comes behind that
+  static constexpr std::string_view kOther = "other";  // replaces the last label of new keys beyond that limit
 
   LabelCounts() = default;
   LabelCounts(const LabelCounts&) = delete;
   LabelCounts& operator=(const LabelCounts&) = delete;
 
-  using Words = std::array<std::string_view, kWordsMax>;  // those that are not needed are empty
+  using Words = std::array<std::string_view, kWordsMax>;  // unused labels are empty
   using Key = std::array<std::string, kWordsMax>;
 
-  // The last word that is not empty is the one that anybody may choose.
+  // Only the last non-empty label may be chosen by a client.
   void add(const Words& words) { ++at(words); }
   void set(const Words& words, std::uint64_t value) { at(words) = value; }
   // Sorted.
@@ -34,7 +34,7 @@ class LabelCounts {
   std::uint64_t& at(const Words& words);
 
   std::map<Key, std::uint64_t> counts_;
-  std::map<Key, std::uint64_t>::iterator last_ = counts_.end();  // most come again and again
+  std::map<Key, std::uint64_t>::iterator last_ = counts_.end();  // a cache, since most keys repeat
 };
 
 }  // namespace io

@@ -7,7 +7,7 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-// Those of etcd, where it has the same (behaviour reference §12).
+// The buckets of etcd, where it has the same metric (behaviour reference §12).
 Histogram::Bounds bounds_of(Timed what) {
   switch (what) {
     case Timed::store_defragment: return {milliseconds(100), 13};

@@ -1,7 +1,7 @@
-// io/measures.h: what a member counts and times, for whoever watches it over the years.
+// io/measures.h: the counters, gauges and histograms behind a member's metrics.
 //
-// Numbers alone: nothing that a member does depends on them. On the loop alone. Those with names of a tenant's, such as requests, have a
-// number here, and the tenant knows which is which.
+// A member's behaviour never depends on them. Use them only on the loop. Measures that a service defines, such as kinds of requests, are
+// identified by numbers whose meaning only the service knows.
 #pragma once
 
 #include <array>
@@ -19,18 +19,18 @@
 
 namespace io {
 
-// What only grows.
+// Counters.
 enum class Count : std::uint8_t {
-  log_bytes,         // written to the log
-  failed_proposals,  // of which the client was told an error after they had been proposed
+  log_bytes,         // written to the WAL
+  failed_proposals,  // proposals that returned an error to the client after they were proposed
   leases_granted,
   leases_revoked,
   leases_renewed,
-  leases_expired,       // revoked because this member found their time to be over
-  late_heartbeats,      // of this leader, one for each member that had to wait for it
-  failed_read_indexes,  // another leader came before the answer
-  slow_read_indexes,    // asked again, or given up
-  slow_applies,         // above what the operator calls slow
+  leases_expired,       // revoked because this member found them expired
+  late_heartbeats,      // sent late by this leader, counted once per follower
+  failed_read_indexes,  // the leader changed before the response
+  slow_read_indexes,    // retried or abandoned
+  slow_applies,         // above the configured threshold
   watch_events,         // sent
   healthy_answers,      // of /health
   unhealthy_answers,
@@ -38,68 +38,68 @@ enum class Count : std::uint8_t {
 };
 inline constexpr std::size_t kCountCount = static_cast<std::size_t>(Count::promotions) + 1;
 
-// What there is at the moment.
+// Gauges.
 enum class Present : std::uint8_t {
   watch_streams,
   watchers,
-  synced_watchers,   // of them, those that have been told everything
-  untold_entries,    // of the log, of which some watcher is still to be told
-  defragmentations,  // under way
-  last_compaction,   // when it was over, in seconds since 1970; 0: none was
+  synced_watchers,   // watchers that have received all events
+  untold_entries,    // log entries that some watcher has yet to receive
+  defragmentations,  // in progress
+  last_compaction,   // when it ended, in Unix seconds; 0: never
 };
 inline constexpr std::size_t kPresentCount = static_cast<std::size_t>(Present::last_compaction) + 1;
 
 enum class Timed : std::uint8_t {
-  log_write,         // a batch of the log, into its file
-  log_sync,          // and until that is durable
+  log_write,         // writing a batch to the WAL
+  log_sync,          // syncing that batch
   store_commit,      // a batch of the store
-  store_checkpoint,  // what makes it durable
-  store_defragment,  // as a client has asked for it
-  store_backup,      // a snapshot for a client, from his question to the last byte
+  store_checkpoint,  // making the store's commits durable
+  store_defragment,  // at a client's request
+  store_backup,      // a snapshot for a client, from the request to the last byte
   hash,              // of the whole store
   hash_at_revision,  // of its keys
-  range,             // of keys, without the wait until it may be read
+  range,             // a Range, excluding the wait before it may read
   failed_range,
-  index_compaction,  // the turn that forgets the history
-  compaction_pause,  // a slice of what removes its rows
-  compaction,        // all slices of one, with the pauses between them
-  snapshot_arrival,  // of a leader's snapshot, from its first byte until it is durable
-  snapshot_sync,     // the end of that, when all bytes are there
-  watch_events,      // telling watchers, in one slice
-  watch_event,       // the same for each event
-  watch_control,     // an answer to who makes or ends a watcher
-  watch_progress,    // telling the watchers of a stream how far they are, in one slice
-  lease_ttl,         // no measurement: what was granted, a nanosecond for each second
+  index_compaction,  // the turn that removes history from the index
+  compaction_pause,  // one slice of removing compacted rows
+  compaction,        // a whole compaction, including the pauses between slices
+  snapshot_arrival,  // receiving a leader's snapshot, from its first byte until it is durable
+  snapshot_sync,     // the final part of that, after the last byte
+  watch_events,      // one slice of delivering events to watchers
+  watch_event,       // the same, per event
+  watch_control,     // responding to a request that creates or cancels a watcher
+  watch_progress,    // one slice of progress notifications for a stream
+  lease_ttl,         // not a measured time: the granted TTL, with one nanosecond for each second
   turn,              // of the loop
 };
 inline constexpr std::size_t kTimedCount = static_cast<std::size_t>(Timed::turn) + 1;
 
-// Behind the first word or two anybody's.
+// Counters with labels. A client may choose the labels after the first one or two.
 enum class Tallied : std::uint8_t {
-  client_requests,     // `unary` or `stream`, and the version that the client says
+  client_requests,     // `unary` or `stream`, and the version that the client reports
   health_checks,       // `livez` or `readyz`, the check, `success` or `error`
-  health,              // the first two: whether the last one has succeeded
-  refused_promotions,  // why
+  health,              // the first two of those labels: whether the last check succeeded
+  refused_promotions,  // the reason
   stream_failures,     // `receive` or `send`, `watch` or `lease-keepalive`
 };
 inline constexpr std::size_t kTalliedCount = static_cast<std::size_t>(Tallied::stream_failures) + 1;
 
-// Durations by a number of the tenant's, and whether it went well.
+// Durations by a kind that the service defines, and by success or failure.
 enum class TimedByKind : std::uint8_t { request, apply };
 inline constexpr std::size_t kTimedByKindCount = 2;
 
-// Snapshots on their way to another member, or from it, one at a time.
+// Snapshot transfers to or from one peer. One runs at a time.
 class Transfers {
  public:
   void begin(base::Instant now) { began_ = now; }
-  // No effect when none is under way.
+  // Has no effect if no transfer is in progress.
   void end(bool is_complete, base::Instant now);
 
   bool is_under_way() const { return began_.has_value(); }
-  bool has_begun() const { return is_under_way() || failures_ + took_.count() > 0; }  // once
+  bool has_begun() const { return is_under_way() || failures_ + took_.count() > 0; }  // at least once
   std::uint64_t complete_count() const { return took_.count(); }
   std::uint64_t failure_count() const { return failures_; }
-  const Histogram& took() const { return took_; }  // of the complete ones
+  const Histogram& took() const { return took_; }  // completed transfers only
 
  private:
   std::optional<base::Instant> began_;
@@ -107,12 +107,12 @@ class Transfers {
   Histogram took_{Histogram::Bounds{std::chrono::milliseconds(100), 10}};
 };
 
-// Between this member and another one.
+// The measures for one peer.
 struct PeerMeasures {
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
-  std::uint64_t send_failures = 0;     // times at which messages were lost on this side
-  std::uint64_t receive_failures = 0;  // connections that ended since what came on them made no sense
+  std::uint64_t send_failures = 0;     // how often this side dropped messages
+  std::uint64_t receive_failures = 0;  // connections closed because of invalid input
   std::uint64_t disconnects = 0;
   Histogram round_trip{Histogram::Bounds{std::chrono::microseconds(100), 16}};
   Transfers sent_snapshots;
@@ -135,12 +135,12 @@ class Measures {
   void come(Present what) { ++present_[static_cast<std::size_t>(what)]; }
   void go(Present what) { --present_[static_cast<std::size_t>(what)]; }
   void set(Present what, std::int64_t value) { present_[static_cast<std::size_t>(what)] = value; }
-  // Of an entry of the log, or a read: whether it was slow.
+  // Counts a slow apply if a log entry or a read took too long.
   void note_apply(base::Duration duration) {
     if (duration > slow_apply_) add(Count::slow_applies);
   }
   void set_slow_apply(base::Duration above) { slow_apply_ = above; }
-  // Of any that was ever a member of the group. It stays where it is.
+  // Also kept for former members. The reference stays valid.
   PeerMeasures& peer(base::MemberId member) { return peers_[member]; }
 
   std::uint64_t of(Count what) const { return counts_[static_cast<std::size_t>(what)]; }

@@ -1,4 +1,4 @@
-// What members count and time.
+// The counters and histograms of a member.
 #include "io/measures.h"
 
 #include <doctest/doctest.h>
@@ -28,7 +28,7 @@ TEST_CASE("a duration is counted below the first bound that it does not exceed")
   CHECK_EQ(Histogram(Histogram::Bounds{1ms, 4}).bound(3).count(), (8ms).count() * 1'000'000);
 }
 
-TEST_CASE("words that clients choose fill no memory") {
+TEST_CASE("labels that clients choose cannot fill memory") {
   LabelCounts tally;
   for (int i = 0; i < 1000; ++i) {
     tally.add({"unary", std::to_string(i)});
@@ -43,7 +43,7 @@ TEST_CASE("words that clients choose fill no memory") {
   CHECK_EQ(tally.counts().at({"unary", "0", ""}), 5);
 }
 
-TEST_CASE("a transfer that was never begun ends without a trace") {
+TEST_CASE("ending a transfer that never began has no effect") {
   Transfers transfers;
   transfers.end(true, base::Instant(1s));
   CHECK_FALSE(transfers.has_begun());

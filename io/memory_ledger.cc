@@ -9,10 +9,10 @@ namespace io {
 
 namespace {
 
-constexpr std::uint64_t kStreamBytesMax = 64U << 10U;  // untaken, once a half is lent
-constexpr std::uint64_t kStreamsMany = 1024;           // so many together can have half of what is left, whatever each of them does
+constexpr std::uint64_t kStreamBytesMax = 64U << 10U;  // of unread output, once half of the limit is in use
+constexpr std::uint64_t kStreamsMany = 1024;           // this many streams together can use half of the remaining memory
 constexpr std::uint64_t kConnectionBytesMin = 64U << 10U;
-constexpr std::uint64_t kConnectionsMany = 8;  // likewise, of connections
+constexpr std::uint64_t kConnectionsMany = 8;  // the same for connections
 constexpr std::size_t kSmallRequestBytes = 16U << 10U;
 constexpr int kStreamsPerTurn = 64;
 
@@ -39,7 +39,7 @@ std::uint64_t MemoryLedger::held() const { return large() + others(); }
 
 std::uint64_t MemoryLedger::counted() const { return std::min(large(), bound_ / 2) + others(); }
 
-// What others hold leaves less, but never nothing.
+// Other uses reduce the share of large responses, but never to zero.
 bool MemoryLedger::has_room_for_answers() const {
   const std::uint64_t half = bound_ / 2;
   return large() < std::max(half - std::min(half, others()), bound_ / 8);
@@ -68,9 +68,9 @@ void MemoryLedger::change(MemoryUse use, std::size_t& held, std::size_t bytes) {
   held = bytes;
 }
 
-// --- who waits --------------------------------------------------------------------------------------
+// --- waiters ----------------------------------------------------------------------------------------
 
-// Who has begun goes on before others begin.
+// Responses that have started take priority over new ones.
 bool MemoryLedger::may_build(MemoryWaiter& answer, std::size_t bytes) {
   ASSERT(!answer.is_linked());
   const bool has_begun = answer.built_ > 0;
@@ -104,8 +104,8 @@ std::size_t MemoryLedger::stream_bytes_max() const {
   return counts < end ? static_cast<std::size_t>(std::min(kStreamBytesMax, (end - counts) / kStreamsMany + 1)) : 0;
 }
 
-bool MemoryLedger::admits_to_stream(std::size_t untaken_bytes) {
-  if (untaken_bytes < stream_bytes_max()) return true;
+bool MemoryLedger::admits_to_stream(std::size_t unread_bytes) {
+  if (unread_bytes < stream_bytes_max()) return true;
   note_given_way();
   return false;
 }

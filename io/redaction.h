@@ -1,4 +1,4 @@
-// io/redaction.h: puts fillers in place of the secrets in what a member reads, before a tape keeps it (io/recording).
+// io/redaction.h: replaces secrets in a member's input with placeholders before the input is recorded (io/recording).
 #pragma once
 
 #include <cstdint>
@@ -8,24 +8,24 @@
 
 namespace io {
 
-// Of one stream of bytes. It changes them where they stand and holds none back, so the pieces may be cut anywhere.
+// Redacts one byte stream in place, without holding bytes back, so the input may be split anywhere.
 class Redactor {
  public:
   virtual ~Redactor() = default;
   virtual void feed(std::span<char> bytes) = 0;
 };
 
-// Of all streams of one member.
+// Creates the redactors for all streams of one member.
 class Redaction {
  public:
   enum class Origin : bool { accepted, dialled };
-  // This object outlives the blanker.
+  // This object must outlive the redactor.
   virtual std::unique_ptr<Redactor> open(Origin origin) = 0;
-  // Whether any filler stands for something that the member may write again.
+  // Whether any placeholder replaces data that the member may write out again.
   virtual bool has_redacted() const = 0;
-  // Why bytes had to be wiped so that no member can read them; empty: none had.
+  // The reason that bytes had to be wiped, which makes them unreadable for a replay. Empty if none were.
   virtual std::string_view obstacle() const = 0;
-  // What the blankers have done since the last call beyond one pass over the bytes, as so many of Work::kilobyte (budget.h).
+  // The redactors' work since the last call beyond one pass over the bytes, in units of Work::kilobyte (budget.h).
   virtual std::uint64_t take_unpaid_kilobytes() = 0;
 
  protected:

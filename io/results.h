@@ -1,6 +1,6 @@
-// io/results.h: what a job has found out, field by field (Job::visit_results).
+// io/results.h: a visitor for the results of a job, field by field (Job::visit_results).
 //
-// A recording keeps each field, and a replay has to find the same.
+// A recording stores each field, and a replay must produce the same values.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class ResultVisitor {
   virtual void visit(base::Status& found) = 0;
   virtual void visit(base::Result<bool>& found) = 0;
 
-  // Whether there is one. True: the caller visits its fields.
+  // Visits whether a value is present. If it returns true, the caller visits the value's fields.
   template <typename T>
   bool visit_presence(std::optional<T>& found) {
     bool is_there = found.has_value();

@@ -1,7 +1,7 @@
-// io/retrying_disk.h: a disk that waits where another one says "not now".
+// io/retrying_disk.h: a Disk that retries calls that fail because of a temporary resource shortage.
 //
-// File descriptors and memory run out, and come back when somebody else lets go of some. That is no reason for a member to stop. In jobs
-// only: a call can take as long as the shortage lasts.
+// A shortage of file descriptors or memory ends when other code releases some, so it should not stop a member. Use this only in jobs: a
+// call blocks for as long as the shortage lasts.
 #pragma once
 
 #include <algorithm>

@@ -1,11 +1,11 @@
-// io/with_network.h: a world whose network is another one.
+// io/with_network.h: copies a World and replaces its network.
 #pragma once
 
 #include "io/world.h"
 
 namespace io {
 
-// Both outlive what is returned.
+// Both arguments must outlive the result.
 inline World with_network(const World& world, Network& network) {
   return {world.clock, world.loop, world.disk, network, world.random, world.workers, world.observer};
 }

@@ -11,9 +11,9 @@ namespace io::real {
 
 namespace {
 
-// For the log and the store, snapshots that come and go, connections to the other members, look-ups of names, and two listeners' own.
+// Descriptors for the WAL, the store, snapshots, peer connections, DNS lookups, and the reserved slots of two listeners.
 constexpr std::uint64_t kReserve = 192;
-constexpr std::uint64_t kOwnShare = 6;  // of the reserve a listener has this part to itself
+constexpr std::uint64_t kOwnShare = 6;  // each listener gets this fraction of the reserve
 
 std::uint64_t reserve_of(std::uint64_t limit) { return std::min(kReserve, limit / 2); }
 

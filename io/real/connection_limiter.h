@@ -1,7 +1,7 @@
-// io/real/connection_limiter.h: how many connections this process may accept, so that its own files always find a descriptor.
+// io/real/connection_limiter.h: limits accepted connections, so that the process always has descriptors for its own files.
 //
-// Whoever connects beyond that waits in the kernel's backlog until another connection ends. The last few seats of each listener are its
-// own: clients that take all the others do not keep the members of the cluster out, which come to another port.
+// Further connections wait in the kernel's backlog until another one closes. Each listener also has a few reserved slots, so clients that
+// use all shared slots cannot lock out peers, which connect to another port.
 #pragma once
 
 #include <cstddef>
@@ -11,23 +11,23 @@
 
 namespace io::real {
 
-// Raises the soft limit on file descriptors to the hard one, and says what it is then.
+// Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit.
 std::uint64_t raise_descriptor_limit();
 
 class ConnectionLimiter;
 
 class ConnectionSlotListener {
  public:
-  virtual void on_slot_free() = 0;  // within whatever call gave the seat back: a note is all that may be made
+  virtual void on_slot_free() = 0;  // called inside the call that freed the slot, so it may only schedule work
 
  protected:
   ~ConnectionSlotListener() = default;
 };
 
-// Of one accepted connection, for as long as it has a descriptor. Goes before the seats do.
+// Held by an accepted connection while it has a descriptor. It must not outlive the ConnectionLimiter.
 class ConnectionSlot {
  public:
-  ConnectionSlot() = default;  // none: of a connection that this process has made
+  ConnectionSlot() = default;  // no slot, for a connection that this process dialled
   ConnectionSlot(ConnectionLimiter& limiter, std::shared_ptr<std::uint64_t> taken_of_listener);
   ConnectionSlot(ConnectionSlot&& other) noexcept;
   ConnectionSlot& operator=(ConnectionSlot&& other) = delete;
@@ -44,11 +44,11 @@ class ConnectionLimiter {
   ConnectionLimiter(const ConnectionLimiter&) = delete;
   ConnectionLimiter& operator=(const ConnectionLimiter&) = delete;
 
-  // For a listener that has so many already.
+  // Whether a listener that already holds `taken_of_listener` slots may take another.
   bool has_free(std::uint64_t taken_of_listener) const { return taken_ < shared_ || taken_of_listener < own_; }
   std::uint64_t taken() const { return taken_; }
 
-  // Tells the listener once, when a seat is given back. forget() ends that.
+  // Notifies the listener once when a slot is freed. forget() cancels that.
   void wait(ConnectionSlotListener& listener) { waiting_.push_back(&listener); }
   void forget(ConnectionSlotListener& listener);
 
@@ -56,8 +56,8 @@ class ConnectionLimiter {
   friend class ConnectionSlot;
   void give_back();
 
-  const std::uint64_t own_;     // seats that a listener has to itself
-  const std::uint64_t shared_;  // all others
+  const std::uint64_t own_;     // slots reserved for each listener
+  const std::uint64_t shared_;  // slots that all listeners share
   std::uint64_t taken_ = 0;
   std::vector<ConnectionSlotListener*> waiting_;
 };

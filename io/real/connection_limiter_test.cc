@@ -10,13 +10,13 @@ namespace io::real {
 namespace {
 
 struct Waiting final : ConnectionSlotListener {
-  void on_slot_free() override { ++told; }
-  int told = 0;
+  void on_slot_free() override { ++notified; }
+  int notified = 0;
 };
 
 }  // namespace
 
-TEST_CASE("connections leave descriptors to files, and each listener has some seats to itself") {
+TEST_CASE("connections leave descriptors for files, and each listener has reserved slots") {
   ConnectionLimiter limiter(1024);
   const auto of_clients = std::make_shared<std::uint64_t>(0);
   const auto of_peers = std::make_shared<std::uint64_t>(0);
@@ -29,7 +29,7 @@ TEST_CASE("connections leave descriptors to files, and each listener has some se
   CHECK_EQ(limiter.taken(), 864);
 }
 
-TEST_CASE("who waits for a seat hears of the next one that is given back, once") {
+TEST_CASE("a waiting listener is notified once of the next free slot") {
   ConnectionLimiter limiter(16);
   const auto taken = std::make_shared<std::uint64_t>(0);
   Waiting waiting;
@@ -41,12 +41,12 @@ TEST_CASE("who waits for a seat hears of the next one that is given back, once")
     limiter.wait(gone);
     limiter.forget(gone);
   }
-  CHECK_EQ(waiting.told, 1);
-  CHECK_EQ(gone.told, 0);
+  CHECK_EQ(waiting.notified, 1);
+  CHECK_EQ(gone.notified, 0);
   CHECK_EQ(*taken, 0);
 }
 
-TEST_CASE("a limit of a few descriptors is shared out, too") {
+TEST_CASE("a very small descriptor limit is divided too") {
   for (std::uint64_t limit = 4; limit < 200; limit += 7) {
     ConnectionLimiter limiter(limit);
     const auto taken = std::make_shared<std::uint64_t>(0);

@@ -24,12 +24,12 @@ namespace io::real {
 
 namespace {
 
-constexpr std::size_t kSamplesMax = 60'000;  // five minutes of two threads; what comes beyond is not noted
+constexpr std::size_t kSamplesMax = 60'000;  // five minutes of two threads; further samples are dropped
 
-// For the handler, which may touch nothing else.
+// The only state that the signal handler may use.
 std::atomic<StackSample*> room = nullptr;
 std::atomic<std::size_t> noted_count = 0;
-std::atomic<int> noting_count = 0;  // handlers that are at work
+std::atomic<int> noting_count = 0;  // handlers that are running
 
 void note_stack(int /*signal*/) {
   const int saved = errno;
@@ -37,7 +37,7 @@ void note_stack(int /*signal*/) {
   StackSample* const samples = room.load();
   const std::size_t at = samples != nullptr ? noted_count.fetch_add(1) : kSamplesMax;
   if (at < kSamplesMax) {
-    constexpr int kOwnFrames = 2;  // this function, and the kernel's way into it
+    constexpr int kOwnFrames = 2;  // this function and the kernel's signal trampoline
     std::array<void*, StackSample::kDepthMax + kOwnFrames> frames;
     const int depth = ::backtrace(frames.data(), static_cast<int>(frames.size()));
     if (depth > kOwnFrames) {
@@ -57,7 +57,7 @@ void install_handler() {
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
   ASSERT(::sigaction(SIGPROF, &action, nullptr) == 0);
-  // The first call loads what it needs, which no handler may do.
+  // The first call loads a library, which a signal handler must not do.
   void* frame = nullptr;
   static_cast<void>(::backtrace(&frame, 1));
 }
@@ -73,9 +73,9 @@ std::vector<CpuProfile::ThreadName> threads_of_process() {
   return threads;
 }
 
-// Of its CPU time. Null: the thread has ended, or the system has no timers left.
+// Starts a timer on the thread's CPU time. Returns null if the thread has ended or the system has no timers left.
 void* start_timer(pid_t thread) {
-  constexpr clockid_t kSchedulerClockOfThread = 6;  // as the kernel counts them: include/linux/posix-timers.h
+  constexpr clockid_t kSchedulerClockOfThread = 6;  // the kernel's encoding: include/linux/posix-timers.h
   const auto clock = static_cast<clockid_t>((~static_cast<unsigned>(thread) << 3U) | static_cast<unsigned>(kSchedulerClockOfThread));
   sigevent event{};
   event.sigev_notify = SIGEV_THREAD_ID;
@@ -105,7 +105,7 @@ base::Status CpuProfiler::begin() {
   if (is_running_ || room.load() != nullptr) return base::fail(base::Code::overloaded, "cpu profiling already in use");
   static std::once_flag installed;
   std::call_once(installed, install_handler);
-  // Memory that nobody has touched costs nothing.
+  // Untouched pages use no physical memory.
   auto* const memory = static_cast<StackSample*>(std::calloc(kSamplesMax, sizeof(StackSample)));
   if (memory == nullptr) return base::fail(error_of(ENOMEM, "allocate the profile buffer"));
   profile_ = CpuProfile();

@@ -1,7 +1,7 @@
-// io/real/cpu_profiler.h: what the threads of this process do, a hundred times in each second of CPU time that they use.
+// io/real/cpu_profiler.h: a sampling CPU profiler that records each thread's stack 100 times per second of CPU time.
 //
-// The kernel has a timer for each thread, which sends it a signal (SIGPROF). Its handler notes the stack in memory that was there before: it takes
-// some ten microseconds, and no lock. Threads that start later are not seen.
+// A kernel timer for each thread sends it SIGPROF. The handler stores the stack in preallocated memory, which takes about ten microseconds
+// and no lock. Threads that start after the profile began are not sampled.
 #pragma once
 
 #include <sys/types.h>
@@ -20,9 +20,9 @@ namespace io::real {
 
 struct StackSample {
   static constexpr std::size_t kDepthMax = 61;
-  std::atomic<std::uint32_t> depth;  // 0: nobody has finished it
+  std::atomic<std::uint32_t> depth;  // 0: the sample is incomplete
   pid_t thread;
-  void* frames[kDepthMax];  // the innermost first; behind that, where calls return to
+  void* frames[kDepthMax];  // the innermost frame, then return addresses
 };
 
 struct CpuProfile {
@@ -38,7 +38,7 @@ struct CpuProfile {
   std::shared_ptr<StackSample> memory;
 };
 
-// One of the process at a time.
+// Only one profile can run in a process at a time.
 class CpuProfiler {
  public:
   CpuProfiler() = default;

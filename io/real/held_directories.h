@@ -1,4 +1,4 @@
-// io/real/held_directories.h: descriptors of directories that stay open, so that a sync of their names never has to ask for one.
+// io/real/held_directories.h: keeps directories open, so that syncing one never needs a new file descriptor.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +19,11 @@ class HeldDirectories {
   // `root` is the data directory and outlives this.
   explicit HeldDirectories(int root) : root_(root) {}
 
-  // Opened at the first call. Error: of the open, with its errno in the text; `operation` begins it.
+  // Opens the directory on first use. An error message begins with `operation` and includes the errno text.
   base::Result<std::shared_ptr<const Descriptor>> get(std::string_view path, std::string_view operation);
-  // The name goes, or stands for something else from now on; so do names below it.
+  // Closes `path` and the directories below it. Call it when the name is removed or replaced.
   void forget(std::string_view path);
-  // On the file system that has the fewest.
+  // The lowest free space among the directories' file systems.
   base::Result<std::uint64_t> free_bytes();
 
  private:

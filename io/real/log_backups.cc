@@ -54,7 +54,7 @@ std::string time_text(base::WallTime time, bool uses_local_time) {
 }
 
 struct Backup {
-  std::string time;  // as its name has it
+  std::string time;  // as in the file name
   std::string path;
   bool is_packed = false;
 };
@@ -80,7 +80,7 @@ std::vector<Backup> backups_of(const std::string& path) {
   return backups;
 }
 
-// In a file beside it, which a start that follows a crash writes anew.
+// Compresses into a separate file, which is rewritten if a crash left it incomplete.
 void pack(const std::string& path) {
   const std::string packed_path = path + std::string(kPacked);
   const Descriptor in(::open(path.c_str(), O_RDONLY | O_CLOEXEC));

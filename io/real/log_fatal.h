@@ -1,4 +1,6 @@
-// io/real/log_fatal.h: the last lines of a process that fails. Any thread may write them, and a stalled reader delays the exit only briefly.
+// io/real/log_fatal.h: writes the last log lines of a failing process.
+//
+// Any thread may write them, and a stalled reader delays the exit only briefly.
 #pragma once
 
 #include <memory>

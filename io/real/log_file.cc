@@ -91,7 +91,7 @@ bool LogTextFile::write(Level /*level*/, std::string_view line) {
   return false;
 }
 
-// Whoever put the log into a file may still look here.
+// Reports to stderr, which the operator may still read although the log goes to a file.
 void LogTextFile::complain(int error) {
   if (std::exchange(is_failing_, true)) return;
   const std::string text = "log file " + path_ + ": " + reason_text(error) + "; log lines are dropped until the file is writable again\n";
@@ -104,7 +104,7 @@ void LogTextFile::rotate() {
   tidy();
 }
 
-// To compress takes seconds, which no line has to wait for.
+// Compression takes seconds, so it must not delay log lines.
 void LogTextFile::tidy() {
   if (is_tidying_->exchange(true)) return;
   std::optional<Thread> thread = try_start_thread("log-backups", [path = path_, rotation = *rotation_, is_tidying = is_tidying_] {

@@ -1,7 +1,7 @@
-// io/real/log_file.h: a log file that others may move away, and that is put aside when it has grown large.
+// io/real/log_file.h: a log file with optional rotation, which other programs may also rename or delete.
 //
-// Before a line it looks, once a second at most, whether the path still names the file that is open. Where somebody has renamed or deleted that,
-// it makes another one. So logrotate needs to tell nobody, and a file that is gone comes back.
+// Before writing a line, at most once per second, it checks that the path still names the open file. If that was renamed or deleted, it
+// creates a new one. So logrotate does not have to signal the process.
 #pragma once
 
 #include <atomic>
@@ -18,12 +18,12 @@
 
 namespace io::real {
 
-// Why there is no such file, in etcd's words.
+// The error for a log file that cannot be opened, with etcd's text.
 base::Error sink_error(const std::string& path, int error);
 
 class LogTextFile final : public LogTarget {
  public:
-  // Makes the file if there is none, and with `rotation` its folder too.
+  // Creates the file if it is missing. With `rotation` it also creates the directory.
   static base::Result<std::unique_ptr<LogTextFile>> open(std::string path, std::optional<LogRotation> rotation);
 
   bool write(Level level, std::string_view line) override;
@@ -32,7 +32,7 @@ class LogTextFile final : public LogTarget {
  private:
   LogTextFile(std::string path, std::optional<LogRotation> rotation) : path_(std::move(path)), rotation_(rotation) {}
 
-  // False, with errno: the file that was open stays so.
+  // On failure, returns false with errno set, and keeps the previous file open.
   bool open_anew();
   void look_after_path();
   void rotate();
@@ -44,7 +44,7 @@ class LogTextFile final : public LogTarget {
   Descriptor file_;
   std::uint64_t size_ = 0;
   std::int64_t looked_at_ = 0;  // in seconds of the monotonic clock
-  bool is_torn_ = false;        // a line ends in its middle
+  bool is_torn_ = false;        // the last line was only partly written
   bool is_failing_ = false;
   std::shared_ptr<std::atomic<bool>> is_tidying_ = std::make_shared<std::atomic<bool>>(false);
 };

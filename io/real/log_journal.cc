@@ -13,7 +13,7 @@ namespace io::real {
 
 namespace {
 
-// As syslog counts them.
+// The syslog priority.
 std::string_view priority_of(Level level) {
   switch (level) {
     case Level::debug: return "7";
@@ -30,7 +30,8 @@ std::string_view priority_of(Level level) {
 base::Result<std::unique_ptr<LogJournal>> LogJournal::open(const std::string& socket_path, std::string program) {
   sockaddr_un there{};
   there.sun_family = AF_UNIX;
-  if (socket_path.size() >= sizeof there.sun_path) return base::fail(base::Code::invalid, socket_path + " is too long for a Unix socket path");
+  if (socket_path.size() >= sizeof there.sun_path)
+    return base::fail(base::Code::invalid, socket_path + " is too long for a Unix socket path");
   std::memcpy(there.sun_path, socket_path.data(), socket_path.size());
   Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open() || ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&there), sizeof there) != 0) {
@@ -44,7 +45,7 @@ bool LogJournal::write(Level level, std::string_view line) {
   message_ = "PRIORITY=";
   message_ += priority_of(level);
   message_ += "\nSYSLOG_IDENTIFIER=" + program_ + "\nMESSAGE=";
-  message_ += line;  // which has no line end within
+  message_ += line;  // it contains no line break
   message_ += '\n';
   ssize_t sent = 0;
   do sent = ::send(socket_.get(), message_.data(), message_.size(), MSG_NOSIGNAL);

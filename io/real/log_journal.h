@@ -1,6 +1,6 @@
-// io/real/log_journal.h: the journal of systemd, by its native protocol: one datagram for each line.
+// io/real/log_journal.h: writes log lines to the systemd journal with its native protocol, one datagram per line.
 //
-// What the journal does not take goes to stderr, as etcd does it.
+// As in etcd, a line that the journal does not accept goes to stderr.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ inline constexpr std::string_view kJournalSocket = "/run/systemd/journal/socket"
 
 class LogJournal final : public LogTarget {
  public:
-  // `program` is who speaks, for `journalctl -t`.
+  // `program` is the syslog identifier, for `journalctl -t`.
   static base::Result<std::unique_ptr<LogJournal>> open(const std::string& socket_path, std::string program);
   bool write(Level level, std::string_view line) override;
 

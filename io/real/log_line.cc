@@ -61,7 +61,7 @@ void append_json(std::string& out, const LogLine& line) {
   out += "}\n";
 }
 
-// The message stands there as it is, but for what would end the line.
+// The message is written unquoted; only characters that would end the line are escaped.
 void append_console(std::string& out, const LogLine& line) {
   out += timestamp_text(line.time);
   out += '\t';

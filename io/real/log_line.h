@@ -1,4 +1,4 @@
-// io/real/log_line.h: one line of the log, as text (behaviour reference §11.7).
+// io/real/log_line.h: formats a log line as JSON or for the console (behaviour reference §11.7).
 //
 //   json      {"level":"warn","ts":"2006-01-02T15:04:05.000000Z","caller":"wal/wal.go","msg":"slow fdatasync","took":"1.5s"}
 //   console   2006-01-02T15:04:05.000000Z	warn	wal/wal.go	slow fdatasync	{"took": "1.5s"}
@@ -19,12 +19,12 @@ enum class LogFormat : std::uint8_t { json, console };
 struct LogLine {
   Level level = Level::info;
   base::WallTime time;
-  std::string_view caller;  // unless a field of that name says otherwise
+  std::string_view caller;  // a field named `caller` overrides it
   std::string_view message;
   std::span<const LogField> fields;
 };
 
-// With its end. Texts are cut at 4 KiB. In quoted texts each byte that is not valid UTF-8 becomes \ufffd, as with zap.
+// Appends the line and a newline. Strings are truncated at 4 KiB. In quoted strings each invalid UTF-8 byte becomes \ufffd, as with zap.
 void append_line(std::string& out, LogFormat format, const LogLine& line);
 
 std::string_view level_text(Level level);

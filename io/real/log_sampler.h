@@ -1,7 +1,7 @@
-// io/real/log_sampler.h: a line that comes again and again does not fill the disk.
+// io/real/log_sampler.h: samples repeated log messages, so that they cannot fill the disk.
 //
-// Of lines with one level and message, the first 100 of a second are written, and then every 100th (behaviour reference §11.7). Messages are told
-// apart by a hash, so that two of them may share a count. Above level debug, one message also gets at most about 32 KiB per second.
+// For each level and message, the first 100 lines per second are written, then every 100th (behaviour reference §11.7). Messages are
+// identified by a hash, so two may share a counter. Above level debug, each message is also limited to about 32 KiB per second.
 #pragma once
 
 #include <array>
@@ -20,7 +20,7 @@ class LogSampler {
   static constexpr std::uint32_t kThereafter = 100;
   static constexpr std::size_t kBytesPerSecond = 32U << 10U;
 
-  // `bytes`: of the line's fields.
+  // `bytes` is the size of the line's fields.
   bool lets_pass(Level level, std::string_view message, base::Instant now, std::size_t bytes = 0) {
     constexpr base::Duration kSecond = std::chrono::seconds(1);
     std::uint32_t hash = 2166136261U + static_cast<std::uint32_t>(level);  // FNV-1a

@@ -1,4 +1,4 @@
-// io/real/log_target.h: where the lines of a log go. On the log writer's thread alone (log_writer.h).
+// io/real/log_target.h: a destination for log lines. Only the log writer's thread uses it (log_writer.h).
 #pragma once
 
 #include <string_view>
@@ -10,19 +10,19 @@ namespace io::real {
 class LogTarget {
  public:
   virtual ~LogTarget() = default;
-  // `line` has its end. False: it is lost, or a part of it.
+  // `line` includes its newline. Returns false if any part of it was lost.
   virtual bool write(Level level, std::string_view line) = 0;
-  // Somebody has moved the files away.
+  // Reopens the file, after another program has rotated it.
   virtual void reopen() {}
 };
 
-// All of it. False: nobody is left to be told, or nothing more fits; errno says so.
+// Writes all of `text`. Returns false with errno set if that fails, for example on a closed pipe or a full disk.
 bool write_whole(int descriptor, std::string_view text);
 
-// For messages beside the log, on any thread. Gives up if stderr accepts nothing for a second.
+// For messages outside the log, from any thread. Gives up if stderr accepts nothing for a second.
 void write_to_stderr(std::string_view text);
 
-// A descriptor of the process: stderr, or stdout.
+// Writes to stderr or stdout.
 class LogDescriptor final : public LogTarget {
  public:
   explicit LogDescriptor(int descriptor) : descriptor_(descriptor) {}

@@ -1,4 +1,4 @@
-// Where lines of the log go, and what becomes of them when that fails.
+// Log targets, and what happens to lines when a target fails.
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -78,7 +78,7 @@ TEST_CASE("the console format has tabs, and the fields as JSON") {
         "1970-01-01T00:00:00.000000Z\tinfo\tlockstepd\tplain\n");
 }
 
-TEST_CASE("of lines that are the same a second has a hundred, and then each hundredth") {
+TEST_CASE("repeated lines are sampled: the first 100 per second, then every 100th") {
   LogSampler sampler;
   const auto passed = [&sampler](std::string_view message, std::int64_t second, int count) {
     int let = 0;
@@ -102,7 +102,7 @@ TEST_CASE("long lines with one message have a byte limit per second, except at l
   CHECK_EQ(passed(Level::debug, 1), 109);
 }
 
-TEST_CASE("a file that somebody moved away is made anew, at once when he says so") {
+TEST_CASE("a renamed log file is created again, immediately after reopen()") {
   const TestDirectory directory;
   const std::string path = directory.path("a.log");
   const std::unique_ptr<LogTextFile> file = log_file(path);
@@ -113,12 +113,12 @@ TEST_CASE("a file that somebody moved away is made anew, at once when he says so
   CHECK(text_in(path + ".1") == "one\n");
   CHECK(text_in(path) == "two\n");
   std::filesystem::remove(path);
-  std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // it looks once a second
+  std::this_thread::sleep_for(std::chrono::milliseconds(1100));  // it checks once per second
   CHECK(file->write(Level::info, "three\n"));
   CHECK(text_in(path) == "three\n");
 }
 
-TEST_CASE("a large file is put aside, and old ones are packed or go") {
+TEST_CASE("a large file is rotated, and old ones are compressed or deleted") {
   const TestDirectory directory;
   const std::string path = directory.path("logs/etcd.log");
   LogRotation rotation;
@@ -162,7 +162,7 @@ TEST_CASE("backups are named after the time, and only the newest stay") {
   CHECK(names_in(directory.path()).size() == 2);
 }
 
-TEST_CASE("a full disk loses lines and holds nobody up, and the log says so once it can") {
+TEST_CASE("a full disk drops lines without blocking, and the log reports that later") {
   const TestDirectory directory;
   const std::string path = directory.path("a.log");
   std::filesystem::create_symlink("/dev/full", path);
@@ -188,7 +188,7 @@ TEST_CASE("a full disk loses lines and holds nobody up, and the log says so once
   CHECK(text.find("\"count\":3}") < text.find("\"msg\":\"after\""));
 }
 
-TEST_CASE("a reader who takes nothing costs bounded memory and no time") {
+TEST_CASE("a stalled reader costs limited memory and no time") {
   std::array<int, 2> ends{};
   REQUIRE(::pipe(ends.data()) == 0);
   Descriptor reader(ends[0]);
@@ -196,16 +196,16 @@ TEST_CASE("a reader who takes nothing costs bounded memory and no time") {
   constexpr std::size_t kLineBytes = 1000;
   LogWriterOptions options;
   options.waiting_bytes_max = 100 * kLineBytes;
-  options.patience = std::chrono::milliseconds(50);
+  options.shutdown_timeout = std::chrono::milliseconds(50);
   const auto began = std::chrono::steady_clock::now();
   {
     LogWriter writer = writer_to(std::move(pipe), options);
     for (int i = 0; i < 10'000; ++i) writer.write(Level::info, std::string(kLineBytes, 'x'));
-    CHECK(writer.take_lost() == 0);  // nobody could be told
+    CHECK(writer.take_lost() == 0);  // writing does not work yet
     CHECK_FALSE(writer.flush(std::chrono::milliseconds(10)));
   }
   CHECK(std::chrono::steady_clock::now() - began < std::chrono::seconds(5));
-  reader.reset();  // and lets its thread go
+  reader.reset();  // this unblocks its thread
 }
 
 TEST_CASE("the journal gets each line with its priority") {

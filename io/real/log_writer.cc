@@ -11,7 +11,7 @@ namespace io::real {
 
 namespace {
 
-// For the handler of SIGABRT, which may use nothing else: lines that the running writer has not finished.
+// The number of lines that the writer has not finished. It is the only state that the SIGABRT handler may use.
 std::atomic<std::uint64_t>* unwritten_at_abort = nullptr;
 
 void wait_for_log(int /*signal*/) {
@@ -29,14 +29,14 @@ struct LogWriter::Shared {
     std::string line;
   };
 
-  std::vector<std::unique_ptr<LogTarget>> targets;  // the thread's
+  std::vector<std::unique_ptr<LogTarget>> targets;  // used only by the thread
   std::atomic<std::uint64_t> unwritten = 0;         // lines that wait, or are being written
   std::atomic<std::uint64_t> lost = 0;
-  std::atomic<bool> is_well = true;  // the last line reached every target
+  std::atomic<bool> is_writable = true;  // the last line reached every target
 
   std::mutex mutex;
-  std::condition_variable changed;  // there is something to do
-  std::condition_variable idle;     // there is nothing
+  std::condition_variable changed;  // signalled when there is work
+  std::condition_variable idle;     // signalled when all work is done
   std::vector<Waiting> waiting;
   std::size_t waiting_bytes = 0;
   bool reopens = false;
@@ -50,7 +50,7 @@ LogWriter::LogWriter(std::vector<std::unique_ptr<LogTarget>> targets, LogWriterO
 }
 
 LogWriter::~LogWriter() {
-  const bool is_written = flush(options_.patience);
+  const bool is_written = flush(options_.shutdown_timeout);
   if (unwritten_at_abort == &shared_->unwritten) {
     std::signal(SIGABRT, SIG_DFL);
     unwritten_at_abort = nullptr;
@@ -85,13 +85,13 @@ void LogWriter::reopen() {
   shared_->changed.notify_one();
 }
 
-bool LogWriter::flush(base::Duration patience) {
+bool LogWriter::flush(base::Duration timeout) {
   std::unique_lock lock(shared_->mutex);
-  return shared_->idle.wait_for(lock, patience, [this] { return shared_->unwritten == 0; });
+  return shared_->idle.wait_for(lock, timeout, [this] { return shared_->unwritten == 0; });
 }
 
 std::uint64_t LogWriter::take_lost() {
-  if (shared_->lost.load(std::memory_order_relaxed) == 0 || !shared_->is_well) return 0;
+  if (shared_->lost.load(std::memory_order_relaxed) == 0 || !shared_->is_writable) return 0;
   const std::lock_guard lock(shared_->mutex);
   const bool has_room = shared_->waiting_bytes < options_.waiting_bytes_max / 2;
   return has_room ? shared_->lost.exchange(0) : 0;
@@ -119,7 +119,7 @@ void LogWriter::run(Shared& shared) {
       bool is_whole = true;
       for (const std::unique_ptr<LogTarget>& target : shared.targets) is_whole = target->write(each.level, each.line) && is_whole;
       if (!is_whole) ++shared.lost;
-      shared.is_well = is_whole;
+      shared.is_writable = is_whole;
       --shared.unwritten;
     }
     std::size_t written_bytes = 0;

@@ -1,9 +1,9 @@
-// io/real/log_writer.h: a thread that writes the log, so that no disk and no reader of it can hold the loop up.
+// io/real/log_writer.h: writes log lines on a separate thread, so that a slow disk or reader cannot block the loop.
 //
-// Lines wait in memory, up to a limit. What comes beyond it is lost, and so is what a full disk does not take. They are counted, and take_lost()
-// tells how many once lines are written again.
+// Lines are buffered in memory up to a limit. Lines beyond the limit, and lines that a full disk rejects, are dropped. take_lost() returns
+// their number once writing works again.
 //
-// A process that ends takes a moment for what still waits, also one that aborts (flush_at_abort()).
+// At exit the process waits briefly for buffered lines, even when it aborts (flush_at_abort()).
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ namespace io::real {
 
 struct LogWriterOptions {
   std::size_t waiting_bytes_max = 4U << 20U;
-  base::Duration patience = std::chrono::seconds(2);  // at the end, with a target that takes nothing
+  base::Duration shutdown_timeout = std::chrono::seconds(2);  // how long shutdown waits for a stalled target
 };
 
 class LogWriter {
@@ -34,14 +34,14 @@ class LogWriter {
 
   // Never waits for a target. A fatal line may exceed the limit.
   void write(Level level, std::string_view line);
-  // Each target opens its file anew before the next line.
+  // Makes each target reopen its file before the next line.
   void reopen();
-  // False: something still waits after that time.
-  bool flush(base::Duration patience);
-  // How many lines were lost, if anybody can be told by now: then it counts from 0 again.
+  // Returns false if lines are still buffered after `timeout`.
+  bool flush(base::Duration timeout);
+  // If writing works again, returns the number of dropped lines and resets it. Otherwise returns 0.
   std::uint64_t take_lost();
 
-  // From here on SIGABRT waits a moment for the log before it ends the process. For one writer of the process, until that is destroyed.
+  // Makes SIGABRT wait briefly for buffered lines. It applies to one writer per process, until that writer is destroyed.
   void flush_at_abort();
 
  private:
@@ -49,7 +49,7 @@ class LogWriter {
   static void run(Shared& shared);
 
   const LogWriterOptions options_;
-  // Also the thread's: one that hangs in a target at the end is left behind with it.
+  // Shared with the thread, which is detached at shutdown if it is stuck in a target.
   std::shared_ptr<Shared> shared_;
   Thread thread_;
 };

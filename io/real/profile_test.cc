@@ -1,4 +1,4 @@
-// What a process does, as its profiles show it.
+// CPU profiles of this process.
 #include <doctest/doctest.h>
 
 #include <atomic>

@@ -19,7 +19,7 @@ std::string thread_name(const CpuProfile& profile, pid_t thread) {
   return found == profile.threads.end() ? "thread" : found->name;
 }
 
-// Where calls return to is behind them, and may be in the next function already.
+// A return address points after the call, which may already be in the next function.
 std::uintptr_t frame_address(const StackSample& sample, std::size_t frame) {
   const auto address = reinterpret_cast<std::uintptr_t>(sample.frames[frame]);
   return frame == 0 || address == 0 ? address : address - 1;
@@ -66,7 +66,7 @@ class PprofWriter {
   static constexpr auto kPeriodNanoseconds = static_cast<std::uint64_t>(CpuProfile::kPeriod.count());
   using Stack = std::pair<std::uint64_t, std::vector<std::uint64_t>>;  // the thread's name, and locations
 
-  // Its number, from 0 on.
+  // Returns the index in the string table, which starts at 0.
   std::uint64_t text(const std::string& text) {
     const auto [known, is_new] = string_ids_.emplace(text, strings_.size());
     if (is_new) strings_.push_back(text);
@@ -78,7 +78,7 @@ class PprofWriter {
     append_number(bytes, 2, text(unit));
     return bytes;
   }
-  // Its number, from 1 on.
+  // Returns the location ID, which starts at 1.
   std::uint64_t location(std::uintptr_t address) {
     const auto [known, is_new] = locations_.emplace(address, locations_.size() + 1);
     if (!is_new) return known->second;

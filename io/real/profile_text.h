@@ -1,7 +1,7 @@
-// io/real/profile_text.h: a CPU profile in the forms that tools read.
+// io/real/profile_text.h: encodes a CPU profile in pprof format or as folded stacks.
 //
-// pprof's own (github.com/google/pprof, proto/profile.proto) is a message of protobuf, which `go tool pprof`, speedscope and others open. It is
-// written by hand here: it is small, and this folder knows no messages. Folded stacks are lines of text, for flame graphs:
+// The pprof format (github.com/google/pprof, proto/profile.proto) is a protobuf message that `go tool pprof` and speedscope can open. It is
+// encoded by hand, because it is small and this folder does not depend on protobuf. Folded stacks are text lines for flame graphs:
 //
 //   lockstepd;main;…;raft::Raft::step 17
 #pragma once

@@ -29,7 +29,7 @@ void cannot_start_without(std::string_view what, int error_number) {
   log_fatal("cannot start", error);
   write_to_stderr(std::string(program_invocation_short_name) + ": cannot start: " + error + "\n");
   std::fflush(stdout);
-  std::_Exit(EXIT_FAILURE);  // threads that did start may be at work
+  std::_Exit(EXIT_FAILURE);  // other threads may already be running
 }
 
 }  // namespace io::real

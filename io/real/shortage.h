@@ -1,4 +1,4 @@
-// io/real/shortage.h: what the system has too little of, which is no damage: it passes.
+// io/real/shortage.h: recognizes and reports temporary shortages of system resources.
 #pragma once
 
 #include <cerrno>
@@ -6,12 +6,13 @@
 
 namespace io::real {
 
-// No file descriptor in this process or on this machine, no memory in the kernel, no thread or epoll watch: the same call can work later.
+// Whether the error means a lack of file descriptors, kernel memory, threads or epoll watches. The same call may succeed later.
 constexpr bool is_shortage(int error_number) {
   return error_number == EMFILE || error_number == ENFILE || error_number == ENOMEM || error_number == ENOBUFS || error_number == EAGAIN;
 }
 
-// For what a process needs to begin at all, such as its threads: one line on stderr that names it and the limit to raise, and exit code 1.
+// For a resource that the process needs to start, such as a thread. Prints the resource and the limit to raise on stderr, and exits with
+// code 1.
 [[noreturn]] void cannot_start_without(std::string_view what, int error_number);
 
 }  // namespace io::real

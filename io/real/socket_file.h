@@ -1,6 +1,6 @@
-// io/real/socket_file.h: the name that a unix socket has in the file system, while somebody listens there.
+// io/real/socket_file.h: owns the file of a listening Unix socket.
 //
-// The kernel leaves it there when the process dies, and nobody can listen under it until it is gone.
+// The kernel leaves the file behind when the process dies, and no process can listen on that path until the file is removed.
 #pragma once
 
 #include <sys/types.h>
@@ -13,11 +13,11 @@ namespace io::real {
 
 class SocketFile {
  public:
-  SocketFile() = default;                           // none
-  explicit SocketFile(const SocketAddress& bound);  // none, where the address is no path
+  SocketFile() = default;                           // owns no file
+  explicit SocketFile(const SocketAddress& bound);  // owns no file if the address is not a path
   SocketFile(SocketFile&& other) noexcept;
   SocketFile& operator=(SocketFile&& other) = delete;
-  // Takes the name away, unless it is somebody else's by then.
+  // Removes the file, unless another process has replaced it.
   ~SocketFile();
 
  private:
@@ -26,7 +26,7 @@ class SocketFile {
   ino_t number_ = 0;
 };
 
-// Whether a dead process had left the name there; it is gone then. No other file is touched, and no socket at which somebody answers.
+// Removes the socket file of a dead process, and returns whether there was one. Never removes a live socket or another kind of file.
 bool remove_left_socket(const SocketAddress& place);
 
 }  // namespace io::real

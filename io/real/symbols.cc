@@ -17,7 +17,7 @@ namespace io::real {
 
 namespace {
 
-// How far behind its addresses the program was loaded. It is the first that is told.
+// The program's load offset. The program is the first object that dl_iterate_phdr reports.
 std::uintptr_t program_offset() {
   std::uintptr_t offset = 0;
   ::dl_iterate_phdr(

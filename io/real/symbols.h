@@ -1,5 +1,7 @@
-// io/real/symbols.h: which function of this process an address lies in. The program's own table of symbols says so, and for libraries what they offer
-// to others. A program without that table has no names, but tools that have one with it find them by the address.
+// io/real/symbols.h: maps an address in this process to a function name.
+//
+// It uses the program's symbol table, and the exported symbols of shared libraries. A stripped program yields no names, but tools can
+// resolve the addresses with an unstripped copy.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +14,7 @@ class Symbols {
  public:
   // Reads the program's file.
   Symbols();
-  // In C++'s own spelling. Empty: nobody knows.
+  // Returns the demangled name, or an empty string if it is unknown.
   std::string name_at(std::uintptr_t address) const;
 
  private:
@@ -22,7 +24,7 @@ class Symbols {
     std::size_t name_at = 0;  // in names_
   };
   std::vector<Symbol> symbols_;  // by address
-  std::string names_;            // each ends with a zero
+  std::string names_;            // each ends with a NUL byte
 };
 
 }  // namespace io::real

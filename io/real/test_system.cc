@@ -26,7 +26,7 @@ extern "C" {
 #if defined(__has_feature)
 #if __has_feature(thread_sanitizer)
 #define LOCKSTEP_TSAN
-// TSan's own, which ours hides from the linker. A thread that it has not seen begin ends the test.
+// TSan's interceptor, which our definition hides from the linker. TSan aborts on a thread whose creation it did not see.
 int __interceptor_pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*), void* argument);
 #endif
 #endif

@@ -1,4 +1,4 @@
-// io/real/test_system.h: system calls that a test watches, or makes fail as a machine does that has run out of something.
+// io/real/test_system.h: lets a test observe system calls, or make them fail as if a resource were exhausted.
 #pragma once
 
 #include <sys/types.h>
@@ -11,7 +11,7 @@ namespace io::real {
 struct TestSystem {
   bool has_threads = true;
   bool has_epoll_watches = true;
-  std::vector<ino_t> synced;           // what fsync() was called for
+  std::vector<ino_t> synced;           // the files passed to fsync()
   std::vector<std::string> addresses;  // of the host `several.test`
 };
 TestSystem& test_system();

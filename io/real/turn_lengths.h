@@ -1,4 +1,4 @@
-// io/real/turn_lengths.h: how long the turns of the loop take, and what the long ones do.
+// io/real/turn_lengths.h: a histogram of event loop turn durations, and the warning about slow turns.
 #pragma once
 
 #include <array>
@@ -14,14 +14,14 @@ namespace io::real {
 
 class TurnLengths {
  public:
-  // From 128 us on each count is of turns up to twice as long as those of the one before; the last has all others.
+  // The bucket bounds start at 128 us and double. The last bucket has no upper bound.
   static constexpr std::size_t kCounts = 14;
   static constexpr base::Duration kFirst = std::chrono::microseconds(128);
 
   void add(base::Duration length);
   const std::array<std::uint64_t, kCounts>& counts() const { return counts_; }
   base::Duration longest() const { return longest_; }
-  // "128us:1200 256us:3 longer:0", as far as there were any.
+  // For example "128us:1200 256us:3 longer:0".
   std::string to_text() const;
 
  private:
@@ -29,7 +29,7 @@ class TurnLengths {
   base::Duration longest_{};
 };
 
-// A line for the operator when others had to wait for this turn.
+// Logs a warning if the turn was long enough to delay other work noticeably.
 void tell_if_long(base::Duration length, const Budget& done, io::Observer& observer);
 
 }  // namespace io::real

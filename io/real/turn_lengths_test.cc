@@ -22,7 +22,7 @@ TEST_CASE("turns are counted by their length") {
   CHECK_EQ(lengths.longest(), base::Duration(1min));
 }
 
-TEST_CASE("only a turn that others felt is told, with what it did") {
+TEST_CASE("only a slow turn is logged, with the work that it did") {
   struct Lines final : Observer {
     void on_event(const Event&) override {}
     void log(Level, std::string_view message, std::span<const LogField> fields) override {

@@ -1,4 +1,4 @@
-// io/recording/context.h: what the parts of one taped world share.
+// io/recording/context.h: the state that the parts of a recording or replaying world share.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace io::recording {
 
-// Hears the streams of a member that is played.
+// Observes the stream traffic of a member during replay.
 class TrafficObserver {
  public:
   virtual void on_opened(std::uint64_t stream, Redaction::Origin origin) = 0;
@@ -25,18 +25,18 @@ class TrafficObserver {
 // Any pointer may be null.
 struct Context {
   Log& log;
-  const io::World* inner = nullptr;    // who answers; null: the tape does
-  io::Observer* audience = nullptr;    // hears what the member says
-  Redaction* redaction = nullptr;      // while writing
-  FileCopies* files = nullptr;         // while playing a tape that is not complete
-  JobStacks* stacks = nullptr;         // while playing
-  TrafficObserver* wiretap = nullptr;  // likewise
-  // A complete tape also has what was read from files, and the events. A daemon cannot afford that.
+  const io::World* inner = nullptr;    // the recorded world; null during replay
+  io::Observer* audience = nullptr;    // receives the member's events and log lines
+  Redaction* redaction = nullptr;      // while recording
+  FileCopies* files = nullptr;         // while replaying a recording that is not complete
+  JobStacks* stacks = nullptr;         // while replaying
+  TrafficObserver* traffic = nullptr;  // while replaying
+  // A complete recording also contains file reads and events. That is too expensive for a daemon.
   bool is_complete = true;
-  std::uint64_t next_object = 1;  // in the order of making on the loop, the same in both directions
+  std::uint64_t next_object = 1;  // objects are numbered in order of creation on the loop, in recording and replay
 
   std::uint64_t take_object() { return next_object++; }
-  // On the loop. The member may write the secret, so a hash of what it writes would tell something of it, and differ in a replay.
+  // Call it on the loop. The member may write the secret, so a hash of its output would leak information and differ in a replay.
   void on_secret() { log.strand().keeps_content = false; }
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 std::uint64_t name_hash(std::string_view path, std::uint64_t seed = 0) { return base::hash64(path, seed) & 0x1fffffU; }
 
-// No thread waits for the disk of another one.
+// Leaves the ordered section during a disk call, so that no thread waits for another thread's I/O.
 class OutsideSections {
  public:
   explicit OutsideSections(Log& log) : log_(log) { log_.step_out(); }
@@ -39,7 +39,7 @@ auto look(Context& context, const Request& question, const Ask& ask) {
   return context.log.answer(question, ask);
 }
 
-// A call that a playback repeats on the copy of the files, if it succeeded when it was recorded.
+// A call that a replay repeats on the copy of the files, if it succeeded when it was recorded.
 template <typename Change>
 base::Status change(Context& context, const Request& question, const Change& perform) {
   const OutsideSections outside(context.log);
@@ -48,7 +48,7 @@ base::Status change(Context& context, const Request& question, const Change& per
   return status;
 }
 
-// Other threads see a name at once, so its change is ordered at once.
+// Other threads see a changed name immediately, so the change is ordered immediately.
 template <typename Change>
 base::Status change_name(Context& context, const Request& question, const Change& perform) {
   base::Status status = change(context, question, perform);
@@ -80,7 +80,7 @@ class Disk::LogFile final : public io::LogFile, private Completion {
   }
 
   void write(std::uint64_t offset, std::span<const std::byte> data, Completion& done) override {
-    constexpr std::size_t kComparedBytes = 16;  // a batch of the log begins with its checksum
+    constexpr std::size_t kComparedBytes = 16;  // a WAL batch begins with its checksum
     log_.say(
         {Entry::log_write, offset, data.size(), base::as_text(data).substr(0, disk_.context_.is_complete ? data.size() : kComparedBytes)});
     await(done);
@@ -100,7 +100,7 @@ class Disk::LogFile final : public io::LogFile, private Completion {
     return Times{base::Duration(write - 1), base::Duration(sync)};
   }
 
-  // Whoever waits may end the file.
+  // The completion may destroy the file.
   bool tell(base::Status status) {
     if (waiting_.empty()) return false;
     Completion& done = *waiting_.front();
@@ -156,7 +156,7 @@ class Disk::PageFile final : public io::PageFile {
   }
 
  private:
-  // The number of the reply: how many bytes were missing, times four, and these two.
+  // The response's number is four times the count of missing bytes, plus these two flags.
   static constexpr std::uint64_t kFailed = 1;
   static constexpr std::uint64_t kWaited = 2;
 
@@ -187,7 +187,7 @@ class Disk::PageFile final : public io::PageFile {
   }
 
   Context& context_;
-  std::unique_ptr<io::PageFile> below_;  // while playing: the copy, if there is one
+  std::unique_ptr<io::PageFile> below_;  // during replay: the copy, if there is one
   bool has_waited_ = false;
 };
 
@@ -227,7 +227,7 @@ base::Result<std::uint64_t> Disk::free_bytes() {
 void Disk::rest(base::Duration time) {
   const OutsideSections outside(context_.log);
   context_.log.say({Entry::rest, 0, static_cast<std::uint64_t>(time.count())});
-  context_.log.hand_over();  // a job may rest again and again, for hours
+  context_.log.hand_over();  // a job may sleep repeatedly, for hours
   if (context_.inner != nullptr) context_.inner->disk.rest(time);
 }
 

@@ -1,7 +1,7 @@
-// io/recording/disk.h: files. How each call ended is on the tape.
+// io/recording/disk.h: records and replays the result of each io::Disk call.
 //
-// The bytes that were read are on it only if Context::is_complete. Otherwise a playback repeats every change on a copy of the files, and
-// reads there.
+// The bytes of a read are recorded only if Context::is_complete. Otherwise a replay repeats every change on a copy of the files, and reads
+// from that copy.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class Disk final : public io::Disk {
   base::Result<std::uint64_t> free_bytes() override;
   void rest(base::Duration time) override;
 
-  // While playing: the oldest request of a log file. False: there is none.
+  // During replay, completes the oldest request of a WAL file. Returns false if there is none.
   bool complete(const Record& input);
 
  private:

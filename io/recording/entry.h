@@ -1,4 +1,4 @@
-// io/recording/entry.h: what stands on a tape, one thing after the other.
+// io/recording/entry.h: the kinds of records in a recording.
 #pragma once
 
 #include <cstdint>
@@ -8,22 +8,22 @@ namespace io::recording {
 
 // The numbers are part of the format (docs/formats/flight.md).
 enum class Entry : std::uint8_t {
-  // What happens to the member.
-  turn,        // begins, at this time
-  turn_end,    // who asked for the end of the turn is called
-  timer,       // the one that was armed then
-  later_hook,  // that place among those who asked for a later turn
-  completed,   // the oldest request of a log file
-  accepted,    // by a listener
-  readable,    // and so on: of a stream
+  // Inputs to the member.
+  turn,        // a turn begins at this time
+  turn_end,    // the end-of-turn callbacks run
+  timer,       // the timer with this number fires
+  later_hook,  // the later-turn callback with this number runs
+  completed,   // the oldest request of a WAL file completes
+  accepted,    // a listener accepts a stream
+  readable,    // this and the next two are stream events
   writable,
   closed,
-  job_finished,  // the oldest of a queue
+  job_finished,  // the oldest job of a queue has finished
   turn_length,   // of the last turn, for metrics
-  mark,          // whoever drives the member does something with it
-  end,           // of the life
+  mark,          // the host program calls the member
+  end,           // the process ends
 
-  // What the member asks, and is answered.
+  // Calls that the member makes, with their results.
   settings,
   wall_time,
   moment,
@@ -68,9 +68,9 @@ enum class Entry : std::uint8_t {
   section,
   found,  // the last one
 };
-// In words: `reads a stream`.
+// A description, such as `reads a stream`.
 std::string_view to_text(Entry entry);
-// Nobody asked for it.
+// Whether the record is an input, rather than a call by the member.
 constexpr bool is_input(Entry entry) { return entry <= Entry::end; }
 
 }  // namespace io::recording

@@ -52,11 +52,11 @@ void Log::step_in() {
 void Log::step_out() {
   hand_over_if_many();
   if (!std::exchange(strand().has_lock, false)) return;
-  hand_over();  // under the lock: the chunks stand in the order of the sections
+  hand_over();  // under the lock, so that chunks are stored in the order of the sections
   sink_->leave_section();
 }
 
-// Writing.
+// Recording.
 
 void Log::hand_over() {
   Strand& own = strand();
@@ -78,7 +78,7 @@ void Log::give_up(std::string_view why) {
   hand_over();
 }
 
-// Playing.
+// Replay.
 
 std::optional<Record> Log::take() {
   while (!is_played_) {
@@ -111,9 +111,9 @@ std::optional<Response> Log::expect(const Request& question) {
   if (!record) return std::nullopt;
   const bool has_shape = record->entry == question.entry && record->object == question.object && record->asked == question.asked;
   if (has_shape && (record->content == 0 || record->content == hash_of(question.content))) return Response{record->number, record->bytes};
-  // By the hash one sees whether two playbacks also differ from each other.
+  // The hash shows whether two replays also differ from each other.
   const std::string recorded = has_shape ? "different bytes; the replayed bytes have hash " + std::to_string(hash_of(question.content))
-                                      : words_of(record->entry, record->object, record->asked);
+                                         : words_of(record->entry, record->object, record->asked);
   differ("the member " + words_of(question.entry, question.object, question.asked) + "; in the recording: " + recorded);
   return std::nullopt;
 }

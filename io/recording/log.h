@@ -1,7 +1,7 @@
-// io/recording/log.h: one tape, being written or being played.
+// io/recording/log.h: writes or replays one recording.
 //
-// Whatever a member asks goes through exchange(), in both directions the same code. So a tape cannot say what the playing side does not
-// look for.
+// Every call by the member goes through exchange(), both when recording and when replaying. Because both use the same code, a recording
+// cannot contain anything that the replay does not check.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +20,11 @@ namespace io::recording {
 // The records of the loop, or of one queue (medium.h). One thread uses it at a time.
 struct Strand {
   std::uint64_t id = kLoopStrand;
-  bool keeps_content = false;  // hashes of what it writes go onto the tape
-  bool is_over = false;        // the sink takes no more
-  unsigned depth = 0;          // of sections
+  bool keeps_content = false;  // record hashes of the data that it writes
+  bool is_over = false;        // the sink accepts no more
+  unsigned depth = 0;          // the nesting depth of ordered sections
   bool has_lock = false;
-  RecordBuffer buffer{};  // not handed over yet
+  RecordBuffer buffer{};  // not yet given to the sink
 };
 
 struct Request {
@@ -36,13 +36,13 @@ struct Request {
 
 struct Response {
   std::uint64_t number = 0;
-  std::string_view bytes{};  // from a tape: valid until the next record is taken
+  std::string_view bytes{};  // during replay: valid until the next record is read
 };
 
 class Log {
  public:
   explicit Log(Sink& sink) : sink_(&sink) {}
-  // Without `stacks` each job has to stand on the tape in one piece.
+  // Without `stacks`, the records of each job must be contiguous.
   Log(Source& source, JobStacks* stacks) : source_(&source), stacks_(stacks) {}
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
@@ -52,17 +52,17 @@ class Log {
   // Runs a job, whose records go to `strand`.
   void run_on(Strand& strand, const std::function<void()>& job);
 
-  // While writing `ask` has the reply; while playing the tape does. Nothing: the playback is over.
+  // When recording, `ask` produces the response; when replaying, the recording does. Returns nullopt if the replay has ended.
   template <typename Ask>
   [[gnu::always_inline]] std::optional<Response> exchange(const Request& question, const Ask& ask) {
-    if (is_playing()) return expect(Request(question));  // a copy, so that a recording keeps the question in registers
+    if (is_playing()) return expect(Request(question));  // a copy, so that the request can stay in registers when recording
     const Response reply = ask();
     Strand& own = strand();
     const std::uint32_t content = !question.content.empty() && own.keeps_content ? hash_of(question.content) : 0;
     own.buffer.add({question.entry, question.object, question.asked, reply.number, reply.bytes, content});
     return reply;
   }
-  // The same for no answer, for a number, and for any type of response_codec.h.
+  // Variants for no result, a number, and any type of response_codec.h.
   [[gnu::always_inline]] void say(const Request& question) {
     static_cast<void>(exchange(question, [] { return Response(); }));
   }
@@ -83,34 +83,34 @@ class Log {
     return given;
   }
 
-  // Sections (io/replay_hook.h). Between step_out() and step_in() the thread is in none, however deep it was.
+  // Ordered sections (io/replay_hook.h). Between step_out() and step_in() the thread is outside all sections, at any nesting depth.
   void enter_section();
   void leave_section();
   void step_out();
   void step_in();
 
-  // While writing.
-  void hand_over();  // the records of this thread
+  // For recording.
+  void hand_over();  // gives this thread's records to the sink
   void end();        // on the loop
-  // One job may read the whole store, and one turn megabytes.
+  // Limits the buffer: one job may read the whole store, and one turn may read megabytes.
   void hand_over_if_many() {
     constexpr std::size_t kUnwrittenBytesMax = 64U << 10U;
     if (strand().buffer.bytes().size() > kUnwrittenBytesMax) hand_over();
   }
   void give_up(std::string_view why);
 
-  // While playing.
+  // For replay.
   std::optional<Response> expect(const Request& question);
-  // Nothing: the tape is over, or the member has done something else.
+  // Returns nullopt if the recording has ended or the member has diverged.
   std::optional<Record> next_input();
-  // Ends the playback with a difference.
+  // Ends the replay with a divergence.
   void differ(const std::string& how);
-  std::function<bool(std::uint64_t strand)> start_job;  // false: that queue has none waiting
+  std::function<bool(std::uint64_t strand)> start_job;  // false: that queue has no pending job
   std::function<void()> on_over;
 
   std::uint64_t input_count() const { return input_count_; }
   std::uint64_t turn() const { return turn_; }
-  // In which the member first did something else than on the tape, in words; empty: in none.
+  // Describes the first divergence from the recording and its turn. Empty if there was none.
   const std::string& difference() const { return difference_; }
 
  private:
@@ -127,7 +127,7 @@ class Log {
   Source* const source_ = nullptr;
   JobStacks* const stacks_ = nullptr;
   Strand loop_;
-  Chunk rest_;  // of the one that is being played
+  Chunk rest_;  // the rest of the chunk being replayed
   bool is_played_ = false;
   std::uint64_t input_count_ = 0;
   std::uint64_t turn_ = 0;

@@ -34,7 +34,7 @@ void Loop::begin() {
   context_.inner->loop.at_end_of_turn(*this);
 }
 
-// An input may come behind the end of a turn of ours and within the same turn below, whose budget it then goes on with.
+// An input may arrive after our turn has ended but within the same turn of the inner world. It then continues with that turn's budget.
 void Loop::open_turn() {
   is_in_turn_ = true;
   const base::Instant before = std::exchange(now_, context_.inner->clock.now());
@@ -53,7 +53,7 @@ void Loop::input(Entry entry, std::uint64_t object, std::string_view bytes) {
 
 void Loop::at_end_of_turn(io::EndOfTurn& hook) {
   ending_.ask(hook);
-  // Asked for between turns it makes one.
+  // A request between turns causes a turn.
   if (!is_in_turn_ && context_.inner != nullptr) context_.inner->loop.at_end_of_turn(*this);
 }
 
@@ -107,7 +107,7 @@ base::WallTime Clock::wall_now() const {
   return {static_cast<std::int64_t>(context_.log.number({Entry::wall_time}, [&] { return context_.inner->clock.wall_now().nanoseconds; }))};
 }
 
-// Each request asks several times, and no measure is finer than this.
+// Each request reads the clock several times, and no metric needs a finer resolution.
 base::Instant Clock::moment() const {
   constexpr std::uint64_t kStepNanoseconds = 1024;
   const std::uint64_t steps =

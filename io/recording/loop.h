@@ -1,4 +1,4 @@
-// io/recording/loop.h: turns, with whoever waits for their end or for a later one, and the timers.
+// io/recording/loop.h: records and replays turns, end-of-turn and later-turn callbacks, and timers.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -24,19 +24,19 @@ class Loop final : public io::Loop, private io::EndOfTurn {
   void forget(io::EndOfTurn& hook) override;
 
   base::Instant now() const { return now_; }       // of the turn
-  bool is_in_turn() const { return is_in_turn_; }  // while writing
-  // The world below pays for kilobytes too, where it speaks TLS. A playback catches up with that.
+  bool is_in_turn() const { return is_in_turn_; }  // while recording
+  // The inner world also charges kilobytes to the budget, for TLS. A replay charges the same amount.
   std::uint64_t paid() { return budget().count(Work::kilobyte); }
   void pay_up_to(std::uint64_t kilobytes);
 
-  // While writing. The first input of a turn begins it.
+  // For recording. The first input of a turn begins the turn.
   void begin();
   void input(Entry entry, std::uint64_t object, std::string_view bytes = {});
 
-  // While playing.
+  // For replay.
   void begin(const Record& turn);
   void end_turn();
-  bool run_later(std::uint64_t number);  // false: nobody waits there
+  bool run_later(std::uint64_t number);  // false: no such callback is pending
 
  private:
   struct Later final : io::EndOfTurn {
@@ -46,7 +46,7 @@ class Loop final : public io::Loop, private io::EndOfTurn {
     const std::uint64_t number;
     io::EndOfTurn* hook = nullptr;  // null: free
   };
-  void on_end_of_turn() override;  // of the world below
+  void on_end_of_turn() override;  // of the inner world
   void open_turn();
   io::EndOfTurn& release(Later& later);
 
@@ -68,7 +68,7 @@ class Clock final : public io::Clock {
   void arm(io::Timer& timer, base::Instant at) override;
   void disarm(io::Timer& timer) override;
 
-  // While playing. False: there is none.
+  // For replay. Returns false if no such timer is armed.
   bool fire(std::uint64_t number);
 
  private:

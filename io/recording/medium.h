@@ -1,8 +1,8 @@
-// io/recording/medium.h: where a tape goes, and where it comes from.
+// io/recording/medium.h: the interfaces for storing and loading a recording.
 //
-// The loop and each queue of jobs write a *strand* of records. A strand hands its records over in *chunks*, always before another strand
-// can learn what it did: when a turn, a job or a section (io/replay_hook.h) ends. So the order of the chunks is one in which everything could
-// have happened on a single processor, and a playback follows it.
+// The loop and each job queue write a *strand* of records. A strand passes its records to the sink in *chunks*, always before another
+// strand can observe its effects: at the end of a turn, a job or an ordered section (io/replay_hook.h). The order of the chunks is
+// therefore a valid single-processor schedule, and a replay follows it.
 #pragma once
 
 #include <cstddef>
@@ -29,11 +29,11 @@ struct Chunk {
 // Every thread that records calls it.
 class Sink {
  public:
-  // Copies the chunk, and waits for no disk. False: the tape is over.
+  // Copies the chunk without blocking on the disk. Returns false if the recording has ended.
   virtual bool append(const Chunk& chunk) = 0;
-  // Ends the tape although the member goes on.
+  // Ends the recording while the member keeps running.
   virtual void give_up(std::string_view why) = 0;
-  // The lock behind sections, where there are threads.
+  // The lock that implements ordered sections, in a world with threads.
   virtual void enter_section() {}
   virtual void leave_section() {}
 
@@ -43,14 +43,14 @@ class Sink {
 
 class Source {
  public:
-  // Valid until the next call. Nothing: the tape is over.
+  // The chunk is valid until the next call. Returns nullopt at the end of the recording.
   virtual std::optional<Chunk> next() = 0;
 
  protected:
   ~Source() = default;
 };
 
-// Lets a job that is played stop halfway, while others go on. One of them runs at a time.
+// Lets a replayed job suspend midway while others continue. Only one runs at a time.
 class JobStacks {
  public:
   // The loop calls these two. They return when the job has ended or has called suspend().
@@ -63,7 +63,7 @@ class JobStacks {
   ~JobStacks() = default;
 };
 
-// The member's files as they were when the tape began. The playback changes them as the member did. They need no directories.
+// Copies of the member's files from the start of the recording. The replay changes them as the member did. Directories need not exist.
 class FileCopies {
  public:
   virtual base::Result<std::unique_ptr<PageFile>> open_page_file(std::string_view path, Open mode) = 0;

@@ -12,7 +12,7 @@ namespace io::recording {
 
 namespace {
 
-// A member takes a large read apart over several turns, and a blanker does it at once. 256 KiB of header names would outlast a turn.
+// A member parses a large read over several turns, but a redactor does it in one. 256 KiB of header names would take longer than a turn.
 constexpr std::size_t kRedactedReadBytesMax = 64U << 10U;
 
 std::uint64_t hash_of(const Address& address) {
@@ -27,12 +27,12 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
       : network_(network), context_(network.context_), log_(context_.log), id_(context_.take_object()) {
     network_.streams_[id_] = this;
     if (context_.redaction != nullptr) redactor_ = context_.redaction->open(origin);
-    if (context_.wiretap != nullptr) context_.wiretap->on_opened(id_, origin);
+    if (context_.traffic != nullptr) context_.traffic->on_opened(id_, origin);
   }
   ~Stream() override {
     network_.streams_.erase(id_);
     log_.say({Entry::close, id_});
-    if (context_.wiretap != nullptr) context_.wiretap->on_gone(id_);
+    if (context_.traffic != nullptr) context_.traffic->on_gone(id_);
   }
 
   void accept(std::unique_ptr<io::Stream> below) {
@@ -61,7 +61,7 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
     const std::string_view bytes = base::as_text(data);
     const std::uint64_t left = log_.number({Entry::write, id_, data.size(), bytes}, [&] { return data.size() - below_->write(data); });
     const std::size_t taken = data.size() - std::min<std::uint64_t>(left, data.size());
-    if (context_.wiretap != nullptr) context_.wiretap->on_written(id_, bytes.substr(0, taken));
+    if (context_.traffic != nullptr) context_.traffic->on_written(id_, bytes.substr(0, taken));
     pay();
     return taken;
   }
@@ -83,7 +83,7 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
   }
   bool is_secure() const override { return is_secure_; }
 
-  // The handler may end the stream.
+  // The handler may destroy the stream.
   void tell(Entry what) {
     if (handler_ == nullptr) return;
     if (what == Entry::readable) handler_->on_readable();
@@ -123,13 +123,14 @@ class Network::Stream final : public io::Stream, private io::StreamHandler {
       return {};
     }
     std::ranges::copy(base::as_bytes(reply->bytes), into.begin());
-    if (context_.wiretap != nullptr) context_.wiretap->on_read(id_, reply->bytes);
+    if (context_.traffic != nullptr) context_.traffic->on_read(id_, reply->bytes);
     return {reply->bytes.size(), reply->number != 0};
   }
 
-  // The blankers' work is paid for behind the handler, so a playback has it from the next input, and needs no record of its own.
+  // Redaction is charged to the budget after the handler returns, so a replay gets the amount from the next input and needs no extra
+  // record.
   void on_readable() override {
-    const Network& network = network_;  // the handler may end the stream
+    const Network& network = network_;  // the handler may destroy the stream
     hear(Entry::readable);
     if (Redaction* const redaction = network.context_.redaction)
       network.loop_.budget().pay(Work::kilobyte, redaction->take_unpaid_kilobytes());

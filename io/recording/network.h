@@ -1,4 +1,4 @@
-// io/recording/network.h: listeners and streams.
+// io/recording/network.h: records and replays listeners and streams.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class Network final : public io::Network {
   base::Result<std::unique_ptr<io::Listener>> listen(const Address& address, ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const Address& address, StreamHandler& handler) override;
 
-  // While playing. False: there is no such stream or listener.
+  // For replay. These return false if there is no such stream or listener.
   bool accept(std::uint64_t listener);
   bool tell(const Record& input);
 

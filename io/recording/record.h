@@ -1,6 +1,6 @@
-// io/recording/record.h: one record of a tape, and its bytes (docs/formats/flight.md).
+// io/recording/record.h: one record of a recording, and its encoding (docs/formats/flight.md).
 //
-// All records have the same fields, so a tool can walk and rewrite a tape without running the member.
+// All records have the same fields, so a tool can read and rewrite a recording without running the member.
 #pragma once
 
 #include <cstddef>
@@ -18,17 +18,17 @@ namespace io::recording {
 
 struct Record {
   Entry entry = Entry::end;
-  std::uint64_t object = 0;   // the stream, timer or queue; of a file, the offset
-  std::uint64_t asked = 0;    // the shape of a question, such as its length; of an input, the kilobytes that the turn has paid for
-  std::uint64_t number = 0;   // of the answer or the input
-  std::string_view bytes{};   // likewise
+  std::uint64_t object = 0;   // the stream, timer or queue; for a file, the offset
+  std::uint64_t asked = 0;    // a call's argument, such as a length; for an input, the kilobytes charged to the turn
+  std::uint64_t number = 0;   // the result or the input, as a number
+  std::string_view bytes{};   // the result or the input, as bytes
   std::uint32_t content = 0;  // a hash of what the member wrote; 0: none was kept
 };
 
 // Removes a record from the front of `bytes`. Returns nothing if the bytes end first or are malformed.
 std::optional<Record> take_record(std::string_view& bytes);
 
-// Records, one behind the other. A signal handler of the thread that adds them sees whole records only, and these as `edit` left them.
+// A sequence of encoded records. A signal handler on the appending thread sees only whole records, after `edit` has been applied.
 class RecordBuffer {
  public:
   // `edit` may change the copy of the record's bytes. Inlined, so that fields which the caller leaves at 0 cost nothing.

@@ -1,4 +1,4 @@
-// io/recording/response_codec.h: each kind of answer as bytes on a tape, and back.
+// io/recording/response_codec.h: encodes and decodes each type of call result in a recording.
 #pragma once
 
 #include <cstdint>
@@ -89,7 +89,7 @@ T from_bytes(std::string_view bytes) {
   return value;
 }
 
-// What is answered when there is no tape any more: as by a world that is dead.
+// The result of a call after the recording has ended, as if the machine had crashed.
 template <typename T>
 struct Dead {
   static T answer() { return T{}; }

@@ -1,4 +1,4 @@
-// io/recording/slots.h: objects that stay where they are, and have small numbers which are used again.
+// io/recording/slots.h: a pool of objects with stable addresses and small, reusable numbers.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace io::recording {
 
-// A `Slot` is made of its owner and its number. The same calls give the same numbers.
+// A `Slot` is constructed from its owner and its number. The same sequence of calls yields the same numbers.
 template <typename Slot>
 class Slots {
  public:
@@ -19,7 +19,7 @@ class Slots {
     return slot;
   }
   void give_back(Slot& slot) { free_.push_back(&slot); }
-  // Null: there never was one. It may have been given back.
+  // Returns null if the number was never used. The slot may currently be free.
   Slot* find(std::uint64_t number) { return number < all_.size() ? all_[number].get() : nullptr; }
 
  private:

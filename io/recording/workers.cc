@@ -14,7 +14,7 @@ namespace io::recording {
 
 namespace {
 
-// Each result goes onto the tape, and has to be the same when it is played.
+// Records each result of a job. A replay must produce the same one.
 class Results final : public io::ResultVisitor {
  public:
   Results(Log& log, std::uint64_t queue) : log_(log), queue_(queue) {}
@@ -54,7 +54,7 @@ class Workers::Queue final : public io::WorkQueue {
     if (below_ != nullptr) below_->submit(*unfinished_.back());
   }
 
-  // While playing.
+  // For replay.
   bool run() {
     const auto next = std::find_if(unfinished_.begin(), unfinished_.end(), [](const auto& work) { return !work->has_run; });
     if (next == unfinished_.end()) return false;
@@ -63,7 +63,7 @@ class Workers::Queue final : public io::WorkQueue {
     else context_.stacks->start(id_, [work] { work->run(); });
     return true;
   }
-  // What the job does may end the queue.
+  // The job's callback may destroy the queue.
   bool finish() {
     if (unfinished_.empty() || !unfinished_.front()->has_run) return false;
     const std::unique_ptr<Work> kept = std::move(unfinished_.front());
@@ -93,8 +93,8 @@ class Workers::Queue final : public io::WorkQueue {
   Workers& workers_;
   Context& context_;
   const std::uint64_t id_;
-  Strand strand_;                                 // the running job's
-  std::deque<std::unique_ptr<Work>> unfinished_;  // the loop's
+  Strand strand_;                                 // used by the running job
+  std::deque<std::unique_ptr<Work>> unfinished_;  // used by the loop
   std::unique_ptr<io::WorkQueue> below_;
 };
 

@@ -1,4 +1,4 @@
-// io/recording/workers.h: queues of jobs. Each job runs again, at its place among everything else.
+// io/recording/workers.h: records and replays job queues. A replay runs each job again, at its recorded position.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class Workers final : public io::Workers {
   Workers(Context& context, Loop& loop) : context_(context), loop_(loop) {}
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view owner) override;
 
-  // While playing: of the oldest job. False: there is none.
+  // For replay. These act on the oldest job, and return false if there is none.
   bool run(std::uint64_t queue);
   bool finish(std::uint64_t queue);
 

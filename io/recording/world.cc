@@ -26,7 +26,7 @@ std::uint64_t Random::draw(std::string_view purpose, std::initializer_list<std::
                              [&] { return context_.inner->random.draw(purpose, identity); });
 }
 
-// The filler is the name of the draw, so that two secrets stay two.
+// The placeholder is derived from the name of the draw, so that different secrets stay different.
 std::uint64_t Random::draw_secret(std::string_view purpose, std::initializer_list<std::uint64_t> identity) {
   if (context_.redaction == nullptr) return draw(purpose, identity);
   const std::uint64_t name = name_of_draw(purpose, identity);
@@ -99,7 +99,7 @@ Playback::Playback(Source& source, Driver& driver, const PlaybackOptions& option
                .audience = options.audience,
                .files = options.files,
                .stacks = options.stacks,
-               .wiretap = options.wiretap,
+               .traffic = options.traffic,
                .is_complete = options.files == nullptr} {
   log_.start_job = [this](std::uint64_t strand) { return parts_.workers.run(strand); };
   log_.on_over = [this] { driver_.on_over(log_.difference()); };
@@ -117,11 +117,12 @@ bool Playback::step() {
   const std::optional<Record> input = log_.next_input();
   if (!input) return false;
   parts_.loop.pay_up_to(input->asked);
-  if (turn() > 0 && !perform(*input)) log_.differ("the member does not expect the next recorded input: " + std::string(to_text(input->entry)));
+  if (turn() > 0 && !perform(*input))
+    log_.differ("the member does not expect the next recorded input: " + std::string(to_text(input->entry)));
   return true;
 }
 
-// False: the member does not wait for it.
+// Returns false if the member does not expect this input.
 bool Playback::perform(const Record& input) {
   const Entry what = input.entry;
   if (what == Entry::turn) {

@@ -1,16 +1,17 @@
-// io/recording/world.h: a world that writes down what it tells its member, and one that tells it again.
+// io/recording/world.h: a world that records all inputs to its member, and a world that replays them.
 //
-//   Recording recording(world, tape);       // around any world
+//   Recording recording(world, sink);       // wraps any world
 //   Server server(recording.world(), …);
 //   …
 //   recording.end();
 //
-//   Playback playback(tape, driver);
-//   Server again(playback.world(), …);      // made and started as the first one
-//   playback.play();                        // the same calls in the same order; no network, no time
-//   playback.difference();                  // empty: it has asked and written the same
+//   Playback playback(source, driver);
+//   Server again(playback.world(), …);      // constructed and started like the first one
+//   playback.play();                        // the same calls in the same order, without a network or a clock
+//   playback.difference();                  // empty if the member made the same calls and wrote the same bytes
 //
-// A difference means that something reaches the member past these interfaces: memory that is not initialised, an address, a global variable.
+// A difference means that the member depends on something outside these interfaces, such as uninitialized memory, an address or a global
+// variable.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +44,7 @@ class Random final : public io::Random, private io::ReplayHook {
   Context& context_;
 };
 
-// Its measures are the member's own: nobody below hears of them.
+// It has its own Measures, which the inner world does not see.
 class Observer final : public io::Observer {
  public:
   explicit Observer(Context& context) : context_(context) {}
@@ -53,7 +54,7 @@ class Observer final : public io::Observer {
   using io::Observer::log;
   using io::Observer::reached;
 
-  // In a turn, in both directions: the observer below may hear other lines than before.
+  // Call it within a turn, in recording and replay, when the inner observer's log level may have changed.
   void follow_level();
 
  private:
@@ -62,7 +63,7 @@ class Observer final : public io::Observer {
   Context& context_;
 };
 
-// The parts, in both directions.
+// The components that Recording and Playback share.
 struct Parts {
   explicit Parts(Context& context)
       : loop(context),
@@ -84,34 +85,34 @@ struct Parts {
   const io::World world;
 };
 
-// Context has the meanings.
+// See Context for the meaning of these fields.
 struct RecordingOptions {
   bool is_complete = true;
-  Redaction* redaction = nullptr;  // null: the tape has secrets too
+  Redaction* redaction = nullptr;  // null: secrets are recorded too
 };
 struct PlaybackOptions {
   FileCopies* files = nullptr;
   JobStacks* stacks = nullptr;
   io::Observer* audience = nullptr;
-  TrafficObserver* wiretap = nullptr;
+  TrafficObserver* traffic = nullptr;
 };
 
 class Recording {
  public:
-  // In a turn of `inner`. All that it is given outlives it.
+  // Construct it within a turn of `inner`. All arguments must outlive it.
   Recording(const io::World& inner, Sink& sink, const RecordingOptions& options = {});
   Recording(const Recording&) = delete;
   Recording& operator=(const Recording&) = delete;
 
   const io::World& world() const { return parts_.world; }
   Observer& observer() { return parts_.observer; }
-  // In a turn: whoever drives the member is about to do something with it. The driver of the playback is told both.
+  // Call it within a turn, before the host program calls the member. A replay passes both arguments to its Driver.
   void mark(std::uint64_t number, std::string_view bytes = {}) { parts_.loop.input(Entry::mark, number, bytes); }
   // Between turns, for the member's metrics.
   void on_turn_over(base::Duration length);
-  // Nothing that comes later is on the tape.
+  // Stops recording.
   void end() { log_.end(); }
-  // For the handler of a fatal signal: whether this thread runs a job, and its records that the sink does not have yet.
+  // For the handler of a fatal signal: whether this thread is running a job, and its records that the sink does not have yet.
   bool is_in_job() { return log_.strand().id != kLoopStrand; }
   Chunk unwritten() { return {log_.strand().id, log_.strand().buffer.bytes()}; }
 
@@ -124,10 +125,10 @@ class Recording {
 class Driver {
  public:
   virtual void on_mark(std::uint64_t number, std::string_view bytes) = 0;
-  // Before anything happens in it. Turns count from 1.
+  // Called at the start of each turn. Turns count from 1.
   virtual void on_turn(std::uint64_t /*turn*/, base::Instant /*now*/) {}
-  // The tape has ended, or there is a difference. The member may be in the middle of a call, also in a job. If this returns, every further
-  // call of the member fails. Requires: with JobStacks it does not return.
+  // The recording has ended, or the replay has diverged. The member may be in the middle of a call, even in a job. If this returns, every
+  // further call by the member fails. Requires: with JobStacks it does not return.
   virtual void on_over(const std::string& /*difference*/) {}
 
  protected:
@@ -136,14 +137,14 @@ class Driver {
 
 class Playback {
  public:
-  // Begins the first turn. All that it is given outlives it.
+  // Begins the first turn. All arguments must outlive it.
   Playback(Source& source, Driver& driver, const PlaybackOptions& options = {});
   Playback(const Playback&) = delete;
   Playback& operator=(const Playback&) = delete;
 
   const io::World& world() const { return parts_.world; }
   Observer& observer() { return parts_.observer; }
-  // To the end of the tape, or to the first difference. Once.
+  // Replays to the end of the recording or to the first difference. Call it once.
   void play();
   std::uint64_t input_count() const { return log_.input_count(); }
   std::uint64_t turn() const { return log_.turn(); }

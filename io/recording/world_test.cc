@@ -20,10 +20,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-int hidden = 0;  // what no interface shows
+int hidden = 0;  // state outside the world's interfaces
 enum class LooksAside : std::uint8_t { never, to_write_it, to_report_it, before_the_hook };
 
-// Uses a bit of everything: a timer that comes again, a job with a file, a log, a client's bytes that it sends back.
+// Uses a bit of everything: a repeating timer, a job with a file, a WAL file, and an echo of a client's bytes.
 class Busy final : public Timer, public Job, public Completion, public ListenHandler, public StreamHandler, public EndOfTurn {
  public:
   explicit Busy(const World& world, LooksAside looks_aside = LooksAside::never) : world_(world), looks_aside_(looks_aside) {}
@@ -49,7 +49,7 @@ class Busy final : public Timer, public Job, public Completion, public ListenHan
   void run() override {
     auto file = std::move(*world_.disk.open_page_file("pages", Open::create));
     const std::string text = std::to_string(rounds_ + (looks_aside_ == LooksAside::to_write_it ? hidden : 0));
-    // Behind a difference every call fails.
+    // After a divergence every call fails.
     if (file->write(static_cast<std::uint64_t>(rounds_), base::as_bytes(text)) && file->sync()) sum_ += file->size().value();
     if (looks_aside_ == LooksAside::to_report_it) sum_ += static_cast<std::uint64_t>(hidden);
     if (looks_aside_ == LooksAside::before_the_hook) sum_ += world_.random.replay_hook().number(static_cast<std::uint64_t>(hidden));
@@ -130,7 +130,7 @@ struct NothingToRedact final : Redaction {
   std::uint64_t kilobytes_of_each_read = 0;
 };
 
-// The life of a member and its tape; none: it was not recorded.
+// One run of a member, with its recording if it was recorded.
 struct Life final : sim::ProgramFactory {
   explicit Life(bool records, LooksAside aside = LooksAside::never, Redaction* blanks = nullptr)
       : is_recorded(records), looks_aside(aside), redaction(blanks) {
@@ -145,7 +145,7 @@ struct Life final : sim::ProgramFactory {
   }
   struct Member final : sim::Program, private EndOfTurn {
     Member(Life& of, const World& world) : life(of) {
-      if (life.is_recorded) recording = std::make_unique<Recording>(world, life.tape, RecordingOptions{.redaction = life.redaction});
+      if (life.is_recorded) recording = std::make_unique<Recording>(world, life.recorded, RecordingOptions{.redaction = life.redaction});
       busy = std::make_unique<Busy>(recording ? recording->world() : world, of.looks_aside);
       busy->start();
       world.loop.on_next_turn(*this);
@@ -172,12 +172,12 @@ struct Life final : sim::ProgramFactory {
   Redaction* const redaction;
   std::uint64_t kilobytes_paid = 0;
   base::Hash128 digest;
-  MemoryRecording tape;
+  MemoryRecording recorded;
 };
 
 // The same member once more.
 struct Again final : Driver {
-  explicit Again(Life& life) : playback(life.tape, *this), busy(playback.world(), life.looks_aside) {
+  explicit Again(Life& life) : playback(life.recorded, *this), busy(playback.world(), life.looks_aside) {
     busy.start();
     playback.play();
   }
@@ -193,7 +193,7 @@ struct Again final : Driver {
 
 }  // namespace
 
-TEST_CASE("a life is played again from its tape alone, and was not changed by being recorded") {
+TEST_CASE("a run is replayed from its recording alone, and recording does not change it") {
   Life life(true);
   CHECK_EQ(life.digest, Life(false).digest);
   const Again again(life);
@@ -202,12 +202,13 @@ TEST_CASE("a life is played again from its tape alone, and was not changed by be
   CHECK_GT(again.playback.input_count(), 400);
 }
 
-TEST_CASE("what reaches a member past its world is noticed") {
+TEST_CASE("a dependency outside the world is detected") {
   struct Case {
     LooksAside aside;
     std::string_view difference;
   };
-  for (const Case& c : {Case{LooksAside::to_write_it, "the member writes a file"}, Case{LooksAside::to_report_it, "the member reports a job's result"}}) {
+  for (const Case& c :
+       {Case{LooksAside::to_write_it, "the member writes a file"}, Case{LooksAside::to_report_it, "the member reports a job's result"}}) {
     CAPTURE(c.difference);
     hidden = 1;
     Life life(true, c.aside);
@@ -227,19 +228,19 @@ TEST_CASE("two playbacks name the same difference only if they wrote the same by
   CHECK_NE(difference_with(2), difference_with(3));
 }
 
-TEST_CASE("what a member has shown the witness is the same in a playback") {
+TEST_CASE("a value passed through the replay hook is the same in a replay") {
   hidden = 1;
   Life life(true, LooksAside::before_the_hook);
   hidden = 2;
   CHECK_EQ(Again(life).playback.difference(), "");
 }
 
-TEST_CASE("a read that has to be blanked is short, and the next one has the rest") {
+TEST_CASE("a read that must be redacted is short, and the next one has the rest") {
   sim::Simulation sim(7);
   sim::Node& node = sim.add_node("m1");
-  MemoryRecording tape;
+  MemoryRecording recorded;
   NothingToRedact redaction;
-  Recording recording(node.world(), tape, {.redaction = &redaction});
+  Recording recording(node.world(), recorded, {.redaction = &redaction});
   sim::testing::TestServer server;
   server.listener = recording.world().network.listen({"", 80}, server).value();
   sim::testing::TestPeer client;
@@ -254,7 +255,7 @@ TEST_CASE("a read that has to be blanked is short, and the next one has the rest
   CHECK_EQ(accepted.read(base::as_writable_bytes(bytes)).count, bytes.size() - 65'536);
 }
 
-TEST_CASE("the turn of a read pays for its blanking, also in a playback") {
+TEST_CASE("redaction is charged to the turn of the read, also in a replay") {
   NothingToRedact redaction;
   redaction.kilobytes_of_each_read = 3;
   Life life(true, LooksAside::never, &redaction);
@@ -264,7 +265,7 @@ TEST_CASE("the turn of a read pays for its blanking, also in a playback") {
   CHECK_EQ(again.busy.kilobytes_paid, life.kilobytes_paid);
 }
 
-TEST_CASE("a record has the bytes that the format says, and a part of one is none") {
+TEST_CASE("a record is encoded as the format specifies, and a truncated one is rejected") {
   RecordBuffer buffer;
   buffer.add({.entry = Entry::read, .object = 300, .number = 1, .bytes = "hi"});
   CHECK_EQ(buffer.bytes(), "\x17\x15\xac\x02\x01\x02hi");

@@ -26,7 +26,7 @@ struct Worker final : EndOfTurn {
 
 }  // namespace
 
-TEST_CASE("a budget adds up what is paid for, and says what is left") {
+TEST_CASE("a budget sums the charged work, and reports what is left") {
   Budget budget;
   CHECK_EQ(Slice::of_the_rest(budget).left(Work::row_added), 1250);
   budget.pay(Work::row_added, 1200);
@@ -43,7 +43,7 @@ TEST_CASE("a budget adds up what is paid for, and says what is left") {
   CHECK_EQ(to_text(budget), "");
 }
 
-TEST_CASE("a slice has a share of its own, and another one what others have left") {
+TEST_CASE("a slice has either its own share or the rest of the turn's") {
   Budget budget;
   budget.pay(Work::row_added, 1000);
   const Slice own(budget);

@@ -20,7 +20,7 @@ class LateAccept::Backlog final : public io::Listener, private ListenHandler, pr
   Address address() const override { return listener_->address(); }
 
  private:
-  // A connection that the process does not know yet.
+  // A connection that the process has not accepted yet.
   struct Waiting final : StreamHandler {
     void on_readable() override {}
     void on_writable() override {}
@@ -47,7 +47,7 @@ class LateAccept::Backlog final : public io::Listener, private ListenHandler, pr
     waiting_.pop_front();
     if (!waiting_.empty()) life_.host.schedule(*this, life_.host.now());
     next->stream->pause_reading(false);
-    handler_.on_accept(std::move(next->stream));  // may be the end of this
+    handler_.on_accept(std::move(next->stream));  // may destroy this object
   }
 
   Life& life_;

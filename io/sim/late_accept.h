@@ -1,7 +1,7 @@
-// io/sim/late_accept.h: a process that has no file descriptor accepts its connections later.
+// io/sim/late_accept.h: simulates a process that delays accepting connections because it has no file descriptors.
 //
-// Until then they are complete for whoever made them, and wait: what is written to them is neither read nor answered
-// (NodeFaults::no_descriptors_until). One that is reset meanwhile is never seen.
+// Until NodeFaults::no_descriptors_until, a connection looks established to the client, but the server reads nothing from it. The server
+// never sees a connection that is reset in the meantime.
 #pragma once
 
 #include <memory>

@@ -23,18 +23,18 @@ struct Lent {
 
 }  // namespace
 
-TEST_CASE("large answers go on in half of the bound, and beyond it one by one") {
+TEST_CASE("large responses proceed within half of the limit, and one at a time beyond it") {
   Lent lent(1000);
   MemoryLedger& ledger = lent.ledger;
   std::deque<TestBuilder> answers(4);
   for (TestBuilder& answer : answers) CHECK(ledger.may_build(answer, 0));
   CHECK(ledger.may_build(answers[0], 300));
-  CHECK(ledger.may_build(answers[1], 250));  // there is no room, and it goes on all the same
+  CHECK(ledger.may_build(answers[1], 250));  // it proceeds although memory is short
   CHECK(ledger.may_build(answers[1], 900));
   CHECK_FALSE(ledger.may_build(answers[0], 300));
   CHECK_FALSE(ledger.may_build(answers[2], 0));
   ledger.end_building(answers[1]);
-  ledger.take(MemoryUse::answers, 900);  // until its client has taken it
+  ledger.take(MemoryUse::answers, 900);  // until its client has read it
   CHECK_FALSE(ledger.may_build(answers[3], 0));
   lent.sim.run_for(std::chrono::seconds(1));
   for (const TestBuilder& answer : answers) CHECK_EQ(answer.calls, 0);
@@ -48,7 +48,7 @@ TEST_CASE("large answers go on in half of the bound, and beyond it one by one") 
   CHECK_EQ(ledger.held(), 0);
 }
 
-TEST_CASE("large answers count for a half at most to others, and others leave them an eighth") {
+TEST_CASE("large responses count for at most half against other uses, which leave them an eighth") {
   Lent lent(1000);
   MemoryLedger& ledger = lent.ledger;
   ledger.take(MemoryUse::answers, 5000);
@@ -68,7 +68,7 @@ TEST_CASE("large answers count for a half at most to others, and others leave th
   ledger.give_back(MemoryUse::requests, 750);
 }
 
-TEST_CASE("large requests get half of the bound, and small ones the rest") {
+TEST_CASE("large requests get half of the limit, and small ones the rest") {
   Lent lent(1'000'000);
   MemoryLedger& ledger = lent.ledger;
   ledger.take(MemoryUse::requests, 499'999);
@@ -86,7 +86,7 @@ TEST_CASE("large requests get half of the bound, and small ones the rest") {
   CHECK_FALSE(ledger.has_room_for_request(0, 1));
 }
 
-TEST_CASE("a ledger without a bound only counts") {
+TEST_CASE("without a limit, memory is only counted") {
   Lent lent(UINT64_MAX);
   lent.ledger.take(MemoryUse::streams, std::size_t{1} << 60U);
   CHECK_EQ(lent.ledger.stream_bytes_max(), SIZE_MAX);

@@ -127,7 +127,7 @@ class ModelSession final : public tls::Session {
   std::string server_name() const override { return server_name_; }
 
  private:
-  // False: it has not come whole, or something of it is not what was sent.
+  // Returns false if the record is incomplete or corrupt.
   bool next_record(RecordKind& kind, std::string& payload) {
     RecordHead head;
     if (!failure_.empty() || input_.size() < sizeof head) return false;

@@ -1,7 +1,7 @@
-// io/sim/tls.h: a model of TLS: certificates and handshakes, without secrets.
+// io/sim/tls.h: a model of TLS for the simulator, with certificates and handshakes but no encryption.
 //
-// What is said goes as it is, in records with a checksum. So a changed byte ends the connection, who is let in is decided as it is by
-// io/real/tls, and handshakes take several messages and time of the machine. The rest is the members' own code (io/tls).
+// Data travels in plain records with a checksum, so a corrupted byte ends the connection. Admission follows the same rules as in
+// io/real/tls, and a handshake takes several messages and simulated CPU time. Everything else is the production code in io/tls.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,13 @@ namespace io::sim {
 
 struct ModelCertificate {
   Certificate certificate;
-  std::string authority;  // who has signed it
+  std::string authority;  // the CA that signed it
 };
 
 class ModelTrust final : public tls::Trust {
  public:
-  // Shows `own`, and lets in whom the same authority has signed. So many handshakes per million fail since the files are being exchanged.
-  // `world` outlives every job that asks.
+  // Presents `own`, and admits certificates from the same CA. `exchanged_per_million` handshakes fail as if the files were being replaced.
+  // `world` must outlive every job that uses this object.
   ModelTrust(const io::World& world, ModelCertificate own, Admission admission, std::uint32_t exchanged_per_million);
 
   base::Result<std::unique_ptr<tls::Session>> accept(tls::Complaints& complaints) override;
@@ -30,7 +30,7 @@ class ModelTrust final : public tls::Trust {
   base::Status let_in(const tls::Session& session, const std::string& caller) override;
 
  private:
-  // A signature is made, or the files are being exchanged.
+  // Spends the time of a signature, or fails as if the files were being replaced.
   base::Status work();
 
   const io::World& world_;

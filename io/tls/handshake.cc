@@ -11,7 +11,7 @@ namespace io::tls {
 
 namespace {
 
-// More than a side says before it waits for the other one, unless its chain of certificates is long: then there are more steps.
+// More than one flight of a handshake usually has. A long certificate chain takes more steps.
 constexpr std::size_t kHandshakeBytes = 16U << 10U;
 
 }  // namespace
@@ -26,7 +26,7 @@ class Handshake::Step final : public HandshakeStep {
         caller_(caller.host),
         arrived_(std::move(asker.arrived_)) {}
 
-  Handshake* owner;  // null: gone
+  Handshake* owner;  // null: the handshake was destroyed
   std::unique_ptr<Session> session;
   Session::Step result = Session::Step::failed;
   std::string why;
@@ -88,7 +88,7 @@ void Handshake::on_readable() {
   take_step();
 }
 
-// The first time it is connected, and the one that dialled speaks first.
+// The first call means that the stream is connected. The dialing side sends first.
 void Handshake::on_writable() {
   if (session_ != nullptr) return send();
   if (step_ == nullptr) take_step();

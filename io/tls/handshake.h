@@ -1,7 +1,7 @@
-// io/tls/handshake.h: a stream on its way to being secure.
+// io/tls/handshake.h: runs the TLS handshake on one stream.
 //
-// The loop carries bytes, and a thread of the queue works on them: it looks at the files, makes and checks signatures, and decides who is let
-// in (TLS reference §3).
+// The loop transfers the bytes. A thread of the HandshakeQueue does the rest: it checks the certificate files, creates and verifies
+// signatures, and decides whether to admit the remote side (TLS reference §3).
 #pragma once
 
 #include <memory>
@@ -14,24 +14,24 @@
 
 namespace io::tls {
 
-// What all handshakes with clients have in common, or all with members.
+// The state shared by all client handshakes, or by all peer handshakes.
 struct Side {
-  // `name` is "client" or "peer", as log lines have it.
+  // `name` is "client" or "peer", and appears in log lines.
   Side(std::string_view called, std::shared_ptr<Trust> shown, io::Workers& workers)
       : name(called), trust(std::move(shown)), queue(workers, "tls-" + name) {}
 
   const std::string name;
-  const std::shared_ptr<Trust> trust;  // a step has it, too, after whoever asked for it is gone
+  const std::shared_ptr<Trust> trust;  // shared with steps, which may outlive their handshake
   HandshakeQueue queue;
 };
 
 class HandshakeListener {
  public:
-  // Both on a turn of the loop. The handshake may be destroyed within them.
+  // Both are called on the loop, and may destroy the handshake.
   virtual void on_secured() = 0;
-  // Where the other side is to read why, output() of the session says it.
+  // The session's output() holds the alert for the remote side, if there is one.
   virtual void on_refused(const base::Error& why) = 0;
-  // The operator should know. The handshake goes on.
+  // A problem that should be logged. The handshake continues.
   virtual void on_complaint(std::string_view message, const std::string& error) = 0;
 
  protected:
@@ -40,17 +40,17 @@ class HandshakeListener {
 
 class Handshake final : private StreamHandler {
  public:
-  // Of a caller, of whom `arrived` has been read already.
+  // For an accepted stream, from which `arrived` has already been read.
   Handshake(Side& side, std::unique_ptr<Stream> accepted, std::string arrived, HandshakeListener& listener);
-  // With whoever answers at `address` by way of `network`.
+  // Dials `address` on `network`.
   Handshake(Side& side, Network& network, const Address& address, HandshakeListener& listener);
   Handshake(const Handshake&) = delete;
   Handshake& operator=(const Handshake&) = delete;
   ~Handshake();
 
   const Stream& stream() const { return *stream_; }
-  const Session* session() const { return session_.get(); }  // null: it did not come to one
-  // Once it is secured or refused.
+  const Session* session() const { return session_.get(); }  // null: no session was created
+  // Call these after on_secured() or on_refused().
   std::unique_ptr<Stream> take_stream() { return std::move(stream_); }
   std::unique_ptr<Session> take_session() { return std::move(session_); }
 
@@ -66,8 +66,8 @@ class Handshake final : private StreamHandler {
 
   Side& side_;
   HandshakeListener& listener_;
-  const std::string host_;            // that was dialled; empty: accepted
-  std::unique_ptr<Session> session_;  // a step has it while there is one
+  const std::string host_;            // the dialled host; empty: accepted
+  std::unique_ptr<Session> session_;  // owned by the step while one runs
   std::string arrived_;
   Step* step_ = nullptr;
   std::unique_ptr<Stream> stream_;

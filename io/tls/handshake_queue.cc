@@ -10,9 +10,9 @@ namespace io::tls {
 
 namespace {
 
-// The loop has a processor of its own, and the log another one.
+// Leaves one processor for the loop and one for the WAL.
 constexpr std::size_t kThreads = 2;
-// With each thread: it has the next one at once while the loop is busy.
+// Several, so that a thread has its next step ready while the loop is busy.
 constexpr std::size_t kStepsPerThread = 4;
 
 }  // namespace
@@ -44,7 +44,7 @@ void HandshakeQueue::fill() {
 
 void HandshakeQueue::on_finished(HandshakeStep& step) {
   std::deque<std::unique_ptr<HandshakeStep>>& running = threads_[step.thread_].running;
-  ASSERT(running.front().get() == &step);  // one after another
+  ASSERT(running.front().get() == &step);  // a thread finishes its steps in order
   std::unique_ptr<HandshakeStep> own = std::move(running.front());
   running.pop_front();
   fill();

@@ -1,7 +1,7 @@
-// io/tls/handshake_queue.h: where the costly part of handshakes runs, off the loop.
+// io/tls/handshake_queue.h: runs the expensive steps of TLS handshakes on worker threads.
 //
-// A thousand clients that come back at once have a thousand signatures made. They wait for each other here, and nobody else waits: only so many
-// steps are with the threads at a time, and the loop gets as many results back in one turn at most.
+// A thousand clients that reconnect together need a thousand signatures. They queue here without delaying other work: only a limited number
+// of steps is submitted to the threads at a time, which also limits the results that the loop handles in one turn.
 #pragma once
 
 #include <cstddef>
@@ -16,14 +16,14 @@ namespace io::tls {
 
 class HandshakeQueue;
 
-// A step of a handshake. It belongs to the queue until it is over, whoever asked for it may be gone.
+// One step of a handshake. The queue owns it until it is done, so it may outlive its handshake.
 class HandshakeStep : private io::Job {
  public:
   virtual ~HandshakeStep() = default;
 
  protected:
   void run() override = 0;
-  // On the loop, with itself.
+  // Called on the loop. `step` is this object.
   virtual void on_result(std::unique_ptr<HandshakeStep> step) = 0;
 
  private:
@@ -41,14 +41,14 @@ class HandshakeQueue {
   HandshakeQueue(const HandshakeQueue&) = delete;
   HandshakeQueue& operator=(const HandshakeQueue&) = delete;
 
-  // On each thread in turn, from the oldest.
+  // Steps start in FIFO order, and the threads take turns.
   void submit(std::unique_ptr<HandshakeStep> step);
 
  private:
   friend class HandshakeStep;
   struct Thread {
     std::unique_ptr<io::WorkQueue> queue;
-    std::deque<std::unique_ptr<HandshakeStep>> running;  // the first one is, and the others are with it
+    std::deque<std::unique_ptr<HandshakeStep>> running;  // the first is running, and the others are queued on the thread
   };
 
   void fill();

@@ -1,4 +1,4 @@
-// io/tls/replayed_stream.h: a plain stream of which somebody has read the beginning, to see what is spoken there.
+// io/tls/replayed_stream.h: a plain stream that first returns the bytes already read to detect its protocol.
 #pragma once
 
 #include <algorithm>
@@ -40,11 +40,11 @@ class ReplayedStream final : public Stream, private EndOfTurn {
   std::string_view verified_identity() const override { return stream_->verified_identity(); }
 
  private:
-  // The stream below says nothing of what it has given already.
+  // The underlying stream does not signal bytes that were already read from it.
   void on_end_of_turn() override {
     is_asked_ = false;
     if (beginning_.empty() || is_paused_) return;
-    ask();  // again, until all is taken; before the handler, which may destroy this stream
+    ask();  // repeat until all is read; call it before the handler, which may destroy this stream
     handler_->on_readable();
   }
   void ask() {

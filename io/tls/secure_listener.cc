@@ -14,9 +14,9 @@ namespace io::tls {
 namespace {
 
 constexpr base::Duration kHandshakeTimeout = std::chrono::seconds(10);
-constexpr base::Duration kFarewellTimeout = std::chrono::seconds(1);
+constexpr base::Duration kLingerTimeout = std::chrono::seconds(1);
 
-// Of HTTP/1 and of the preface of HTTP/2; a handshake begins with the byte 22.
+// Matches HTTP/1 and the HTTP/2 preface. A TLS handshake begins with the byte 22.
 bool is_http(std::string_view opening) { return opening.front() >= 'A' && opening.front() <= 'Z'; }
 
 std::string joined(const std::vector<std::string>& texts) {
@@ -27,10 +27,11 @@ std::string joined(const std::vector<std::string>& texts) {
 
 }  // namespace
 
-// A caller who has not been let in.
+// A connection that has not been admitted yet.
 //
-//   opening -> handshake -> (let in) | leaving        `leaving` reads on for a moment: closing over unread bytes would take the last words,
-//                                                     which say why, from the caller again
+//   opening -> handshake -> (admitted) | leaving
+//
+// `leaving` keeps reading briefly. Closing with unread input would reset the connection, and the client could lose the alert.
 class SecureListener::Arrival final : private StreamHandler, private HandshakeListener, private Timer {
  public:
   Arrival(SecureListener& owner, std::uint64_t number, std::unique_ptr<Stream> stream)
@@ -73,7 +74,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
     let_in(std::make_unique<SecureStream>(owner_.world_.loop, std::move(wire), handshake_->take_session()));
   }
   void on_refused(const base::Error& why) override {
-    // Whoever only looks whether the port is open is no news.
+    // A probe that only checks whether the port is open deserves no warning.
     complain(why.detail, why.detail == "EOF" ? Level::debug : Level::warn);
     stream_ = handshake_->take_stream();
     const std::unique_ptr<Session> session = handshake_->take_session();
@@ -82,7 +83,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
     is_leaving_ = true;
     stream_->set_handler(*this);
     stream_->pause_reading(false);
-    owner_.world_.clock.arm(*this, owner_.world_.clock.now() + kFarewellTimeout);
+    owner_.world_.clock.arm(*this, owner_.world_.clock.now() + kLingerTimeout);
     say();
   }
   void on_complaint(std::string_view message, const std::string& error) override {
@@ -116,7 +117,7 @@ class SecureListener::Arrival final : private StreamHandler, private HandshakeLi
   SecureListener& owner_;
   const std::uint64_t number_;
   const std::string peer_;
-  std::unique_ptr<Stream> stream_;  // outside the handshake
+  std::unique_ptr<Stream> stream_;  // null during the handshake
   std::unique_ptr<Handshake> handshake_;
   std::string last_words_;
   bool is_leaving_ = false;

@@ -1,4 +1,4 @@
-// io/tls/secure_listener.h: a listener that lets in whoever may come, once that is known.
+// io/tls/secure_listener.h: a listener that passes on a connection only after a successful TLS handshake.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,11 @@ namespace io::tls {
 
 class SecureListener final : public Listener, private ListenHandler {
  public:
-  // `also_plain`: whoever begins with HTTP in the clear is let in as he is (behaviour reference §10.1).
+  // With `also_plain`, a connection that begins with plain HTTP is accepted without TLS (behaviour reference §10.1).
   SecureListener(const World& world, Side& side, Security security, ListenHandler& handler);
   ~SecureListener() override;
 
-  // By way of world.network.
+  // Listens on world.network.
   base::Status open(const Address& address);
   Address address() const override;
 
@@ -33,7 +33,7 @@ class SecureListener final : public Listener, private ListenHandler {
   const Security security_;
   ListenHandler& handler_;
   std::unique_ptr<Listener> listener_;
-  std::map<std::uint64_t, std::unique_ptr<Arrival>> arrivals_;  // by number of accepting
+  std::map<std::uint64_t, std::unique_ptr<Arrival>> arrivals_;  // in order of acceptance
   std::uint64_t next_number_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// io/tls/secure_network.h: a network whose addresses may ask for TLS, over one that knows none.
+// io/tls/secure_network.h: adds TLS to a plain network, for the addresses that request it.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ class SecureNetwork final : public Network {
  public:
   explicit SecureNetwork(const World& outer) : outer_(outer) {}
 
-  // Once each, before anybody asks for such an address. Where nothing was said, addresses with TLS are refused.
+  // Call each at most once, before using such an address. Without the call, addresses that request TLS are refused.
   void secure_clients(std::shared_ptr<Trust> trust) { clients_ = std::make_unique<Side>("client", std::move(trust), outer_.workers); }
   void secure_monitors(std::shared_ptr<Trust> trust) { monitors_ = std::make_unique<Side>("metrics", std::move(trust), outer_.workers); }
   void secure_members(std::shared_ptr<Trust> trust) { members_ = std::make_unique<Side>("peer", std::move(trust), outer_.workers); }
@@ -23,7 +23,7 @@ class SecureNetwork final : public Network {
   std::unique_ptr<Stream> connect(const Address& address, StreamHandler& handler) override;
 
  private:
-  Side* side_of(Security security) const;  // null: nobody is to speak TLS, or there are no certificates
+  Side* side_of(Security security) const;  // null: the address is plain, or there are no certificates
 
   const World outer_;
   std::unique_ptr<Side> clients_;

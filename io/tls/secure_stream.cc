@@ -11,9 +11,9 @@ namespace io::tls {
 
 namespace {
 
-// Encrypted before the wire is asked to take it.
+// The most that is encrypted before it is written to the wire.
 constexpr std::size_t kPieceBytes = 256U << 10U;
-// A buffer of this size stays with a connection that says little.
+// An idle connection keeps a buffer of this size.
 constexpr std::size_t kKeptBytes = 4U << 10U;
 
 std::uint64_t kilobytes(std::size_t size) { return (size + 1023) / 1024; }
@@ -24,7 +24,7 @@ SecureStream::SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique
     : loop_(loop), peer_(wire->peer_text()), wire_(std::move(wire)), session_(std::move(session)) {
   wire_->set_handler(*this);
   session_->attach(*wire_);
-  // The first words may have come with the end of the handshake.
+  // Application data may have arrived with the end of the handshake.
   if ((may_read_ = session_->has_input())) ask_next_turn();
 }
 
@@ -90,7 +90,7 @@ void SecureStream::serve_reader() {
   handler_->on_readable();
   if (is_gone) return;
   is_gone_ = nullptr;
-  // The wire says nothing of what has been decrypted already.
+  // The wire does not signal data that the session has already buffered.
   if (is_open() && may_read_ && !is_paused_ && !read_end_) ask_next_turn();
 }
 
@@ -100,7 +100,7 @@ void SecureStream::on_writable() {
 }
 
 void SecureStream::on_closed(const base::Error& why) {
-  if (failure_) return;  // which on_end_of_turn() tells
+  if (failure_) return;  // on_end_of_turn() reports it
   failure_ = why;
   handler_->on_closed(why);
 }
@@ -139,7 +139,7 @@ ReadResult SecureStream::read(std::span<std::byte> into) {
   may_read_ = taken.then == Session::Taken::Then::more;
   read_end_ = taken.then == Session::Taken::Then::end;
   if (taken.then == Session::Taken::Then::failed) fail();
-  else flush();  // reading may have made something to say
+  else flush();  // reading may have produced output
   return {taken.count, read_end_};
 }
 

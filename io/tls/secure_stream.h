@@ -1,4 +1,4 @@
-// io/tls/secure_stream.h: a stream over a stream, which nobody between the two ends can read or change.
+// io/tls/secure_stream.h: a stream that runs TLS over another stream.
 #pragma once
 
 #include <cstdint>
@@ -16,9 +16,9 @@ namespace io::tls {
 
 class SecureStream final : public Stream, private StreamHandler, private HandshakeListener, private EndOfTurn {
  public:
-  // A caller who has been let in.
+  // For an accepted connection whose handshake is complete.
   SecureStream(Loop& loop, std::unique_ptr<Stream> wire, std::unique_ptr<Session> session);
-  // Connects by way of `network`. `observer` hears what the operator should know.
+  // Dials `address` on `network`, and logs problems to `observer`.
   SecureStream(Loop& loop, Observer& observer, Side& side, Network& network, const Address& address, StreamHandler& handler);
   ~SecureStream() override;
 
@@ -43,7 +43,7 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   bool is_open() const { return session_ != nullptr && !failure_; }
   void serve_reader();
   void ask_next_turn();
-  bool flush();  // everything has left
+  bool flush();  // true: all output was written
   void fail();
 
   Loop& loop_;
@@ -51,18 +51,18 @@ class SecureStream final : public Stream, private StreamHandler, private Handsha
   StreamHandler* handler_ = nullptr;
   std::string peer_;
   std::unique_ptr<Handshake> handshake_;
-  std::unique_ptr<Stream> wire_;  // null during the handshake, as the session
+  std::unique_ptr<Stream> wire_;  // null during the handshake, like the session
   std::unique_ptr<Session> session_;
   std::optional<base::Error> failure_;
 
-  bool may_read_ = false;  // no read has come back short since the wire had something
-  bool read_end_ = false;  // the handler has the end of what the other side says
+  bool may_read_ = false;  // no short read has happened since the wire was last readable
+  bool read_end_ = false;  // the handler has read to the end of the stream
   bool is_paused_ = false;
   bool is_finished_ = false;  // by this side
   bool is_wire_finished_ = false;
-  bool wants_to_write_ = false;  // a write took less than all, or there is no connection yet
+  bool wants_to_write_ = false;  // a write was partial, or the stream is not connected yet
   bool is_turn_asked_ = false;
-  bool* is_gone_ = nullptr;  // set by the destructor, for whoever called a handler
+  bool* is_gone_ = nullptr;  // set by the destructor, for the code that called a handler
 };
 
 }  // namespace io::tls

@@ -1,7 +1,8 @@
 // io/real/tls/chain.h: certificate path building with the rules of Go's crypto/x509, which decide what etcd accepts.
 //
 // X509_verify_cert picks one issuer per certificate by name and key identifier, and never backtracks. Go tries every certificate with the
-// issuer's name, and accepts the leaf if any path is valid. OpenSSL still decodes the certificates, checks signatures and evaluates policies.
+// issuer's name, and accepts the leaf if any path is valid. OpenSSL still decodes the certificates, checks signatures and evaluates
+// policies.
 #pragma once
 
 #include <cstdint>

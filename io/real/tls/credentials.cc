@@ -22,7 +22,7 @@ namespace io::real::tls {
 
 namespace {
 
-// Of TLS 1.2. Without ECDHE whoever gets the key later could read what was said before.
+// For TLS 1.2. All of them use ECDHE, for forward secrecy.
 constexpr std::string_view kUsualSuites = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES";
 // verify_chain() judges the keys and signatures of certificates. A higher level would also judge those that no path needs, such as a
 // cross-certificate with SHA-1 in this member's own chain.
@@ -31,7 +31,7 @@ constexpr std::string_view kSecurityLevel = "@SECLEVEL=0";
 constexpr const char* kSignatureSchemes =
     "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:RSA+SHA256:RSA+SHA384:RSA+SHA512";
 constexpr long kChainBytesMax = 256L << 10U;  // as in Go
-// Of ciphertext that is read at once; a record has 16 KiB.
+// The ciphertext read in one call; a record has up to 16 KiB.
 constexpr std::size_t kReadBytes = 64U << 10U;
 
 base::Error broken(std::string what) {
@@ -39,7 +39,7 @@ base::Error broken(std::string what) {
   return {base::Code::invalid, std::move(what) + (reason == nullptr ? "" : std::string(": ") + reason)};
 }
 
-// HTTP/2, or nothing for a client that speaks HTTP/1 (behaviour reference §10.1).
+// Selects HTTP/2, or no protocol for an HTTP/1 client (behaviour reference §10.1).
 int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
                     unsigned int offered_size, void* /*argument*/) {
   const std::string_view offer(reinterpret_cast<const char*>(offered), offered_size);
@@ -63,8 +63,8 @@ void set_versions(SSL_CTX& context, const Settings& settings) {
   ASSERT(SSL_CTX_set_max_proto_version(&context, settings.allows_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION) == 1);
 }
 
-// Sessions are never resumed: that would pass over the certificate, which may have been revoked.
-void set_habits(SSL_CTX& context) {
+// Sessions are never resumed: that would skip the check of the certificate, which may have been revoked.
+void set_session_options(SSL_CTX& context) {
   SSL_CTX_set_options(&context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(&context, 0);
@@ -140,7 +140,7 @@ base::Result<Credentials::Shown> Credentials::read_shown(const KeyPair& files) {
 template <typename T, typename Read>
 base::Result<std::shared_ptr<const T>> Credentials::refresh(Kept<T>& kept, const std::vector<std::string>& files, const Read& read,
                                                             std::string_view message, Complaints& complaints) {
-  Stamp stamp = stamp_of(files);  // before they are read: who writes meanwhile leaves another one behind
+  Stamp stamp = stamp_of(files);  // taken before reading, so a concurrent write causes another reload
   if (kept.value != nullptr && stamp == kept.stamp) return kept.value;
   base::Result<T> found = read();
   if (found) {
@@ -185,7 +185,7 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
   const ContextPtr context(SSL_CTX_new(is_accepting ? TLS_server_method() : TLS_client_method()), &SSL_CTX_free);
   if (context == nullptr) return base::fail(broken("cannot create an OpenSSL context"));
   set_versions(*context, settings_);
-  set_habits(*context);
+  set_session_options(*context);
   const std::string suites =
       (settings_.cipher_suites.empty() ? std::string(kUsualSuites) : settings_.cipher_suites) + ":" + std::string(kSecurityLevel);
   if (SSL_CTX_set_cipher_list(context.get(), suites.c_str()) != 1) return base::fail(broken("OpenSSL rejected the cipher suites"));
@@ -202,7 +202,7 @@ base::Result<ContextPtr> Credentials::make(Role role, const Shown* shown, const 
   if (authorities != nullptr) {
     X509_STORE* const store = SSL_CTX_get_cert_store(context.get());
     for (const X509Ptr& authority : *authorities) ASSERT(X509_STORE_add_cert(store, authority.get()) == 1);
-    // Callers choose the certificate to show by the names of these.
+    // Clients use the names of these CAs to choose their certificate.
     if (is_accepting) {
       for (const X509Ptr& authority : *authorities) SSL_CTX_add_client_CA(context.get(), authority.get());
     }
@@ -237,7 +237,7 @@ base::Result<std::unique_ptr<io::tls::Session>> Credentials::dial(const std::str
 }
 
 base::Status Credentials::let_in(const io::tls::Session& session, const std::string& caller) {
-  // Every session of these credentials is OpenSSL's.
+  // All sessions of these credentials are OpensslSessions.
   if (base::Status known = check_revoked(static_cast<const OpensslSession&>(session).serials()); !known) return known;
   if (!settings_.checks_callers || !session.is_verified()) return {};
   MachineNames names;

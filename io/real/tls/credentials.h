@@ -1,10 +1,10 @@
-// io/real/tls/credentials.h: the certificates, keys, authorities and revocations of one side, as its files have them at this moment.
+// io/real/tls/credentials.h: loads and reloads the certificates, keys, CAs and CRLs for client or peer TLS.
 //
-// Each handshake asks again, so what an operator exchanges counts for the next connection. A file is read again when it is another one or was
-// written since. While a certificate, its key or the authorities cannot be read, the last good ones stay: a half written file neither lets
-// anybody in nor turns anybody away. Without its revocation list a handshake fails, since nobody can tell who is on it.
+// Each handshake checks the files, so a replaced file takes effect for the next connection. A file is read again if it was replaced or
+// modified. While a certificate, key or CA file is unreadable, the last good contents stay in use, so a half-written file does not change
+// who is admitted. If the CRL is unreadable, handshakes fail, because revocation cannot be checked.
 //
-// Handshakes run on several threads at once, and all of them ask here.
+// Thread-safe: handshakes run on several threads.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class Credentials final : public io::tls::Trust {
 
   explicit Credentials(Settings settings);
 
-  // Whether everything is there and fits, as a start wants to know.
+  // Checks at startup that all files are readable and match each other.
   base::Status check();
 
   // For one handshake.
@@ -40,18 +40,18 @@ class Credentials final : public io::tls::Trust {
   base::Result<std::unique_ptr<io::tls::Session>> dial(const std::string& host, Complaints& complaints) override;
   base::Status let_in(const io::tls::Session& session, const std::string& caller) override;
 
-  // Fails if one of the serial numbers is revoked, or if nobody can tell.
+  // Fails if one of the serial numbers is revoked, or if the CRL cannot be read.
   base::Status check_revoked(const std::vector<std::string>& serials);
 
  private:
   enum class Role : std::uint8_t { accepting, dialling };
 
-  // Which files stood under some names, and when they were written. Empty: not all are there.
+  // Identifies some files and their modification times. Empty if one is missing.
   using Stamp = std::vector<std::int64_t>;
   static Stamp stamp_of(const std::vector<std::string>& files);
 
-  struct Shown {                 // to the other side
-    std::vector<X509Ptr> chain;  // from its own certificate on
+  struct Shown {                 // presented to the remote side
+    std::vector<X509Ptr> chain;  // the leaf first
     KeyPtr key;
   };
   using Authorities = std::vector<X509Ptr>;
@@ -63,11 +63,11 @@ class Credentials final : public io::tls::Trust {
   struct Made {
     std::shared_ptr<const Shown> shown;
     std::shared_ptr<const Authorities> authorities;
-    ContextPtr context;  // of these two
+    ContextPtr context;  // built from `shown` and `authorities`
   };
 
   static base::Result<Shown> read_shown(const KeyPair& files);
-  // What the files have now, or had when they were last good.
+  // Returns the current contents of the files, or the last good ones.
   template <typename T, typename Read>
   static base::Result<std::shared_ptr<const T>> refresh(Kept<T>& kept, const std::vector<std::string>& files, const Read& read,
                                                         std::string_view message, Complaints& complaints);

@@ -69,7 +69,7 @@ bool contains(const std::string& text, std::string_view part) { return text.find
 
 }  // namespace
 
-TEST_CASE("a certificate says who its owner is") {
+TEST_CASE("a certificate identifies its owner") {
   const TestCertificates files;
   const Subject subject{.organization = "o", .common_name = "n\xC3\xB6", .hosts = {"a.example", "10.0.0.1", "::1"}};
   const auto read = read_certificates(files.make("x", subject).certificate_file);
@@ -126,7 +126,8 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   CHECK(contains(with(bad, own.key_file, ""), "read " + bad + ": no such file or directory"));
   CHECK(contains(with(files.path("."), own.key_file, ""), "is a directory"));
   CHECK(contains(with(own.key_file, own.key_file, ""), "has no certificate (found a PEM block of type `EC PRIVATE KEY`)"));
-  CHECK(contains(with(own.certificate_file, own.certificate_file, ""), "has no private key that can be read (found a PEM block of type `CERTIFICATE`)"));
+  CHECK(contains(with(own.certificate_file, own.certificate_file, ""),
+                 "has no private key that can be read (found a PEM block of type `CERTIFICATE`)"));
   CHECK(contains(with("/dev/zero", own.key_file, ""), "/dev/zero: is larger than 64 MiB"));
   replace(bad, "");
   CHECK(contains(with(bad, own.key_file, ""), "is empty"));
@@ -136,7 +137,7 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   replace(bad, text + text.substr(0, text.size() / 2));
   CHECK(contains(with(own.certificate_file, own.key_file, bad), "certificate 2 is corrupt or truncated"));
 
-  // Nobody types a passphrase for a server.
+  // A server cannot prompt for a passphrase.
   const auto key = read_key(own.key_file);
   const BioPtr out(BIO_new_file(bad.c_str(), "w"));
   REQUIRE_EQ(PEM_write_bio_PKCS8PrivateKey(out.get(), key->get(), EVP_aes_256_cbc(), "secret", 6, nullptr, nullptr), 1);
@@ -149,7 +150,7 @@ TEST_CASE("a file that cannot be used is named, with what is wrong") {
   CHECK(contains(with(own.certificate_file, bad, ""), "the key has a passphrase"));
 }
 
-TEST_CASE("what is exchanged counts for the next handshake, and the last good one stays while it cannot be read") {
+TEST_CASE("a replaced file applies to the next handshake, and the last good one stays while it is unreadable") {
   const TestCertificates files;
   const KeyPair own = files.make("server");
   const std::string first = read_all(own.certificate_file);
@@ -164,7 +165,7 @@ TEST_CASE("what is exchanged counts for the next handshake, and the last good on
   CHECK_NE(after->get(), before->get());
   CHECK(complaints.empty());
 
-  replace(own.certificate_file, first);  // the key is another one already
+  replace(own.certificate_file, first);  // the key has already been replaced
   CHECK_EQ(credentials.for_accepting(complaints)->get(), after->get());
   std::filesystem::remove(own.certificate_file);
   CHECK_EQ(credentials.for_accepting(complaints)->get(), after->get());
@@ -178,7 +179,7 @@ TEST_CASE("what is exchanged counts for the next handshake, and the last good on
   CHECK(complaints.empty());
 }
 
-TEST_CASE("authorities are read again, and nobody more is let in while their file is not good") {
+TEST_CASE("CAs are reloaded, and an invalid CA file admits no additional client") {
   const TestCertificates files;
   const std::string ca = files.path("trusted");
   replace(ca, read_all(files.ca_file()));
@@ -188,7 +189,7 @@ TEST_CASE("authorities are read again, and nobody more is let in while their fil
   REQUIRE(before.has_value());
   for (const std::string& text : {std::string(), std::string("-----BEGIN CERTIFICATE-----\nMII"), read_all(files.path("server.key"))}) {
     replace(ca, text);
-    for (int i = 0; i < 2; ++i) {  // and looked at again each time
+    for (int i = 0; i < 2; ++i) {  // it is checked again each time
       complaints.clear();
       CHECK_EQ(credentials.for_accepting(complaints)->get(), before->get());
       REQUIRE_EQ(complaints.size(), 1);
@@ -201,7 +202,7 @@ TEST_CASE("authorities are read again, and nobody more is let in while their fil
   CHECK(complaints.empty());
 }
 
-TEST_CASE("revoked serial numbers are read again, and without a list nobody can tell") {
+TEST_CASE("the CRL is reloaded, and the check fails without it") {
   const TestCertificates files;
   const std::string list = files.path("revoke.crl");
   const auto certificate = read_certificates(files.make("gone").certificate_file);

@@ -1,4 +1,4 @@
-// io/real/tls/error_text.h: why a handshake failed, in the words of Go's library, which tools and people look for (TLS reference §3, §7).
+// io/real/tls/error_text.h: handshake errors with the texts of Go's crypto/tls, which operators search for (TLS reference §3, §7).
 #pragma once
 
 #include <string>
@@ -7,10 +7,10 @@
 
 namespace io::real::tls {
 
-// What the other side says with an alert of this number: "bad certificate".
+// The description of a TLS alert, such as "bad certificate".
 std::string alert_text(int alert);
 
-// Of the last error that OpenSSL noted on this thread. `refusal` is what was wrong with a certificate, if that was it.
+// Describes the last OpenSSL error on this thread. `refusal` is the reason that a certificate was rejected, if one was.
 std::string failure_text(const std::string& refusal);
 
 // For a certificate that has expired (`is_over`), or is not yet valid.

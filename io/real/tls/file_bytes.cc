@@ -18,7 +18,7 @@ constexpr std::size_t kFileBytesMax = 64U << 20U;  // a CRL of more than a milli
 }  // namespace
 
 base::Result<std::string> read_bytes(const std::string& file) {
-  // A pipe that nobody writes to would hold up the start.
+  // Opening a FIFO without a writer would block startup.
   const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   std::string bytes;
   std::array<char, 16384> part{};

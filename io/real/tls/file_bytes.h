@@ -1,4 +1,4 @@
-// io/real/tls/file_bytes.h: a small file that is not the member's own.
+// io/real/tls/file_bytes.h: reads a small file from outside the data directory, such as a certificate.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace io::real::tls {
 
-// All of it. The error names the file.
+// Reads the whole file. An error names the file.
 base::Result<std::string> read_bytes(const std::string& file);
 
 }  // namespace io::real::tls

@@ -50,7 +50,7 @@ void set_serial(X509& certificate) {
   ASSERT(BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(&certificate)) != nullptr);
 }
 
-// A new file: what an earlier start left half written is gone first.
+// Creates a new file, after removing any partial one that an earlier start left.
 base::Result<BioPtr> create(const std::string& file) {
   if (::unlink(file.c_str()) != 0 && errno != ENOENT) return base::fail(error_of(errno, "remove " + file));
   const int descriptor = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kFileMode);

@@ -1,4 +1,4 @@
-// io/real/tls/issue.h: certificates of our own making.
+// io/real/tls/issue.h: generates certificates, for automatic TLS and for tests.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ struct Subject {
   int valid_from_days = 0;              // from today
   int valid_to_days = 365;
   bool is_authority = false;
-  bool is_client = false;  // it may show it where it dials
+  bool is_client = false;  // also valid for client authentication
   int curve = NID_X9_62_prime256v1;
 };
 
@@ -25,14 +25,14 @@ struct Issued {
   KeyPtr key;
 };
 
-// Signed by `issuer`; null: by itself.
+// Signed by `issuer`, or self-signed if that is null.
 Issued issue(const Subject& subject, const Issued* issuer);
 
-// PEM, in files that only their owner reads.
+// Writes PEM files that only their owner can read.
 base::Status save(const Issued& issued, const std::string& certificate_file, const std::string& key_file);
 
-// For members that are told to make their own (TLS reference §2): `directory`/cert.pem and key.pem, for these hosts and that many years. What is
-// there already stays, until somebody deletes it.
+// For automatic TLS (TLS reference §2): creates cert.pem and key.pem in `directory`, valid for `hosts` and for `years`. Existing files are
+// kept until the operator deletes them.
 base::Status provide_self_signed(const std::string& directory, const std::vector<std::string>& hosts, int years);
 
 }  // namespace io::real::tls

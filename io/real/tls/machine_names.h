@@ -1,4 +1,4 @@
-// io/real/tls/machine_names.h: addresses in the one form that certificates are compared in, and what the machine's resolver knows of them.
+// io/real/tls/machine_names.h: canonical IP address strings and DNS lookups, for matching certificates.
 #pragma once
 
 #include <string>
@@ -11,10 +11,10 @@ namespace io::real::tls {
 
 // Requires: four or sixteen bytes.
 std::string ip_text(std::string_view bytes);
-// `host` in that form if it is a literal address, with or without brackets; otherwise as it is.
+// Returns the canonical form if `host` is a literal address, with or without brackets. Otherwise returns `host` unchanged.
 std::string canonical_host(std::string_view host);
 
-// Waits for answers: off the loop only.
+// Its calls block, so never use it on the loop.
 class MachineNames final : public NameService {
  public:
   base::Result<std::vector<std::string>> names_of(const std::string& ip_address) override;

@@ -78,11 +78,11 @@ OpensslSession::OpensslSession(const ContextPtr& context, Admission admission, c
     : admission_(std::move(admission)), host_(canonical_host(host)) {
   begin(context);
   SSL_set_connect_state(ssl_.get());
-  // Literal addresses are no server names (RFC 6066 §3).
+  // A literal address must not be sent as a server name (RFC 6066 §3).
   if (!is_literal_address(host_)) SSL_set_tlsext_host_name(ssl_.get(), host_.c_str());
 }
 
-// OpenSSL counts the context's owners by itself.
+// OpenSSL keeps its own reference to the context.
 void OpensslSession::begin(const ContextPtr& context) {
   ssl_.reset(SSL_new(context.get()));
   ASSERT(ssl_ != nullptr);
@@ -144,7 +144,7 @@ int OpensslSession::check(X509_STORE_CTX& store) {
 std::vector<std::string> OpensslSession::serials() const {
   std::vector<std::string> serials;
   if (const X509* const own = SSL_get0_peer_certificate(ssl_.get())) serials.push_back(serial_text(*X509_get0_serialNumber(own)));
-  // Of a caller it is everything but its own.
+  // On the server side this chain lacks the client's own certificate.
   const STACK_OF(X509)* const chain = SSL_get_peer_cert_chain(ssl_.get());
   for (int i = 0; i < sk_X509_num(chain); ++i) serials.push_back(serial_text(*X509_get0_serialNumber(sk_X509_value(chain, i))));
   return serials;

@@ -1,4 +1,4 @@
-// io/real/tls/openssl_session.h: a session (io/tls/session.h) by OpenSSL.
+// io/real/tls/openssl_session.h: implements io::tls::Session (io/tls/session.h) with OpenSSL.
 #pragma once
 
 #include <cstddef>
@@ -15,9 +15,9 @@ namespace io::real::tls {
 
 class OpensslSession final : public io::tls::Session {
  public:
-  // Of a connection that was accepted.
+  // For an accepted connection.
   OpensslSession(const ContextPtr& context, Admission admission);
-  // Of one that was dialled: `host` is who is expected there.
+  // For a dialled connection. The server's certificate must be valid for `host`.
   OpensslSession(const ContextPtr& context, Admission admission, const std::string& host);
   OpensslSession(const OpensslSession&) = delete;
   OpensslSession& operator=(const OpensslSession&) = delete;
@@ -33,9 +33,9 @@ class OpensslSession final : public io::tls::Session {
   std::string server_name() const override;
 
   std::vector<std::string> serials() const;  // of all certificates that the other side has sent
-  std::vector<Validity> validities() const;  // likewise, its own first
+  std::vector<Validity> validities() const;  // of the same certificates, the leaf first
 
-  // For OpenSSL, which asks whether the other side's certificate is good.
+  // OpenSSL's callback for verifying the remote side's certificate.
   static int verify(X509_STORE_CTX* store, void* argument);
 
  private:
@@ -50,7 +50,7 @@ class OpensslSession final : public io::tls::Session {
   SslPtr ssl_;
   Stream* wire_ = nullptr;
   std::string_view arrived_;  // during a step
-  std::string kept_;          // came with the end of the handshake
+  std::string kept_;          // bytes that arrived with the end of the handshake
   std::size_t kept_taken_ = 0;
   bool is_wire_over_ = false;
   std::string refusal_;  // what was wrong with the certificate

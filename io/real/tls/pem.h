@@ -1,4 +1,4 @@
-// io/real/tls/pem.h: certificates and keys from files, as people save them.
+// io/real/tls/pem.h: reads certificates and keys from PEM files, tolerating common variations in format.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,13 @@ namespace io::real::tls {
 
 struct PemBlock {
   std::string_view label;
-  std::optional<std::string> der;  // nothing: the block is damaged or cut off
+  std::optional<std::string> der;  // nullopt: the block is corrupt or truncated
   bool is_encrypted = false;
 };
 // Of text from base::pem_lines(). Text between blocks is ignored.
 std::vector<PemBlock> pem_blocks(std::string_view lines);
 
-// Every certificate of the file, at least one. Anything between them is passed over. The error names the file, and what is there instead.
+// Returns all certificates of the file, at least one, and ignores text between them. An error names the file and what it contains instead.
 base::Result<std::vector<X509Ptr>> read_certificates(const std::string& file);
 // The first private key: PKCS #1, PKCS #8 or SEC 1, whatever its label says.
 base::Result<KeyPtr> read_key(const std::string& file);
@@ -30,13 +30,13 @@ base::Result<KeyPtr> read_key(const std::string& file);
 // This hides the extension from libssl, without changing the certificate's encoding. Call it before OpenSSL first inspects the extensions.
 void hide_key_usage(X509& leaf);
 
-// What the owner of a certificate may rely on.
+// Extracts the names and the serial number.
 Certificate parse(const X509& certificate);
 std::string serial_text(const ASN1_INTEGER& serial);
 
-// How long a certificate is good, in seconds since 1970.
+// The validity period of a certificate, in Unix seconds.
 struct Validity {
-  std::string name;  // whose it is: the common name
+  std::string name;  // the common name
   std::int64_t begins = 0;
   std::int64_t ends = 0;
 };

@@ -1,4 +1,4 @@
-// Over a simulated network, which is slow, splits what is written and has no loopback's luck.
+// TLS over a simulated network, which, unlike loopback, delays and splits writes.
 #include "io/tls/secure_network.h"
 
 #include <doctest/doctest.h>
@@ -53,7 +53,7 @@ struct TlsFixture {
     peer->stream = network.connect({"server", kPort, security}, *peer);
     return peer;
   }
-  // What becomes of a caller who has something to say.
+  // The outcome for a client that sends some data.
   std::string outcome(TestPeer& peer) {
     sim.run_until([&] { return peer.is_connected || peer.closed; }, 20s);
     if (peer.is_connected) peer.send("hello");
@@ -68,7 +68,7 @@ bool has(const std::string& text, std::string_view part) { return text.find(part
 
 }  // namespace
 
-TEST_CASE("tls: both ends know whom they speak to, and everything arrives") {
+TEST_CASE("tls: both ends authenticate each other, and all data arrives") {
   TlsFixture test;
   test.serve(test.serving());
   const auto client = test.call(test.calling("alice"));
@@ -85,7 +85,7 @@ TEST_CASE("tls: both ends know whom they speak to, and everything arrives") {
   REQUIRE(test.sim.run_until([&] { return client->finished; }, 1s));
 }
 
-TEST_CASE("tls: whoever may not come in is told why, and costs nobody else anything") {
+TEST_CASE("tls: a rejected client learns the reason, and does not affect others") {
   TlsFixture test;
   const TestCertificates strangers;
   Settings serving = test.serving();
@@ -110,7 +110,7 @@ TEST_CASE("tls: whoever may not come in is told why, and costs nobody else anyth
   CHECK_EQ(refused(test.files.make("alice"), ca), "heard");
 }
 
-TEST_CASE("tls: a server is the one that was dialled, or nobody speaks to it") {
+TEST_CASE("tls: a client rejects a server that is not the one it dialled") {
   TlsFixture test;
   Settings serving = test.serving();
   serving.own = test.files.make("other", {.common_name = "server", .hosts = {"other"}, .is_client = true});
@@ -122,7 +122,7 @@ TEST_CASE("tls: a server is the one that was dialled, or nobody speaks to it") {
   careless.verifies_dialled = false;
   const auto second = test.call(careless);
   CHECK_EQ(test.outcome(*second), "heard");
-  CHECK_MESSAGE(second->stream->verified_identity() == "", "a name that nobody has verified is none");
+  CHECK_MESSAGE(second->stream->verified_identity() == "", "an unverified name is not reported");
 }
 
 TEST_CASE("tls: an ECDSA certificate without the key usage digitalSignature works with both TLS versions") {
@@ -141,7 +141,7 @@ TEST_CASE("tls: an ECDSA certificate without the key usage digitalSignature work
   }
 }
 
-TEST_CASE("tls: without authorities nobody needs a certificate") {
+TEST_CASE("tls: without a CA file clients need no certificate") {
   TlsFixture test;
   Settings serving = test.serving();
   serving.trusted_ca_file = "";
@@ -151,7 +151,7 @@ TEST_CASE("tls: without authorities nobody needs a certificate") {
   CHECK_EQ(test.welcome.peers.front()->stream->verified_identity(), "");
 }
 
-TEST_CASE("tls: one port can serve both who speaks TLS and who does not") {
+TEST_CASE("tls: one port can serve both TLS and plain clients") {
   TlsFixture test;
   test.serve(test.serving(), Security::clients_or_none);
   const auto secure = test.call(test.calling("alice"));
@@ -168,7 +168,7 @@ TEST_CASE("tls: one port can serve both who speaks TLS and who does not") {
   REQUIRE(test.sim.run_until([&] { return plain->received == "answer"; }, 1s));
 }
 
-TEST_CASE("tls: who says nothing, or something else, is gone after ten seconds at the latest") {
+TEST_CASE("tls: a client that sends nothing or garbage is closed within ten seconds") {
   TlsFixture test;
   test.serve(test.serving());
   const auto silent = test.call_plainly();

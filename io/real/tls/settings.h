@@ -1,4 +1,4 @@
-// io/real/tls/settings.h: what an operator says of TLS on one side, that of clients or that of members (TLS reference §1).
+// io/real/tls/settings.h: the TLS settings for either client or peer connections (TLS reference §1).
 #pragma once
 
 #include <string>
@@ -14,21 +14,21 @@ struct KeyPair {
 };
 
 struct Settings {
-  KeyPair own = {};       // shown to whoever dials here
-  KeyPair dialling = {};  // shown to whom this member dials; not given: `own`
-  // PEM, any number of authorities. With a file, callers have to show a certificate of one of these; and so have those that are dialled,
-  // who are held against the machine's authorities otherwise.
+  KeyPair own = {};       // presented on accepted connections
+  KeyPair dialling = {};  // presented on dialled connections; default: `own`
+  // A CA bundle in PEM. If it is set, clients must present a certificate from one of these CAs, and so must dialled servers. Otherwise
+  // dialled servers are verified against the system's CAs.
   std::string trusted_ca_file = {};
-  bool demands_certificates = false;  // also without a file, and then by the machine's authorities
+  bool demands_certificates = false;  // require client certificates even without a CA file, using the system's CAs
   std::string revocation_file = {};   // CRLs in DER or PEM
   Admission admission = {};
-  bool checks_callers = false;    // alternative names have to fit the address that a caller has
-  bool verifies_dialled = true;   // or anybody may answer
-  bool offers_http2 = true;       // to those that are dialled; or nothing, for HTTP/1
-  std::string dialled_name = {};  // whom certificates of those that are dialled have to name; empty: the host that was dialled
-  bool allows_1_2 = true;         // or TLS 1.3 alone
+  bool checks_callers = false;    // a client's subject alternative names must match its address
+  bool verifies_dialled = true;   // false: accept any server certificate
+  bool offers_http2 = true;       // when dialing; false: offer no protocol, for HTTP/1
+  std::string dialled_name = {};  // the name that a server's certificate must have; empty: the dialled host
+  bool allows_1_2 = true;         // false: TLS 1.3 only
   bool allows_1_3 = true;
-  std::string cipher_suites = {};  // of TLS 1.2, as OpenSSL writes them; empty: its own choice
+  std::string cipher_suites = {};  // for TLS 1.2, in OpenSSL's syntax; empty: the defaults
 };
 
 }  // namespace io::real::tls

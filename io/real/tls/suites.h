@@ -1,4 +1,4 @@
-// io/real/tls/suites.h: cipher suites by their standard names, as etcd's flags have them (TLS reference §4).
+// io/real/tls/suites.h: translates the standard cipher suite names of etcd's flags for OpenSSL (TLS reference §4).
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace io::real::tls {
 
-// A list with commas, as OpenSSL writes it. Names of TLS 1.3 and of suites that OpenSSL no longer has are taken, and have no effect.
-// With `needs_http2`, one of the suites that HTTP/2 prescribes must be among them. Without it the result may be empty.
+// Converts a comma-separated list to OpenSSL's syntax. TLS 1.3 suites, and suites that OpenSSL has dropped, are accepted and ignored. With
+// `needs_http2`, the list must contain a suite that HTTP/2 requires. Without it, the result may be empty.
 base::Result<std::string> parse_suites(std::string_view names, bool needs_http2 = true);
 
 }  // namespace io::real::tls

@@ -1,4 +1,4 @@
-// io/real/tls/test_certificates.h: an authority, and what it signs, for tests.
+// io/real/tls/test_certificates.h: a CA that issues certificates for tests.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ class TestCertificates {
   TestCertificates() { ASSERT(save(authority_, path("ca.crt"), path("ca.key")).has_value()); }
 
   std::string path(const std::string& name) const { return directory_.path(name); }
-  // `name`.crt and `name`.key, signed by the authority.
+  // Writes `name`.crt and `name`.key, signed by the CA.
   KeyPair make(const std::string& name, const Subject& subject) const { return write(name, issue(subject, &authority_)); }
   // For a server or client of that name on this machine.
   KeyPair make(const std::string& common_name) const {
