@@ -9,7 +9,7 @@ namespace bbolt {
 
 namespace {
 
-constexpr std::size_t kDepthMax = 64;  // each branch has two children at least, so no sound tree comes near
+constexpr std::size_t kDepthMax = 64;  // each branch has at least two children, so no valid tree is this deep
 
 bool is_kind(const PageHeader& header, PageKind kind) { return header.kind == static_cast<std::uint16_t>(kind); }
 
@@ -155,12 +155,12 @@ base::Result<Element> Cursor::read_element(Level& leaf) {
   const LeafElement element = parse_leaf_element(*bytes);
   const std::uint64_t size = std::uint64_t{element.key_bytes} + element.value_bytes;
   const std::uint64_t begin = place + element.position;
-  // Whoever writes a page puts them one behind the other. Records that share their bytes would make much of a small file.
+  // bbolt stores records consecutively. Overlapping records would let a small file expand to a huge amount of data.
   if (begin < leaf.data || begin + size > leaf.end) return damaged(leaf, "has a record that is out of bounds or overlaps another");
   if (element.key_bytes > kKeyBytesMax) return damaged(leaf, "has a key of " + std::to_string(element.key_bytes) + " bytes");
   if (element.value_bytes > space_.value_bytes_max) {
-    return damaged(leaf, "has a value of " + std::to_string(element.value_bytes) + " bytes, above the limit of " + std::to_string(space_.value_bytes_max) +
-                             " bytes");
+    return damaged(leaf, "has a value of " + std::to_string(element.value_bytes) + " bytes, above the limit of " +
+                             std::to_string(space_.value_bytes_max) + " bytes");
   }
   const base::Result<std::string_view> data = read(leaf, begin, static_cast<std::size_t>(size));
   if (!data) return base::fail(data.error());

@@ -1,7 +1,7 @@
-// storage/bbolt/cursor.h: walks one tree of a bbolt file, from its first key to its last.
+// storage/bbolt/cursor.h: iterates over one B+tree of a bbolt file in key order.
 //
-// The file may be anybody's. A cursor holds no more than one record and the keys above it, and each page costs it one turn: where pages
-// refer to each other in a circle it ends, too.
+// The file is untrusted. A cursor holds only one record and the keys on the path to it. It visits no more pages than the file has, so it
+// terminates even if pages form a cycle.
 #pragma once
 
 #include <cstddef>
@@ -19,11 +19,11 @@
 
 namespace bbolt {
 
-// Pages that were reached. For whoever wants to know that no two trees share one.
+// The pages visited so far, for checking that no two trees share a page.
 class PageSet {
  public:
   explicit PageSet(std::uint64_t page_count) : pages_(page_count) {}
-  // False: one of them was there already. Requires: they are below the count.
+  // Returns false if one of the pages was already in the set. Requires: they are below the page count.
   bool add(std::uint64_t first, std::uint64_t count);
   bool has(std::uint64_t page) const { return pages_[page]; }
 
@@ -31,7 +31,7 @@ class PageSet {
   std::vector<bool> pages_;
 };
 
-// The pages of a file, as its meta has them.
+// The page layout of a file, from its meta page.
 struct Space {
   std::uint64_t page_bytes = kPageBytes;
   std::uint64_t page_count = 0;
@@ -41,17 +41,18 @@ struct Space {
 struct Element {
   std::string_view key;
   std::string_view value;
-  bool is_bucket = false;  // what the value means is Reader's to say
+  bool is_bucket = false;  // if so, Reader::records() interprets the value
 };
 
 class Cursor {
  public:
-  // The tree below a page. `reached` may be null; all of them outlive this.
+  // Iterates over the tree under `root`. `reached` may be null. `source` and `reached` must outlive the cursor.
   Cursor(Source& source, const Space& space, std::uint64_t root, PageSet* reached);
-  // An inline bucket: one leaf, as a page without a number.
+  // Iterates over an inline bucket, which is a single leaf without a page number.
   Cursor(std::string page, const Space& space);
 
-  // The next one, until the next call; nullopt: that was all. `damaged`, with the page, when this is no tree; final.
+  // Returns the next element, valid until the next call, or nullopt at the end. If the tree is malformed, returns a `damaged` error that
+  // names the page; that error is final.
   base::Result<std::optional<Element>> next();
 
  private:
@@ -60,11 +61,11 @@ class Cursor {
     std::uint64_t begin = 0;  // in the file
     std::uint64_t end = 0;
     bool is_leaf = false;
-    std::uint32_t count = 0;           // of its elements,
-    std::uint32_t next = 0;            // and the one that comes next
-    std::uint64_t data = 0;            // where its key may begin at the earliest
-    std::string first_key;             // none of the tree below is smaller,
-    std::optional<std::string> limit;  // and all are smaller than this
+    std::uint32_t count = 0;           // the number of elements
+    std::uint32_t next = 0;            // the index of the next element
+    std::uint64_t data = 0;            // the lowest valid offset of its key
+    std::string first_key;             // all keys of the subtree are at least this
+    std::optional<std::string> limit;  // all keys of the subtree are below this
   };
 
   base::Result<std::optional<Element>> advance();
@@ -78,7 +79,7 @@ class Cursor {
   base::Status check_order(const Level& leaf, std::string_view key);
   tl::unexpected<base::Error> damaged(const Level& level, const std::string& what) const;
 
-  std::unique_ptr<MemorySource> inline_;  // null but for an inline bucket
+  std::unique_ptr<MemorySource> inline_;  // null except for an inline bucket
   Space space_;
   std::uint64_t root_ = 0;
   PageSet* reached_ = nullptr;

@@ -1,7 +1,7 @@
-// storage/bbolt/page.h: the pages of a bbolt file, the format of etcd's stores and backups (bbolt internal/common).
+// storage/bbolt/page.h: the page format of bbolt, which etcd uses for its stores and backups (bbolt internal/common).
 //
-// All numbers are little-endian. A file is a row of pages of one size: two metas, then branches and leaves. A page whose data does not fit
-// takes the next ones along (`overflow`), which have no header.
+// All numbers are little-endian. A file is a sequence of equally sized pages: two meta pages, then branches and leaves. Data that does not
+// fit in a page continues in the following `overflow` pages, which have no header.
 //
 //   page:    header  element element …  key value key value …
 //   leaf:    flags u32, position u32, key bytes u32, value bytes u32; the value follows its key
@@ -18,17 +18,17 @@
 
 namespace bbolt {
 
-inline constexpr std::size_t kPageBytes = 4096;  // of the files that are written here; others say theirs in their metas
+inline constexpr std::size_t kPageBytes = 4096;  // for files written here; other files state theirs in the meta page
 inline constexpr std::size_t kHeaderBytes = 16;
 inline constexpr std::size_t kElementBytes = 16;  // of leaves and branches alike
-inline constexpr std::size_t kMetaBytes = 64;     // behind the header
-inline constexpr std::size_t kBucketBytes = 16;   // in front of an inline page
+inline constexpr std::size_t kMetaBytes = 64;     // after the header
+inline constexpr std::size_t kBucketBytes = 16;   // before an inline page
 inline constexpr std::size_t kMetaCount = 2;      // pages 0 and 1
 
 inline constexpr std::uint64_t kNoFreelist = ~std::uint64_t{0};
 inline constexpr std::uint32_t kBucketFlag = 1;            // of a leaf element: its value is a bucket
 inline constexpr std::size_t kElementCountMax = 65534;     // of a page that is written here
-inline constexpr std::uint16_t kCountIsElsewhere = 65535;  // of a freelist: the first number says how many follow
+inline constexpr std::uint16_t kCountIsElsewhere = 65535;  // in a freelist: the first number is the real count
 inline constexpr std::size_t kKeyBytesMax = 32768;
 inline constexpr std::size_t kValueBytesMax = (std::size_t{1} << 31U) - 2;
 
@@ -36,7 +36,7 @@ enum class PageKind : std::uint16_t { branch = 1, leaf = 2, meta = 4, freelist =
 
 struct PageHeader {
   std::uint64_t number = 0;  // 0 in an inline page
-  std::uint16_t kind = 0;    // a PageKind, if the file is sound
+  std::uint16_t kind = 0;    // a PageKind, unless the file is corrupt
   std::uint16_t count = 0;   // of its elements
   std::uint32_t overflow = 0;
 };
@@ -60,12 +60,12 @@ struct BucketHeader {
   std::uint64_t sequence = 0;
 };
 
-// The one with the greater transaction counts, as long as it is valid.
+// Of the two meta pages, the valid one with the higher transaction ID applies.
 struct Meta {
   std::uint32_t page_bytes = kPageBytes;
   std::uint64_t root = 0;  // page of the tree of buckets
   std::uint64_t freelist = kNoFreelist;
-  std::uint64_t page_count = 0;  // in use or free; what the file has beyond them means nothing
+  std::uint64_t page_count = 0;  // used and free pages; anything after them is ignored
   std::uint64_t transaction = 0;
 };
 
@@ -75,12 +75,12 @@ void append(std::string& out, const BranchElement& element);
 void append(std::string& out, const BucketHeader& bucket);
 void append(std::string& out, const Meta& meta);  // with its checksum
 
-// Of the first bytes of `bytes`, which may be anybody's. Requires: there are as many as the thing has.
+// These parse the start of `bytes`, which is untrusted. Requires: `bytes` is long enough for the structure.
 PageHeader parse_page_header(std::string_view bytes);
 LeafElement parse_leaf_element(std::string_view bytes);
 BranchElement parse_branch_element(std::string_view bytes);
 BucketHeader parse_bucket_header(std::string_view bytes);
-// nullopt: no meta of the format's version 2, or a damaged one. Its numbers may still make no sense.
+// Returns nullopt unless this is an intact meta page of format version 2. The caller must still validate its fields.
 std::optional<Meta> parse_meta(std::string_view bytes);
 
 }  // namespace bbolt

@@ -24,7 +24,7 @@ TEST_SUITE("bbolt page") {
     CHECK(parsed->transaction == 15);
   }
 
-  TEST_CASE("a meta with any bit changed is none") {
+  TEST_CASE("a meta page with any bit changed is invalid") {
     std::string bytes;
     bbolt::append(bytes, bbolt::Meta{});
     for (std::size_t i = 0; i < bytes.size(); ++i) {

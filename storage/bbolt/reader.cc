@@ -16,7 +16,7 @@ constexpr std::uint64_t kPageBytesMax = std::uint64_t{1} << 24U;
 
 base::Status damaged_file(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
 
-// The meta of the page that begins there, if there is one.
+// Returns the meta page at `page_begin`, if there is a valid one.
 base::Result<std::optional<Meta>> read_meta(Source& source, std::uint64_t page_begin) {
   std::string bytes(kMetaBytes, '\0');
   const base::Result<std::size_t> count = source.read(page_begin + kHeaderBytes, base::as_writable_bytes(bytes));
@@ -24,7 +24,7 @@ base::Result<std::optional<Meta>> read_meta(Source& source, std::uint64_t page_b
   return *count < bytes.size() ? std::nullopt : parse_meta(bytes);
 }
 
-// Where the first one is damaged the second one is looked for behind pages of any size.
+// If the first meta page is corrupt, the page size is unknown, so try each size to find the second.
 base::Result<std::optional<Meta>> read_newest_meta(Source& source) {
   const base::Result<std::optional<Meta>> first = read_meta(source, 0);
   if (!first) return base::fail(first.error());
@@ -117,7 +117,8 @@ base::Status Reader::check_free_pages(const PageSet& reached) const {
   for (; count > 0; --count, place += kNumberBytes) {
     const base::Result<std::uint64_t> page = number_at(place);
     if (!page) return base::fail(page.error());
-    if (*page < kMetaCount || *page >= meta_.page_count) return damaged_list("contains page " + std::to_string(*page) + ", which does not exist");
+    if (*page < kMetaCount || *page >= meta_.page_count)
+      return damaged_list("contains page " + std::to_string(*page) + ", which does not exist");
     if (reached.has(*page)) return damaged_list("contains page " + std::to_string(*page) + ", which is in use");
   }
   return {};

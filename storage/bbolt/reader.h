@@ -1,11 +1,11 @@
-// storage/bbolt/reader.h: reads a bbolt file of any origin (docs/etcd/backup.md, section 2). What is stored in it is somebody else's matter.
+// storage/bbolt/reader.h: reads an untrusted bbolt file, without interpreting its records (docs/etcd/backup.md, section 2).
 //
 //   base::Result<bbolt::Reader> reader = bbolt::Reader::open(source);
 //   bbolt::Cursor buckets = reader->buckets();
 //   while (…buckets.next()…) { base::Result<bbolt::Cursor> records = reader->records(*bucket); … }
 //
-// The file may be cut, changed, of another kind or made to do harm: each of these is an error that says what is wrong. The size of pages is
-// the file's, and of its two metas one may be damaged. In memory there is one record at a time, whatever the file's size.
+// A truncated, corrupt, foreign or malicious file yields an error that describes the defect. Any page size is supported, and one of the two
+// meta pages may be corrupt. Only one record is in memory at a time, whatever the size of the file.
 #pragma once
 
 #include <cstddef>
@@ -22,15 +22,15 @@ namespace bbolt {
 
 class Reader {
  public:
-  // `invalid`: this is no bbolt file. `damaged`: it is one, and parts of it are missing or make no sense. `source` outlives the reader and
-  // its cursors, and does not change meanwhile. Larger values are refused.
+  // Fails with `invalid` if this is not a bbolt file, and with `damaged` if it is truncated or inconsistent. `source` must not change, and
+  // must outlive the reader and its cursors. Values above `value_bytes_max` are rejected.
   static base::Result<Reader> open(Source& source, std::size_t value_bytes_max = 1'000'000'000);
 
   const Meta& meta() const { return meta_; }
-  // Of its pages. What stands behind them is not the format's.
+  // The size of all pages. Any bytes after them are not part of the format.
   std::uint64_t bytes() const { return meta_.page_count * meta_.page_bytes; }
 
-  // For the cursors of one pass over everything, so that a page which two trees share is found.
+  // An empty set for the cursors of one full pass, to detect a page that two trees share.
   PageSet no_pages() const { return PageSet(meta_.page_count); }
 
   Cursor buckets(PageSet* reached = nullptr) const;
@@ -39,7 +39,7 @@ class Reader {
   // nullopt: there is no such bucket.
   base::Result<std::optional<Cursor>> find(std::string_view bucket) const;
 
-  // `damaged`: pages are said to be free, and were reached.
+  // Fails with `damaged` if the freelist contains a page that is in `reached`.
   base::Status check_free_pages(const PageSet& reached) const;
 
  private:

@@ -15,7 +15,7 @@ using bbolt::testing::Shape;
 using bbolt::testing::TestFile;
 using Contents = std::map<std::string, TestFile::Records>;
 
-// All of it, and that no page belongs to two trees.
+// Reads everything, and checks that no page belongs to two trees.
 base::Result<Contents> read_all(bbolt::Source& source) {
   const base::Result<bbolt::Reader> reader = bbolt::Reader::open(source);
   if (!reader) return base::fail(reader.error());
@@ -109,7 +109,7 @@ TEST_SUITE("bbolt reader") {
   TEST_CASE("the meta of the later transaction counts") {
     std::string bytes = sample({}).bytes();
     bbolt::Meta later;
-    later.root = 1'000'000;  // makes no sense
+    later.root = 1'000'000;  // out of range
     later.page_count = bytes.size() / bbolt::kPageBytes;
     later.transaction = 100;
     std::string meta;
@@ -131,7 +131,7 @@ TEST_SUITE("bbolt reader") {
     CHECK_FALSE(reader->find("a")->has_value());
   }
 
-  TEST_CASE("what is cut short is refused") {
+  TEST_CASE("a truncated file is refused") {
     const std::string whole = sample({}).bytes();
     for (std::size_t size = 0; size < whole.size(); size += 512) {
       CAPTURE(size);
@@ -142,7 +142,7 @@ TEST_SUITE("bbolt reader") {
     CHECK_MESSAGE(read_all(whole + std::string(32, 'c')).has_value(), "what stands behind the pages is not the file's");
   }
 
-  TEST_CASE("pages that refer to each other in a circle come to an end") {
+  TEST_CASE("a cycle of pages is detected") {
     std::string bytes = sample({}).bytes();
     // Every child of a branch becomes the branch itself.
     for (std::size_t page = 2; page < bytes.size() / bbolt::kPageBytes; ++page) {
@@ -157,7 +157,7 @@ TEST_SUITE("bbolt reader") {
     CHECK(contents.error().code == base::Code::damaged);
   }
 
-  TEST_CASE("a page that goes on behind the end of the file is refused") {
+  TEST_CASE("a page that extends past the end of the file is refused") {
     std::string bytes = sample({}).bytes();
     const std::size_t pages = bytes.size() / bbolt::kPageBytes;
     for (std::size_t page = 2; page < pages; ++page) {
@@ -169,7 +169,7 @@ TEST_SUITE("bbolt reader") {
     CHECK_NE(contents.error().detail.find("extends past the end of the file"), std::string::npos);
   }
 
-  TEST_CASE("a key that stands twice in a page is refused") {
+  TEST_CASE("a duplicate key in a page is refused") {
     std::string bytes = sample({}).bytes();
     bytes.replace(bytes.find("key1002"), 7, "key1001");
     const base::Result<Contents> contents = read_all(bytes);
@@ -203,7 +203,7 @@ TEST_SUITE("bbolt reader") {
     CHECK(contents.error().detail == "the freelist contains page 2, which is in use");
   }
 
-  TEST_CASE("any byte that changes leaves a tree or an error") {
+  TEST_CASE("a file with any byte changed yields a valid tree or an error") {
     const std::string whole = sample({.page_bytes = 512}).bytes();
     std::size_t refused_count = 0;
     for (std::size_t i = 0; i < whole.size(); i += 3) {

@@ -1,4 +1,4 @@
-// storage/bbolt/source.h: where the bytes of a bbolt file come from.
+// storage/bbolt/source.h: the interface for reading the bytes of a bbolt file.
 #pragma once
 
 #include <algorithm>
@@ -15,9 +15,9 @@ namespace bbolt {
 
 class Source {
  public:
-  // Fills `into` from `offset`; returns how many bytes there were before the end.
+  // Fills `into` from `offset`. Returns the number of bytes read, which is smaller at the end of the file.
   virtual base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) = 0;
-  // It may end behind the last page.
+  // The file may extend past its last page.
   virtual base::Result<std::uint64_t> size() = 0;
 
  protected:

@@ -1,4 +1,4 @@
-// storage/bbolt/test_file.h: bbolt files made for a test, with the shapes that bbolt itself gives them. Tests only.
+// storage/bbolt/test_file.h: builds bbolt files for tests, with the layouts that bbolt itself produces.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ struct Shape {
   std::size_t page_bytes = kPageBytes;
   std::size_t records_max = 4;   // of a leaf
   std::size_t children_max = 3;  // of a branch
-  bool is_inline = false;        // buckets of one leaf stand in the root tree
+  bool is_inline = false;        // store single-leaf buckets inline in the root tree
   bool has_freelist = false;
   std::uint64_t transaction = 8;
 };

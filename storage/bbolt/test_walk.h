@@ -1,4 +1,4 @@
-// storage/bbolt/test_walk.h: reads a bbolt file by the rules of the format alone, and fails a test where it keeps one of them not. Tests only.
+// storage/bbolt/test_walk.h: an independent bbolt reader that fails a test if a file violates the format.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -17,7 +17,7 @@ namespace bbolt::testing {
 using Records = std::map<std::string, std::string>;
 using Buckets = std::map<std::string, Records>;
 
-// Notes which pages it has come across: each belongs to one tree, and none to nobody.
+// Tracks the visited pages, since each page must belong to exactly one tree.
 class Walk {
  public:
   explicit Walk(std::string_view file) : file_(file) {}
@@ -45,7 +45,7 @@ class Walk {
   }
 
  private:
-  // Keys of the page are in [from, to); null: without an end.
+  // The page's keys must be in [from, to). Null means unbounded.
   template <typename Visit>
   void walk(std::uint64_t number, const std::string& from, const std::string* to, const Visit& visit) {
     REQUIRE(number < seen_.size());

@@ -14,7 +14,7 @@ constexpr std::size_t kReadAheadBytes = 64U << 10U;
 base::Result<std::string_view> Window::view(std::uint64_t offset, std::size_t size, std::uint64_t end) {
   ASSERT(size <= end && offset <= end - size);
   if (!has(offset, size)) {
-    // What a large value took is given back with the next small one.
+    // Release the buffer of a large value when the next small one is read.
     if (bytes_.capacity() > 4 * kReadAheadBytes && size <= kReadAheadBytes) std::string().swap(bytes_);
     const std::uint64_t ahead = std::min<std::uint64_t>(end - offset, kReadAheadBytes);
     bytes_.resize(std::max(size, static_cast<std::size_t>(ahead)));

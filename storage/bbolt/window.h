@@ -1,6 +1,6 @@
-// storage/bbolt/window.h: a part of a file in memory, read when somebody looks at it.
+// storage/bbolt/window.h: a read-ahead buffer over a part of a file.
 //
-// Pages are small and values may be large: what is looked at costs a read of its own only where the last one did not bring it along.
+// Pages are small and values may be large. A view causes a read only if the previous read did not already cover it.
 #pragma once
 
 #include <cstddef>
@@ -15,11 +15,11 @@ namespace bbolt {
 
 class Window {
  public:
-  // It outlives this.
+  // `source` must outlive the window.
   explicit Window(Source& source) : source_(&source) {}
 
-  // `size` bytes at `offset`, until the next call. Reads on up to `end`, if that is not far. `damaged`: the file ends before.
-  // Requires: offset + size <= end.
+  // Returns `size` bytes at `offset`, valid until the next call. Reads ahead up to `end` if that is near. Fails with `damaged` if the file
+  // is too short. Requires: offset + size <= end.
   base::Result<std::string_view> view(std::uint64_t offset, std::size_t size, std::uint64_t end);
   bool has(std::uint64_t offset, std::size_t size) const {
     return offset >= offset_ && size <= bytes_.size() && offset - offset_ <= bytes_.size() - size;

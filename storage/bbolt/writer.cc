@@ -9,16 +9,16 @@ namespace bbolt {
 
 namespace {
 
-// A leaf may take several pages, so that large records do not leave half of each page empty: as many, until no more than an eighth is.
+// A leaf may span several pages, so that large records do not leave half of each page empty. It grows until at most an eighth is unused.
 constexpr std::size_t kLeafPagesMax = 8;
 constexpr std::size_t kEmptyPartMax = 8;
 
-// Even, so that the next transaction of whoever opens the file writes the second meta first.
+// Even, so that the first transaction of a program that opens the file writes the second meta page.
 constexpr std::uint64_t kTransaction = 2;
 
 std::size_t pages_of(std::size_t bytes) { return (bytes + kPageBytes - 1) / kPageBytes; }
 
-// Whether a leaf of `bytes` is left as it is when `more` would follow.
+// Whether a leaf of `bytes` should be closed instead of growing by `more`.
 bool is_full(std::size_t bytes, std::size_t more) {
   const std::size_t pages = pages_of(bytes);
   const std::size_t room = pages * kPageBytes - bytes;
@@ -60,7 +60,7 @@ void TreeWriter::add(std::uint32_t flags, std::string_view key, std::string_view
 
 void TreeWriter::add_child(std::size_t level, std::string_view key, std::uint64_t child) {
   if (levels_.size() == level) levels_.emplace_back();
-  // Two children at least, however long their keys are: else there would be no end of levels.
+  // A branch has at least two children, however long their keys are. Otherwise the tree would grow without end.
   if (levels_[level].elements.size() >= 2 && levels_[level].bytes() + kElementBytes + key.size() > kPageBytes) flush(level);
   Node& branch = levels_[level];
   if (branch.elements.empty()) branch.first_key = key;
@@ -70,7 +70,7 @@ void TreeWriter::add_child(std::size_t level, std::string_view key, std::uint64_
   if (!sink_.is_counting()) branch.data.append(key);
 }
 
-// The page of this level is full, or the last one.
+// Writes the page of this level, because it is full or the last one.
 void TreeWriter::flush(std::size_t level) {
   Node node = std::move(levels_[level]);
   levels_[level] = Node();
@@ -84,7 +84,7 @@ std::uint64_t TreeWriter::write(const Node& node, bool is_leaf) {
   std::string elements;
   if (!sink_.is_counting()) {
     elements.reserve(count * kElementBytes);
-    std::size_t position = count * kElementBytes;  // of the key, from the first byte of its element on
+    std::size_t position = count * kElementBytes;  // of the key, relative to its element
     for (std::size_t i = 0; i < count; ++i) {
       LeafElement element = node.elements[i];
       element.position = static_cast<std::uint32_t>(position);
@@ -99,9 +99,9 @@ std::uint64_t TreeWriter::write(const Node& node, bool is_leaf) {
 
 std::uint64_t TreeWriter::finish() {
   if (levels_.empty()) levels_.emplace_back();                                    // a leaf without elements
-  for (std::size_t level = 0; level + 1 < levels_.size(); ++level) flush(level);  // which may add one
+  for (std::size_t level = 0; level + 1 < levels_.size(); ++level) flush(level);  // this may add a level
   const Node& top = levels_.back();
-  // A branch that leads to one page only is not needed: that page is the root.
+  // A branch with a single child is not needed: the child is the root.
   const std::uint64_t root = top.children.size() == 1 ? top.children[0] : write(top, levels_.size() == 1);
   levels_.clear();
   last_key_.clear();

@@ -1,11 +1,11 @@
-// storage/bbolt/writer.h: writes a bbolt file from its first byte to its last, whatever its size, with a few pages in memory.
+// storage/bbolt/writer.h: writes a bbolt file of any size sequentially, with only a few pages in memory.
 //
-// The first page says where the tree of buckets is and how many pages there are, so whoever writes goes through his buckets and records twice:
-// the first time pages are only counted. Both times must be the same.
+// The first page holds the root of the bucket tree and the page count, so the caller passes over its buckets and records twice. The first
+// pass only counts pages. Both passes must supply the same data.
 //
 //   page:  0 meta, 1 meta, leaf … leaf, branch, leaf … leaf, branch, branch of both, …, leaf of buckets
 //
-// A branch stands behind the pages that it leads to, so that each page can go as soon as it is full.
+// A branch comes after its children, so that each page can be written as soon as it is full.
 #pragma once
 
 #include <cstddef>
@@ -20,24 +20,24 @@ namespace bbolt {
 
 struct FileShape {
   std::uint64_t root = 0;        // page of the tree of buckets
-  std::uint64_t page_count = 0;  // of all of the file
+  std::uint64_t page_count = 0;  // of the whole file
 
   std::uint64_t bytes() const { return page_count * kPageBytes; }
   friend bool operator==(const FileShape&, const FileShape&) = default;
 };
 
-// Where full pages go.
+// Receives finished pages.
 class PageSink {
  public:
-  // Counts.
+  // Only counts pages.
   PageSink() = default;
-  // Writes: appends to `out`, which somebody empties now and then.
+  // Appends pages to `out`, which the caller drains periodically.
   explicit PageSink(std::string& out) : out_(&out) {}
 
   bool is_counting() const { return out_ == nullptr; }
   std::uint64_t page_count() const { return page_count_; }
-  // `bytes` with the header, whose number and overflow are set here; zeros fill the last page. Returns the number of the first one. While
-  // counting only `bytes` matters.
+  // Adds a node of `bytes` bytes including the header, and returns its first page number. Sets the header's number and overflow, and pads
+  // the last page with zeros. When counting, only `bytes` is used.
   std::uint64_t add(std::size_t bytes, const PageHeader& header, std::string_view elements, std::string_view data);
 
  private:
@@ -45,22 +45,22 @@ class PageSink {
   std::uint64_t page_count_ = 0;
 };
 
-// One tree, from its first leaf to its root.
+// Writes one tree, from its first leaf to its root.
 class TreeWriter {
  public:
   explicit TreeWriter(PageSink& sink) : sink_(sink) {}
 
-  // While counting `value` is not looked at, but for `value_bytes`. Requires: keys ascend, and are neither empty nor too long.
+  // When counting, only `value_bytes` is used, not `value`. Requires: keys ascend, and are neither empty nor too long.
   void add(std::uint32_t flags, std::string_view key, std::string_view value, std::size_t value_bytes);
-  // The page of its root. It can begin anew then.
+  // Returns the root page. The writer can then start another tree.
   std::uint64_t finish();
 
  private:
-  // A page that is not full yet, of one level.
+  // The page that is being filled at one level.
   struct Node {
     std::string first_key;
-    std::vector<LeafElement> elements;    // without positions; those of a branch have no value,
-    std::vector<std::uint64_t> children;  // but a page each
+    std::vector<LeafElement> elements;    // without positions; a branch's elements have no value
+    std::vector<std::uint64_t> children;  // for a branch: the page of each element
     std::string data;                     // empty while counting
     std::size_t data_bytes = 0;
 
@@ -89,10 +89,10 @@ class FileWriter {
   void begin_bucket(std::string_view name);
   // Requires: keys ascend within their bucket; 0 < key.size() <= kKeyBytesMax; value.size() <= kValueBytesMax.
   void add(std::string_view key, std::string_view value);
-  // The same, while counting, for whoever knows how long a value is and has not read it.
+  // Like add(), for the counting pass, when the caller knows a value's size without reading it.
   void count(std::string_view key, std::size_t value_bytes);
   void end_bucket();
-  // Of all buckets. Requires, of a file that is written: it is the one that was counted.
+  // Finishes the file. Requires: the writing pass supplied the same data as the counting pass.
   FileShape finish();
 
  private:
@@ -100,7 +100,7 @@ class FileWriter {
   FileShape shape_;  // as it was counted
   TreeWriter records_{sink_};
   TreeWriter buckets_{sink_};
-  std::string bucket_;  // that is open; or empty
+  std::string bucket_;  // the open bucket, or empty
 };
 
 }  // namespace bbolt

@@ -1,5 +1,6 @@
-// storage/mvcc/row_key.h: how etcd names a row of the bucket `key` (backup reference §4): 8 bytes main, `_`, 8 bytes sub, both big-endian, and a `t`
-// for a tombstone.
+// storage/mvcc/row_key.h: encodes etcd's key for a row of the bucket `key` (backup reference §4).
+//
+// The key is the main revision, `_` and the sub revision, each as 8 big-endian bytes, followed by `t` for a tombstone.
 #pragma once
 
 #include <cstdint>

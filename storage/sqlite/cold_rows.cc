@@ -45,15 +45,15 @@ class ColdRows::Reading final : private io::Job {
     --rows_.working_count_;
     if (!rows_.is_over_) rows_.go_on(store);
     if (!wait_.is_empty()) wait_.pop_front().on_row_there();
-    if (rows_.is_over_ && !rows_.is_working()) rows_.listener_.on_cold_rows_over();  // who may destroy this
+    if (rows_.is_over_ && !rows_.is_working()) rows_.listener_.on_cold_rows_over();  // may destroy this object
   }
 
   ColdRows& rows_;
   Store* store_ = nullptr;  // null: idle
   std::uint64_t id_ = 0;
-  base::IntrusiveList<RowWait> wait_;           // whose row it is; none when he has given up
-  std::unique_ptr<Reader> reader_;              // the job's
-  const std::unique_ptr<io::WorkQueue> queue_;  // first to go
+  base::IntrusiveList<RowWait> wait_;           // the waiter for this row; empty if it has cancelled
+  std::unique_ptr<Reader> reader_;              // used by the job
+  const std::unique_ptr<io::WorkQueue> queue_;  // destroyed first
 };
 
 ColdRows::ColdRows(io::Workers& workers, Listener& listener) : workers_(workers), listener_(listener) {}

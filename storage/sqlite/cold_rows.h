@@ -1,7 +1,7 @@
-// storage/sqlite/cold_rows.h: rows that memory does not have are read by threads of their own, so that the loop need not wait for the device.
+// storage/sqlite/cold_rows.h: prefetches uncached rows on worker threads, so that the loop does not wait for the device.
 //
-// What a thread reads it throws away: memory has it then, and whoever waits reads it himself. There are a few threads, since a device brings
-// several pages in the time of one.
+// A thread discards the row that it reads. The read brings the pages into the kernel's cache, and the waiter then reads the row itself.
+// There are several threads, because a device can serve several reads in parallel.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +27,12 @@ class ColdRows {
   ColdRows(io::Workers& workers, Listener& listener);
   ~ColdRows();
 
-  // Tells `wait` on a later turn, once memory has that `key` row, or its reading failed: whoever reads it himself sees why. Requires: the same
-  // store each time, and end() was not called.
+  // Notifies `wait` on a later turn, once row `id` of the bucket `key` is cached or its read has failed. The waiter's own read then reports
+  // the error. Requires: the same store in each call, and end() was not called.
   void bring(Store& store, std::uint64_t id, RowWait& wait);
-  // Tells all who wait for their turn, at once.
+  // Immediately notifies all waiters that have no thread yet.
   void end();
-  // Jobs are under way.
+  // Whether any job is running.
   bool is_working() const { return working_count_ > 0; }
 
  private:
@@ -44,7 +44,7 @@ class ColdRows {
   base::IntrusiveList<RowWait> waiting_;  // for a thread
   unsigned working_count_ = 0;
   bool is_over_ = false;
-  std::vector<std::unique_ptr<Reading>> readings_;  // one a thread, from the first row on that needs it
+  std::vector<std::unique_ptr<Reading>> readings_;  // one per thread, created on demand
 };
 
 }  // namespace sqlite

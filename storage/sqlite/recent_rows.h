@@ -1,6 +1,6 @@
-// storage/sqlite/recent_rows.h: rows that the loop has read lately: whoever asks again needs no statement and no transaction.
+// storage/sqlite/recent_rows.h: caches the rows that the loop read recently, so that a repeated read needs no SQL.
 //
-// A row has one place, by its id. Another one with that place takes it over, but not in a turn that has a view of the old one.
+// The cache is direct-mapped by row ID. A row evicts the one in its slot, unless a view of that one was returned in the current turn.
 #pragma once
 
 #include <cstddef>
@@ -13,19 +13,19 @@
 
 namespace sqlite {
 
-// Of the page cache: SQLite has the rest.
+// This cache's share of the page cache size. SQLite gets the rest.
 inline std::uint64_t recent_bytes_max(const BackendOptions& options) { return options.page_cache_bytes / 4; }
 
 class RecentRows {
  public:
-  // 0 places: nothing is kept.
+  // With 0 places, nothing is cached.
   RecentRows(std::size_t places, std::uint64_t bytes_max) : place_count_(places), bytes_max_(bytes_max) {}
 
   // The view lives until end_turn().
   std::optional<RowView> find(std::uint64_t id);
-  // A copy, if there is room. Requires: bucket `key`.
+  // Caches a copy if there is space. Requires: the row is of the bucket `key`.
   void keep(const RowView& row);
-  // It is another one from now on, or gone. Views stay.
+  // Call it when the row changes or is deleted. Existing views stay valid.
   void forget(std::uint64_t id);
   void end_turn() { ++turn_; }
 
@@ -34,7 +34,7 @@ class RecentRows {
  private:
   struct Place {
     bool is_taken = false;
-    std::uint64_t seen_in = 0;  // the last turn that has a view of it; 0: none
+    std::uint64_t seen_in = 0;  // the last turn that returned a view of it; 0: none
     std::uint64_t id = 0;
     std::int64_t main = 0;
     std::int64_t sub = 0;
@@ -45,7 +45,7 @@ class RecentRows {
   const std::uint64_t bytes_max_;  // of values
   std::uint64_t bytes_ = 0;
   std::uint64_t turn_ = 1;
-  std::vector<Place> places_;  // none before the first row comes
+  std::vector<Place> places_;  // allocated for the first row
 };
 
 }  // namespace sqlite

@@ -35,9 +35,9 @@ TEST_CASE("a row that was kept is found, until another one takes its place") {
   CHECK_EQ(kept_value(rows, 2), "two");
 }
 
-TEST_CASE("a view lives until the turn ends, whatever comes to its place") {
+TEST_CASE("a view stays valid until the turn ends, even if its slot is needed") {
   RecentRows rows(kPlaces, 100);
-  const std::string value(30, 'a');  // too long to stand within a string
+  const std::string value(30, 'a');  // too long for the small string optimization
   rows.keep({Bucket::key, 1, 1, 0, value});
   const std::optional<RowView> view = rows.find(1);
   REQUIRE(view.has_value());
@@ -51,7 +51,7 @@ TEST_CASE("a view lives until the turn ends, whatever comes to its place") {
   CHECK_EQ(kept_value(rows, 1 + kPlaces), "b");
 }
 
-TEST_CASE("values take no more than they may, and what goes makes room") {
+TEST_CASE("values stay within the byte limit, and removing one frees space") {
   RecentRows rows(kPlaces, 10);
   rows.keep({Bucket::key, 1, 1, 0, "123456"});
   rows.keep({Bucket::key, 2, 1, 0, "12345"});

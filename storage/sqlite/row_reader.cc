@@ -11,7 +11,7 @@ namespace sqlite {
 
 namespace {
 constexpr std::uint64_t kRowCacheBytes = 1U << 20U;  // every page is read once, or twice with a long time between
-constexpr std::uint64_t kBytesBesideValue = 16;      // of a row
+constexpr std::uint64_t kBytesBesideValue = 16;      // the overhead per row
 }  // namespace
 
 base::Result<std::unique_ptr<RowReader>> RowReader::open(Store& store) {

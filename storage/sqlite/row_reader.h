@@ -1,6 +1,6 @@
-// storage/sqlite/row_reader.h: the rows of a store as they stood at one instant, bucket by bucket, on a connection of its own.
+// storage/sqlite/row_reader.h: reads a consistent snapshot of a store's rows, bucket by bucket, on its own connection.
 //
-// One read transaction, as in snapshot_reader.h. It is opened by the loop, and read in jobs.
+// Like snapshot_reader.h, it uses one read transaction. The loop opens it, and jobs read from it.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,13 @@ namespace sqlite {
 
 class RowReader final : public Rows {
  public:
-  // Within a Call, and so below.
+  // This and the methods below must run within a Call.
   static base::Result<std::unique_ptr<RowReader>> open(Store& store);
   RowReader(const RowReader&) = delete;
   RowReader& operator=(const RowReader&) = delete;
 
   base::EntryId applied() const { return applied_; }
-  // Of the rows that were read since it was last asked, about as much as they take in the file.
+  // The approximate size in the file of the rows read since the last call.
   std::uint64_t take_read_bytes() { return std::exchange(read_bytes_, 0); }
 
   // Rows
@@ -36,9 +36,9 @@ class RowReader final : public Rows {
   base::Status prepare(Bucket bucket, const std::string& sql, bool has_values);
   base::Result<bool> step();
 
-  // Declared before its statement, which must go first.
+  // Declared before its statement, which must be destroyed first.
   Connection connection_;
-  std::optional<Statement> rows_;  // of bucket_, at its current row; none: at the end
+  std::optional<Statement> rows_;  // at the current row of bucket_; nullopt at the end
   Bucket bucket_ = Bucket::key;
   bool has_values_ = false;
   base::EntryId applied_;

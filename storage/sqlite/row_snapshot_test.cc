@@ -1,4 +1,4 @@
-// The rows of one instant, read in jobs while the store goes on.
+// A snapshot of the rows, read in jobs while the store keeps changing.
 #include <doctest/doctest.h>
 
 #include <chrono>
@@ -41,7 +41,7 @@ class FewRows final : public RowWork {
   }
   void finished(const base::Status& done) override { status = done; }
 
-  // The next job, until it has ended.
+  // Runs the next job to its end.
   base::Status perform(TestMember& member, RowSnapshot& snapshot) {
     status.reset();
     if (base::Status begun = snapshot.submit(*this); !begun) return begun;
@@ -128,7 +128,7 @@ TEST_CASE("sizes are those of the values") {
   member.close();
 }
 
-TEST_CASE("rows that are read too slowly are given up, and the store's -wal shrinks again") {
+TEST_CASE("a snapshot that is read too slowly is aborted, and the store's -wal shrinks again") {
   for (const bool is_in_job : {false, true}) {
     CAPTURE(is_in_job);
     io::sim::Simulation sim(3);

@@ -1,12 +1,12 @@
-// storage/sqlite/scrub.h: reads the database file of a running store again and again, so that what has rotted there is found before somebody needs it.
+// storage/sqlite/scrub.h: continuously verifies the database file's checksums, to find corruption before a request does.
 //
 //   waiting -> a slice (a job) -> waiting ... -> the last page -> resting -> the first page ...
 //
-// Slices run between the store worker's other jobs, so nothing writes the file meanwhile. After a complete checkpoint every page of it matches
-// its checksum, free ones too, and no later checkpoint leaves a torn one. A page that does not match may have a newer copy in `-wal`: it is looked
-// at again after the next complete checkpoint, which has written that over it.
+// Slices run between the store worker's other jobs, so nothing writes the file during a slice. After a complete checkpoint every page,
+// including free ones, matches its checksum, and no later checkpoint leaves a torn page. A page that does not match may have a newer copy
+// in `-wal`, so it is checked again after the next complete checkpoint has overwritten it.
 //
-// What the kernel has in memory is read from there: a bit that changes on the disk underneath is found once the kernel reads the page again.
+// Reads go through the kernel's page cache, so corruption on the device is found only when the kernel reads the page from it again.
 #pragma once
 
 #include <cstdint>
@@ -32,14 +32,15 @@ class ScrubJob final : public io::Job {
  public:
   explicit ScrubJob(ScrubJobListener& listener) : listener_(listener) {}
 
-  // The next `pages` pages, or as many as there are. Requires: pages > 0.
+  // Prepares to check the next `pages` pages, or as many as remain. Requires: pages > 0.
   void prepare(Store& store, std::uint64_t pages);
   void run() override;
   void finished() override { listener_.on_scrubbed(); }
 
-  // `damaged`: the page at which the next slice begins again does not match its checksum. Any other error is the disk's, likewise.
+  // `damaged` means that a page does not match its checksum; other errors come from the disk. Either way, the next slice starts at that
+  // page.
   const base::Status& status() const { return status_; }
-  // That was the last page, and the next slice begins with the first.
+  // Whether the slice reached the last page. The next one starts at the first.
   bool is_at_end() const { return next_ == PageNumber{}.value; }
 
  private:

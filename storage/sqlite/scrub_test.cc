@@ -59,7 +59,7 @@ TEST_CASE("a bit that changes in any page of an idle store is found in one pass"
   }
 }
 
-TEST_CASE("a page that was written again since is no damage") {
+TEST_CASE("a page that has been rewritten is not reported as damaged") {
   Scrubbed test;
   // The only row of its table has a page to itself, which each change writes; and what is committed stays in -wal for a while.
   const std::string marker = "the only row of its table";
@@ -75,7 +75,7 @@ TEST_CASE("a page that was written again since is no damage") {
   }
 }
 
-TEST_CASE("nothing is wrong with a store at work, whenever it crashes and however long it is read") {
+TEST_CASE("a busy store is never reported as damaged, whenever it crashes and however long it is read") {
   io::sim::Simulation sim(3);
   BackendOptions options = quick();
   options.wal_bytes_max = 40 * kWalFrameBytes;
@@ -102,7 +102,7 @@ TEST_CASE("nothing is wrong with a store at work, whenever it crashes and howeve
   }
 }
 
-TEST_CASE("a disk that cannot read a place for a moment is no damage") {
+TEST_CASE("a transient read error is not reported as damage") {
   Scrubbed test;
   for (int i = 0; i < 20; ++i) {
     test.member.node().disk_faults().read_error_per_million = 1'000'000;

@@ -14,7 +14,8 @@ std::uint64_t beyond(std::uint64_t wanted, std::uint64_t there) { return wanted 
 std::uint64_t SpaceGuard::tight_wal_bytes() const { return std::min(2 * options_.batch_bytes, options_.wal_bytes_max / 2); }
 
 std::uint64_t SpaceGuard::needed(std::uint64_t row_bytes, const Sizes& sizes) const {
-  // A row that fills more than half of a page has it to itself. And until it is in the files it is in the log, which has grown since.
+  // A row larger than half a page takes a whole page. And until it is in the store it is also in the WAL, which has grown since the last
+  // measurement.
   const std::uint64_t rows = row_bytes + row_bytes / 2;
   const std::uint64_t growth = beyond(sizes.pages * kPageBytes, space_.db_bytes) + beyond(rows, sizes.free_pages * kPageBytes) + row_bytes;
   return options_.free_bytes_min + growth + beyond(tight_wal_bytes(), space_.wal_bytes);

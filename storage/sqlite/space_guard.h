@@ -1,7 +1,7 @@
-// storage/sqlite/space_guard.h: whether the disk has room for more data, or only for what ends the shortage.
+// storage/sqlite/space_guard.h: decides whether the disk has space for new data, or only for operations that free space.
 //
-// What was taken already still has to reach the files, and to end a shortage takes room itself: a compaction goes through `-wal`, and the
-// log needs its next segment. So new data is refused while that much is left, and not when a write fails.
+// Writes that were already accepted must still reach the files, and freeing space needs space too: a compaction goes through `-wal`, and
+// the WAL needs its next segment. So new data is refused while that much is still free, before any write fails.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,10 @@ namespace sqlite {
 
 struct Sizes;
 
-// What a job found when it ended.
+// The sizes that a job measured when it ended.
 struct Space {
   std::uint64_t free_bytes = 0;  // of the disk
-  std::uint64_t db_bytes = 0;    // of the files, as they are
+  std::uint64_t db_bytes = 0;    // the current file sizes
   std::uint64_t wal_bytes = 0;
 };
 
@@ -24,20 +24,20 @@ class SpaceGuard {
   explicit SpaceGuard(const BackendOptions& options) : options_(options) {}
 
   void measure(const Space& space) { space_ = space; }
-  // `row_bytes`: applied and not in the files yet, or about to come.
+  // `row_bytes` counts the rows that are applied but not written yet, and those about to be added.
   bool has_room_for(std::uint64_t row_bytes, const Sizes& sizes) const { return space_.free_bytes >= needed(row_bytes, sizes); }
-  // Nearly full: who can do with less shall.
+  // Whether the disk is nearly full, so that optional uses of space should shrink.
   bool is_tight(std::uint64_t row_bytes, const Sizes& sizes) const {
     return space_.free_bytes < needed(row_bytes, sizes) + 2 * options_.free_bytes_min;
   }
-  // To what `-wal` grows before a checkpoint on a disk that is nearly full.
+  // The size of `-wal` that triggers a checkpoint on a nearly full disk.
   std::uint64_t tight_wal_bytes() const;
 
  private:
   std::uint64_t needed(std::uint64_t row_bytes, const Sizes& sizes) const;
 
   const BackendOptions& options_;
-  Space space_{UINT64_MAX, 0, 0};  // nobody has looked yet
+  Space space_{UINT64_MAX, 0, 0};  // not measured yet
 };
 
 }  // namespace sqlite

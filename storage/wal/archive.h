@@ -1,9 +1,9 @@
-// storage/wal/archive.h: segments that the log itself needs no more, kept on the disk for members that lag, and read for them.
+// storage/wal/archive.h: retains and reads obsolete WAL segments for lagging followers.
 //
-//   the log's segments -> kept here, while somebody needs them -> spares, or gone
+//   live segments -> retained here while a follower needs them -> recycled as spares, or deleted
 //
-// They take no more than so many bytes, and leave half of the disk's room to others: the oldest go first. Nothing durable says that they are
-// kept. To a start they are spares, which it removes unread.
+// Retained segments have a byte limit, and leave half of the available disk space free. The oldest are dropped first. Retention is not
+// recorded durably: a restart treats these segments as spares and removes them unread.
 #pragma once
 
 #include <cstdint>
@@ -20,23 +20,23 @@ namespace wal {
 
 class Archive {
  public:
-  // `lost_through`: of entries up to there no segment is left. `housekeeping` may be made later, and goes first.
+  // No segment remains for entries up to `lost_through`. `housekeeping` may be constructed later than this object, and is destroyed first.
   Archive(const io::World& world, const Options& options, base::LogIndex lost_through, Housekeeping& housekeeping);
 
-  // Segments of which the log needs nothing more, in order.
+  // Takes over segments that the WAL no longer needs, in order.
   void take(const std::vector<ClosedSegment>& segments);
   // As Wal::keep_behind().
   void keep_behind(std::optional<base::LogIndex> index);
-  // A snapshot takes the place of everything up to there: some of it may have lost, or never been here.
+  // A snapshot replaces all entries up to `index`. Some of them may have conflicted with it, or were never stored here.
   void lose_through(base::LogIndex index);
-  // Housekeeping has looked at the disk.
+  // Called when housekeeping has measured the free disk space.
   void on_free_bytes();
 
   base::LogIndex lost_through() const { return lost_through_; }
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t bytes_max() const { return bytes_max_; }
 
-  // As Wal::read(). `segments` are the log's.
+  // As Wal::read(). `segments` are the WAL's live segments.
   void read(base::LogIndex first, std::uint64_t bytes_max, const Segments& segments, EntryReader& reader);
   bool is_reading() const { return reading_.reader != nullptr; }
 
@@ -49,21 +49,21 @@ class Archive {
 
     Archive& owner;
     EntryReader* reader = nullptr;  // null: nothing is being read
-    // The job's while it runs.
+    // Owned by the job while it runs.
     std::optional<ClosedSegment> segment;
     base::LogIndex first;
     std::uint64_t bytes_max = 0;
     base::Result<std::vector<base::Entry>> found;
   };
 
-  // The oldest ones go: those that nobody needs, and those for which there is no room.
+  // Drops the oldest segments while they are not needed or do not fit.
   void let_go();
 
   io::Observer& observer_;
   io::RetryingDisk disk_;  // for the job
   const Options& options_;
   Housekeeping& housekeeping_;
-  std::optional<base::LogIndex> behind_;  // none: nobody needs any
+  std::optional<base::LogIndex> behind_;  // nullopt: no follower needs any
   std::deque<ClosedSegment> kept_;
   std::uint64_t bytes_ = 0;  // of their files
   std::uint64_t bytes_max_;

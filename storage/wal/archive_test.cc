@@ -37,7 +37,7 @@ struct ArchiveFixture {
       written.push_back(member.model().entries.back());
     }
   }
-  // All but the last ones, and lets the files follow.
+  // Drops all but the last `count` entries, and waits for the files to follow.
   void drop_but(std::size_t count) {
     const State& model = member.model();
     OwnedBatch batch;
@@ -52,7 +52,7 @@ struct ArchiveFixture {
     REQUIRE(member.sim().run_until([&] { return reader.is_done; }, 10s));
     return reader.found;
   }
-  // From there on piece by piece up to the entry `end` of those that were written.
+  // Reads the written entries from `first` up to `end` in pieces, and checks them.
   void check_readable(std::size_t first, std::size_t end, std::uint64_t bytes_max) {
     while (first < end) {
       const std::vector<base::Entry> found = read(written[first].id.index, bytes_max);
@@ -76,10 +76,10 @@ struct ArchiveFixture {
 
 }  // namespace
 
-TEST_CASE("what the log drops can be read as long as somebody needs it") {
+TEST_CASE("dropped entries stay readable while a follower needs them") {
   ArchiveFixture f;
   f.write(20);
-  // The last ones lose, and others take their places.
+  // The last entries conflict, and others replace them.
   OwnedBatch other;
   other.hard_state = base::HardState{f.member.model().hard_state.term.next(), {}, {}};
   for (std::size_t i = 12; i < 20; ++i) {
@@ -96,7 +96,7 @@ TEST_CASE("what the log drops can be read as long as somebody needs it") {
   for (const std::uint64_t bytes_max : {1U, 5000U, 1U << 20U}) f.check_readable(kNeeded, 60, bytes_max);
   CHECK(f.read(f.written.back().id.index.next(), 1).empty());
 
-  // Who has got further needs less, and in the end nothing.
+  // As the follower advances, fewer segments are retained, and finally none.
   const std::uint64_t before = f.member.wal().kept().bytes;
   f.member.wal().keep_behind(f.written[40].id.index);
   CHECK_LT(f.member.wal().kept().bytes, before);
@@ -109,7 +109,7 @@ TEST_CASE("what the log drops can be read as long as somebody needs it") {
   CHECK_LE(f.count_files(".spare"), 2);
 }
 
-TEST_CASE("to a start what was kept is a spare, and a log that ends in order leaves no more than usual") {
+TEST_CASE("a restart treats retained segments as spares, and a clean shutdown leaves no extra ones") {
   for (const bool is_closed : {false, true}) {
     CAPTURE(is_closed);
     ArchiveFixture f;
@@ -132,7 +132,7 @@ TEST_CASE("to a start what was kept is a spare, and a log that ends in order lea
   }
 }
 
-TEST_CASE("what is kept leaves half of the disk's room to others") {
+TEST_CASE("retained segments leave half of the available disk space free") {
   ArchiveFixture f;
   f.member.wal().keep_behind(base::LogIndex());
   f.member.faults().capacity_bytes = 40 * f.member.options().segment_bytes;
@@ -148,7 +148,7 @@ TEST_CASE("what is kept leaves half of the disk's room to others") {
   CHECK_GT(lost, f.written[100].id.index);
   f.check_readable(lost.since(f.written[0].id.index) + 1, f.written.size() - 2, 1U << 20U);
 
-  // Somebody else takes the rest: the log goes on in what it gives back.
+  // Another program fills the disk. The WAL continues in the space that the archive releases.
   f.member.faults().capacity_bytes = 15 * f.member.options().segment_bytes;
   for (int i = 0; i < 10; ++i) {
     f.write(8);
@@ -157,7 +157,7 @@ TEST_CASE("what is kept leaves half of the disk's room to others") {
   CHECK_LE(f.member.wal().kept().bytes, 8 * f.member.options().segment_bytes);
 }
 
-TEST_CASE("a snapshot that takes the place of the log ends what was kept") {
+TEST_CASE("a snapshot that replaces the log drops the retained segments") {
   ArchiveFixture f;
   f.member.wal().keep_behind(base::LogIndex());
   f.write(60);
