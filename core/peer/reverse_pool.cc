@@ -11,11 +11,11 @@ namespace peer {
 
 namespace {
 
-constexpr std::size_t kUnusedMax = 8;  // of one member; it makes fewer
+constexpr std::size_t kUnusedMax = 8;  // per peer; a correct peer opens fewer
 
 }  // namespace
 
-// One connection, whether it is used or not. Gone with the call.
+// One reverse connection, idle or in use. It is destroyed when its call ends.
 class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier {
  public:
   End(ReversePool& pool, rpc::StreamCall& call, base::MemberId from, std::uint64_t number)
@@ -26,7 +26,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
     tunnel.connect(*this);
   }
   base::MemberId from() const { return from_; }
-  // The last thing done with it.
+  // Must be the last use of this object.
   void end(rpc::StatusCode code, const std::string& why) {
     if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr)) tunnel->on_lost({base::Code::unavailable, why});
     call_.finish({code, why});
@@ -45,8 +45,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
     if (tunnel_ != nullptr) tunnel_->on_room();
   }
   void on_cancelled() override {
-    if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr))
-      tunnel->on_lost({base::Code::io, "the connection that the member made is gone"});
+    if (Tunnel* const tunnel = std::exchange(tunnel_, nullptr)) tunnel->on_lost({base::Code::io, "the peer's reverse connection was lost"});
     forget();
   }
 
@@ -54,7 +53,7 @@ class ReversePool::End final : public rpc::StreamReceiver, public TunnelCarrier 
   std::size_t queued_bytes() const override { return call_.queued_bytes(); }
   void want_room() override { call_.want_room(); }
   void pause_receiving(bool paused) override { call_.pause_receiving(paused); }
-  // gRPC knows no half-close of the server's side: this ends both.
+  // A gRPC server cannot half-close a stream, so this closes both directions.
   void finish() override { end(rpc::StatusCode::ok, {}); }
   void on_tunnel_gone() override {
     tunnel_ = nullptr;
@@ -81,7 +80,7 @@ ReversePool::~ReversePool() { drop_all(); }
 rpc::StreamReceiver* ReversePool::accept(rpc::StreamCall& call, base::MemberId from) {
   Maker& maker = makers_[from];
   if (maker.unused.size() >= kUnusedMax) {
-    call.finish({rpc::StatusCode::resource_exhausted, "there are enough connections from this member"});
+    call.finish({rpc::StatusCode::resource_exhausted, "too many reverse connections from this member"});
     return nullptr;
   }
   const std::uint64_t number = next_number_++;
@@ -92,7 +91,7 @@ rpc::StreamReceiver* ReversePool::accept(rpc::StreamCall& call, base::MemberId f
 }
 
 std::unique_ptr<io::Stream> ReversePool::connect(base::MemberId to, io::StreamHandler& handler) {
-  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + ", over a connection that it made");
+  auto tunnel = std::make_unique<Tunnel>(loop_, "member " + base::to_text(to) + " (reverse connection)");
   tunnel->set_handler(handler);
   Maker& maker = makers_[to];
   if (maker.unused.empty()) {
@@ -110,12 +109,12 @@ void ReversePool::drop(base::MemberId from) {
   for (const auto& [number, end] : ends_) {
     if (end->from() == from) ends.push_back(end.get());
   }
-  for (End* const end : ends) end->end(rpc::StatusCode::unavailable, "the member does not need it any more");
+  for (End* const end : ends) end->end(rpc::StatusCode::unavailable, "the reverse connection is no longer needed");
   const auto maker = makers_.find(from);
   if (maker == makers_.end()) return;
   while (!maker->second.waiting.is_empty()) {
     maker->second.waiting.pop_front().on_lost(
-        {base::Code::unavailable, "member " + base::to_text(from) + " makes no connections any more"});
+        {base::Code::unavailable, "member " + base::to_text(from) + " no longer opens reverse connections"});
   }
   makers_.erase(maker);
 }
@@ -126,7 +125,7 @@ void ReversePool::drop_all() {
 }
 
 base::Result<std::unique_ptr<io::Listener>> ReverseNetwork::listen(const io::Address& /*address*/, io::ListenHandler& /*handler*/) {
-  return base::fail(base::Code::invalid, "nobody listens on connections that others make");
+  return base::fail(base::Code::invalid, "cannot listen on reverse connections");
 }
 
 }  // namespace peer

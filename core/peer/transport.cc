@@ -23,14 +23,14 @@ Transport::Transport(const io::World& world, Options options, rpc::Server& serve
       process_(world.random.draw("peer-process", {}) | 1U),
       acceptor_(world, options_, server, *this),
       reachability_(world, options_.one_way_patience) {
-  if (network_ != nullptr) network_->set_detour(this);
+  if (network_ != nullptr) network_->set_alternate_route(this);
   ASSERT(options_.keep_alive_interval < options_.silence_timeout);
   ASSERT(options_.receipt_interval < options_.silence_timeout);
 }
 
 Transport::~Transport() {
   stop();
-  if (network_ != nullptr) network_->set_detour(nullptr);
+  if (network_ != nullptr) network_->set_alternate_route(nullptr);
 }
 
 void Transport::set_group(const Identity& identity, const std::map<base::MemberId, std::vector<io::Address>>& members) {
@@ -53,7 +53,7 @@ void Transport::set_group(const Identity& identity, const std::map<base::MemberI
     }
     const base::MemberId gone = peer->first;
     if (peer->second.snapshot != nullptr) {
-      on_sender_over(gone, base::fail(base::Code::unavailable, "the member is not in the group any more"));
+      on_sender_over(gone, base::fail(base::Code::unavailable, "the member is no longer in the cluster"));
     }
     lost_.erase(std::remove(lost_.begin(), lost_.end(), gone), lost_.end());
     peer = peers_.erase(peer);
@@ -149,7 +149,7 @@ void Transport::send_snapshot(base::MemberId to, const raft::Snapshot& snapshot,
   if (found != peers_.end()) addresses = is_reversed ? std::vector{address_in_name(to)} : members_.at(to);
   if (addresses.empty()) {
     source.reset();
-    return on_sender_over(to, base::fail(base::Code::unavailable, "no address of the member is known"));
+    return on_sender_over(to, base::fail(base::Code::unavailable, "the member has no known peer address"));
   }
   SnapshotSenderOwner& owner = *this;
   Hello hello = hello_to(to);
@@ -192,7 +192,7 @@ void Transport::on_receipt(base::MemberId id, const io::Address& at, bool wants_
     if (peer.reverse_dialer != nullptr) peer.reverse_dialer->take_back();
     return;
   }
-  if (peer.reverse_dialer == nullptr) peer.reverse_dialer = std::make_unique<ReverseDialer>(world_, options_, hello_to(id), network_->door());
+  if (peer.reverse_dialer == nullptr) peer.reverse_dialer = std::make_unique<ReverseDialer>(world_, options_, hello_to(id), network_->listening());
   peer.reverse_dialer->make(at);
 }
 
