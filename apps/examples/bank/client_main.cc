@@ -45,7 +45,7 @@ class Teller final : private ClientListener, private io::Timer {
     while (exit_code_ == 0 && words >> account >> balance) std::printf("%s %s\n", account.c_str(), balance.c_str());
   }
   void on_timer() override {
-    std::fprintf(stderr, "bank: nobody has answered; perhaps it happens all the same\n");
+    std::fprintf(stderr, "bank: no member responded; the request may still take effect\n");
     world_.stop();
   }
 

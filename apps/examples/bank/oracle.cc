@@ -47,13 +47,13 @@ void BankOracle::on_committed(const base::Entry& entry) {
   if (found != writes_.end()) {
     ++counts_.repeated;
     if (found->second.request == command->bytes) return;
-    return accuse("two writes are numbered alike: " + quoted(found->second.request) + " and " + quoted(command->bytes));
+    return accuse("two different writes have the same session and request number: " + quoted(found->second.request) + " and " + quoted(command->bytes));
   }
-  if (!sessions_.contains(key.first)) return accuse(quoted(command->bytes) + " names a session that nobody began");
+  if (!sessions_.contains(key.first)) return accuse(quoted(command->bytes) + " names a session that was never opened");
   // A client numbers what it asks, and asks the next when it has an answer: what comes late comes again.
   const auto next = writes_.upper_bound(key);
   if (next != writes_.end() && next->first.first == key.first) {
-    return accuse(quoted(command->bytes) + " is new behind " + quoted(next->second.request));
+    return accuse(quoted(command->bytes) + " first appears in the log after the later request " + quoted(next->second.request));
   }
   State state = std::prev(states_.end())->second;
   std::string answer = apply(request, committed_, state);
@@ -92,7 +92,7 @@ Question BankOracle::on_asking(std::uint32_t client, bool is_read, std::string_v
   if (!is_read && request != "session") {
     const std::uint64_t session = key_of(words_of(request)).first;
     const std::string what = "session " + std::to_string(session);
-    if (!sessions_.contains(session)) accuse(what + " was given to client " + std::to_string(client) + ", and nobody began it");
+    if (!sessions_.contains(session)) accuse(what + " was given to client " + std::to_string(client) + ", but the log never opened it");
     const std::uint32_t user = users_.emplace(session, client).first->second;
     if (user != client) accuse(what + " was given to two clients");
   }
@@ -110,15 +110,15 @@ void BankOracle::on_answer(const Question& question, std::string_view answer) {
 void BankOracle::judge_write(const Question& question, std::string_view answer) {
   const auto found = writes_.find(key_of(words_of(question.request)));
   if (found == writes_.end()) {
-    return accuse(quoted(question.request) + " was answered " + quoted(answer) + ", and is not in the committed log");
+    return accuse(quoted(question.request) + " received the response " + quoted(answer) + ", but is not in the committed log");
   }
   const Write& write = found->second;
   const std::string where = quoted(question.request) + ", at index " + std::to_string(write.index) + ", ";
   const bool is_right = write.answer.empty() ? answer.starts_with("no") : answer == write.answer;
-  const std::string expected = write.answer.empty() ? "that it is refused" : quoted(write.answer);
-  if (!is_right) accuse(where + "was answered " + quoted(answer) + "; the log says " + expected);
+  const std::string expected = write.answer.empty() ? "a refusal" : quoted(write.answer);
+  if (!is_right) accuse(where + "received the response " + quoted(answer) + "; expected " + expected);
   if (write.index <= question.known) {
-    accuse(where + "took effect before it was asked: index " + std::to_string(question.known) + " was known then");
+    accuse(where + "took effect before it was sent: index " + std::to_string(question.known) + " was already known then");
   }
   known_ = std::max(known_, write.index);
 }
@@ -132,12 +132,12 @@ void BankOracle::judge_read(const Question& question, std::string_view answer) {
     for (const std::string& name : names) {
       if (!state_at(question.known).balances.contains(name)) return;
     }
-    return accuse(what + " was answered " + quoted(answer) + ", and they were there at index " + std::to_string(question.known));
+    return accuse(what + " received the response " + quoted(answer) + ", but the accounts existed at index " + std::to_string(question.known));
   }
   const std::uint64_t index = number_in(words[1]);
-  const std::string shown = what + " was answered with the state of index " + words[1];
-  if (index < question.known) accuse(shown + "; index " + std::to_string(question.known) + " was known before it was asked");
-  if (index > committed_) return accuse(shown + ", and nothing is committed behind " + std::to_string(committed_));
+  const std::string shown = what + " returned the state at index " + words[1];
+  if (index < question.known) accuse(shown + ", but index " + std::to_string(question.known) + " was known before the read was sent");
+  if (index > committed_) return accuse(shown + ", but the commit index is only " + std::to_string(committed_));
   known_ = std::max(known_, index);
   if (names.empty()) return judge_accounts(what, words);
   const State& state = state_at(index);
@@ -146,7 +146,7 @@ void BankOracle::judge_read(const Question& question, std::string_view answer) {
     const auto found = state.balances.find(name);
     expected += " " + name + " " + (found == state.balances.end() ? "(missing)" : std::to_string(found->second));
   }
-  if (answer != expected) accuse(what + " was answered " + quoted(answer) + "; the log says " + quoted(expected));
+  if (answer != expected) accuse(what + " received the response " + quoted(answer) + "; expected " + quoted(expected));
 }
 
 // `ok INDEX ACCOUNT BALANCE …`, of all accounts.
@@ -160,14 +160,14 @@ void BankOracle::judge_accounts(const std::string& what, const Words& answer) {
     all += balances[answer[i]];
   }
   const std::string where = what + ", at index " + answer[1] + ", ";
-  if (all != state.deposited) accuse(where + "adds up to " + std::to_string(all) + "; deposited were " + std::to_string(state.deposited));
-  if (balances != state.balances) accuse(where + "differs from what the log says");
+  if (all != state.deposited) accuse(where + "adds up to " + std::to_string(all) + "; the deposits add up to " + std::to_string(state.deposited));
+  if (balances != state.balances) accuse(where + "differs from the balances that the log produces");
 }
 
 void BankOracle::on_left(std::string_view member, std::string_view answer) {
   const Words words = words_of(answer);
-  const std::string what = "what member " + std::string(member) + " left on its disk";
-  if (number_in(words[1]) > committed_) return accuse(what + " is of index " + words[1] + ", which nobody has committed");
+  const std::string what = "the state that member " + std::string(member) + " left on its disk";
+  if (number_in(words[1]) > committed_) return accuse(what + " is at index " + words[1] + ", which was never committed");
   judge_accounts(what, words);
 }
 

@@ -77,7 +77,7 @@ TEST_CASE("a write that takes effect twice is seen by its answer") {
   f.commit("2 1 transfer a b 5");
   f.oracle.on_answer(f.ask("1 1 open a"), "ok 3 a 0");
   f.oracle.on_answer(f.oracle.on_asking(1, false, "2 1 transfer a b 5"), "ok 7 a 10 b 10");
-  CHECK(f.accuses("was answered `ok 7 a 10 b 10`; the log says `ok 6 a 15 b 5`"));
+  CHECK(f.accuses("received the response `ok 7 a 10 b 10`; expected `ok 6 a 15 b 5`"));
 }
 
 TEST_CASE("what had to be refused was not, or the other way round") {
@@ -86,20 +86,20 @@ TEST_CASE("what had to be refused was not, or the other way round") {
     const Question question = f.ask("1 4 transfer a b 16");
     f.commit("1 4 transfer a b 16");
     f.oracle.on_answer(question, "ok 7 a 0 b 21");
-    CHECK(f.accuses("the log says that it is refused"));
+    CHECK(f.accuses("expected a refusal"));
   }
   OracleFixture f;
   const Question question = f.ask("1 4 transfer a b 15");
   f.commit("1 4 transfer a b 15");
   f.oracle.on_answer(question, "no: a has 15, which is less than 15");
-  CHECK(f.accuses("the log says `ok 7 a 0 b 20`"));
+  CHECK(f.accuses("expected `ok 7 a 0 b 20`"));
 }
 
 TEST_CASE("a write does not take effect before what was known when it was asked") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read(""), "ok 6 a 15 b 5");
   f.oracle.on_answer(f.ask("1 3 deposit a 20"), "ok 5 a 20");
-  CHECK(f.accuses("took effect before it was asked: index 6 was known then"));
+  CHECK(f.accuses("took effect before it was sent: index 6 was already known then"));
 }
 
 TEST_CASE("a read shows what anybody was told before it was asked, whether it names accounts or not") {
@@ -108,7 +108,7 @@ TEST_CASE("a read shows what anybody was told before it was asked, whether it na
     OracleFixture f;
     f.oracle.on_answer(f.oracle.on_asking(1, false, "2 1 transfer a b 5"), "ok 6 a 15 b 5");
     f.oracle.on_answer(f.ask_to_read(accounts), accounts.empty() ? "ok 5 a 20 b 0" : "ok 5 b 0");
-    CHECK(f.accuses("index 6 was known before it was asked"));
+    CHECK(f.accuses("index 6 was known before the read was sent"));
   }
 }
 
@@ -116,19 +116,19 @@ TEST_CASE("reads do not go back either") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read("b"), "ok 6 b 5");
   f.oracle.on_answer(f.ask_to_read("b"), "ok 5 b 0");
-  CHECK(f.accuses("index 6 was known before it was asked"));
+  CHECK(f.accuses("index 6 was known before the read was sent"));
 }
 
 TEST_CASE("a read shows nothing that is not committed") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read("b"), "ok 7 b 5");
-  CHECK(f.accuses("nothing is committed behind 6"));
+  CHECK(f.accuses("the commit index is only 6"));
 }
 
 TEST_CASE("a read shows the balances of its index") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read("a"), "ok 6 a 20");
-  CHECK(f.accuses("was answered `ok 6 a 20`; the log says `ok 6 a 15`"));
+  CHECK(f.accuses("received the response `ok 6 a 20`; expected `ok 6 a 15`"));
 }
 
 TEST_CASE("an account that was there does not go missing, and none appears") {
@@ -136,23 +136,23 @@ TEST_CASE("an account that was there does not go missing, and none appears") {
     OracleFixture f;
     f.oracle.on_answer(f.ask("1 1 open a"), "ok 3 a 0");
     f.oracle.on_answer(f.ask_to_read("a"), "no account is called a");
-    CHECK(f.accuses("they were there at index 3"));
+    CHECK(f.accuses("the accounts existed at index 3"));
   }
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read("c"), "ok 6 c 0");
-  CHECK(f.accuses("the log says `ok 6 c (missing)`"));
+  CHECK(f.accuses("expected `ok 6 c (missing)`"));
 }
 
 TEST_CASE("money that was made or lost shows in a read of all accounts") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read(""), "ok 6 a 20 b 5");
-  CHECK(f.accuses("adds up to 25; deposited were 20"));
+  CHECK(f.accuses("adds up to 25; the deposits add up to 20"));
 }
 
 TEST_CASE("money in the wrong account shows too") {
   OracleFixture f;
   f.oracle.on_answer(f.ask_to_read(""), "ok 6 a 5 b 15");
-  CHECK(f.accuses("differs from what the log says"));
+  CHECK(f.accuses("differs from the balances that the log produces"));
 }
 
 TEST_CASE("a session belongs to one client, and was begun") {
@@ -165,34 +165,34 @@ TEST_CASE("a session belongs to one client, and was begun") {
   {
     OracleFixture f;
     static_cast<void>(f.oracle.on_asking(0, false, "7 1 open c"));
-    CHECK(f.accuses("and nobody began it"));
+    CHECK(f.accuses("but the log never opened it"));
   }
   OracleFixture f;
   f.commit("9 1 open c");
-  CHECK(f.accuses("names a session that nobody began"));
+  CHECK(f.accuses("names a session that was never opened"));
 }
 
 TEST_CASE("the numbers of a session are told apart") {
   {
     OracleFixture f;
     f.commit("1 3 deposit a 21");
-    CHECK(f.accuses("two writes are numbered alike"));
+    CHECK(f.accuses("two different writes have the same session and request number"));
   }
   OracleFixture f;
   f.commit("1 5 deposit a 1");
   f.commit("1 4 deposit a 1");
-  CHECK(f.accuses("is new behind"));
+  CHECK(f.accuses("first appears in the log after the later request"));
 }
 
 TEST_CASE("what a member left on its disk is a state of the log") {
   {
     OracleFixture f;
     f.oracle.on_left("m1", "ok 7 a 15 b 5");
-    CHECK(f.accuses("which nobody has committed"));
+    CHECK(f.accuses("which was never committed"));
   }
   OracleFixture f;
   f.oracle.on_left("m1", "ok 5 a 15 b 5");
-  CHECK(f.accuses("what member m1 left on its disk, at index 5, differs"));
+  CHECK(f.accuses("the state that member m1 left on its disk, at index 5, differs"));
 }
 
 }  // namespace bank

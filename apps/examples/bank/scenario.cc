@@ -289,10 +289,10 @@ class Scenario final : public sim::Scenario {
   base::Result<std::unique_ptr<sim::Tenant>> make_tenant(const sim::Plan& plan, sim::Findings& findings) const override {
     const base::Result<sim::PlainSizes> sizes = sim::plain_sizes_of(plan);
     if (!sizes) return base::fail(sizes.error());
-    if (plan.learners > 0) return base::fail(base::Code::invalid, "the members of a bank have a vote each");
+    if (plan.learners > 0) return base::fail(base::Code::invalid, "the bank does not support learners");
     for (const sim::Operation& operation : plan.operations) {
       if (is_operation(operation.what)) continue;
-      return base::fail(base::Code::invalid, "`" + operation.what + "` is nothing that a client of a bank asks");
+      return base::fail(base::Code::invalid, "`" + operation.what + "` is not a bank request");
     }
     return std::make_unique<Tenant>(plan, *sizes, findings);
   }

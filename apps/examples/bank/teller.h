@@ -25,7 +25,7 @@ class BankTeller final : public sim::Teller {
   std::optional<sim::OperationName> asked_by(base::LogIndex) const override { return std::nullopt; }
   std::string_view promise(std::string_view oracle) const override {
     if (oracle != BankOracle::kName) return {};
-    return "a write takes effect once, whoever reads sees everything that anybody had been told, and there is as much money as was deposited";
+    return "each write takes effect once, a read sees every acknowledged write, and the balances add up to the deposits";
   }
 
  private:

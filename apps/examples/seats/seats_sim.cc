@@ -29,18 +29,18 @@ class Judge final : public sim::PlainJudge {
     const std::uint64_t index = index_of(answer);
     const std::uint64_t before = known_before_[request.name];
     if (request.is_read) {
-      run_.check(index >= before, "a read was answered as of index " + std::to_string(index) + ", and " + std::to_string(before) + " had been told before");
-      run_.check(answer == expected(index, {}), "a read was told " + std::string(answer) + "; right is " + expected(index, {}));
+      run_.check(index >= before, "a read returned index " + std::to_string(index) + ", but a client had seen index " + std::to_string(before));
+      run_.check(answer == expected(index, {}), "a read returned " + std::string(answer) + "; expected " + expected(index, {}));
     } else {
       const std::string seat = seat_of(request.text);
-      run_.check(index > before && commands_[index] == request.text, "a write was told of index " + std::to_string(index) + ", which is another's");
-      run_.check(answer == expected(index, seat), "(" + request.text + ") was told " + std::string(answer) + "; right is " + expected(index, seat));
+      run_.check(index > before && commands_[index] == request.text, "a write returned index " + std::to_string(index) + ", which is not its own");
+      run_.check(answer == expected(index, seat), "(" + request.text + ") returned " + std::string(answer) + "; expected " + expected(index, seat));
     }
     known_ = std::max(known_, index);
   }
 
   void on_left(base::LogIndex applied, std::string_view answer) override {
-    run_.check(answer == expected(applied.value(), {}), "a member left " + std::string(answer) + "; right is " + expected(applied.value(), {}));
+    run_.check(answer == expected(applied.value(), {}), "a member left " + std::string(answer) + "; expected " + expected(applied.value(), {}));
   }
 
  private:
@@ -105,7 +105,7 @@ int main(int argc, char** argv) {
   sim::PlainKind kind;
   kind.name = "seats";
   kind.service = seats::kService;
-  kind.promise = "a seat is given to one, and whoever asks is told so";
+  kind.promise = "a seat has at most one holder, and every read shows that holder";
   kind.make_machine = sim::make_plain_machine<seats::Seats>;
   kind.draw = draw;
   kind.make_judge = [](sim::PlainRun& run) -> std::unique_ptr<sim::PlainJudge> { return std::make_unique<Judge>(run); };

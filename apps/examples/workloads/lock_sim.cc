@@ -60,7 +60,7 @@ class Worker final : public Process {
   }
 
   void work(std::int64_t taken_at) {
-    machine_.check(lock_.enter(machine_.number()), "two hold the lock");
+    machine_.check(lock_.enter(machine_.number()), "two processes hold the lock");
     const auto revision = static_cast<std::uint64_t>(taken_at);
     machine_.after(milliseconds(20 + machine_.below("work", {revision}, 400)), [this, taken_at] {
       lock_.leave();
@@ -96,7 +96,7 @@ void draw(Draft& draft) {
 int main(int argc, char** argv) {
   runs::Program program{"lock_sim", WORKLOAD_BUILD, {}};
   program.scenarios.push_back(make_scenario(
-      {"lock", "one works under the lock at a time", draw, [](Run&) -> std::unique_ptr<Application> { return std::make_unique<Lock>(); }}));
+      {"lock", "only one process holds the lock at a time", draw, [](Run&) -> std::unique_ptr<Application> { return std::make_unique<Lock>(); }}));
   if (argc > 1) return runs::run(program, argc, argv);
   std::printf("%s", runs::usage(program).c_str());
   return 0;

@@ -31,7 +31,7 @@ class Queue final : public Application {
   void at_end() override {
     for (const auto& [item, count] : handled_) {
       const bool waits = run_.committed().value("queue/" + item).has_value();
-      run_.check(count > 0 || waits, "an item that was added waits no longer, and nobody has handled it (" + item + ")");
+      run_.check(count > 0 || waits, "an item left the queue, but no process handled it (" + item + ")");
     }
   }
 
@@ -85,7 +85,7 @@ class Worker final : public Process {
   }
 
   void handle(const std::string& item) {
-    machine_.check(queue_.is_first_time(item), "it was handed an item that had been handled (" + item + ")");
+    machine_.check(queue_.is_first_time(item), "the queue delivered an item that was already handled (" + item + ")");
     machine_.end_job();
   }
 

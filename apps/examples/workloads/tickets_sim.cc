@@ -43,7 +43,7 @@ class Clerk final : public Process {
     kv_.txn(txn({is_at("last", seen)}, {put("last", std::to_string(ticket))}), [this, ticket](const auto& answer) {
       // Nobody knows, or somebody was faster: another number. One that may have been drawn in vain is lost, and that is no harm.
       if (!answer.is_done() || !answer.response.succeeded()) return machine_.after(milliseconds(20), [this] { look(); });
-      machine_.check(tickets_.is_new(ticket), "it drew a number that somebody has (" + std::to_string(ticket) + ")");
+      machine_.check(tickets_.is_new(ticket), "the process drew a number that was already taken (" + std::to_string(ticket) + ")");
       machine_.end_job();
     });
   }
