@@ -33,7 +33,7 @@ void CommittedLog::on_committed(std::string_view name, base::LogIndex& committed
   if (id.index != committed.next()) return accuse(" after index " + base::to_text(committed));
   committed = id.index;
   if (id.index > last_index().next()) {
-    return accuse(", but nobody committed the entries between index " + base::to_text(last_index()) + " and it");
+    return accuse(", but no member committed the entries between index " + base::to_text(last_index()) + " and it");
   }
   if (id.index <= last_index() && term_at(id.index) != id.term) {
     return accuse(" where an entry of term " + base::to_text(term_at(id.index)) + " was committed before");
@@ -62,10 +62,10 @@ void CommittedLog::on_recovered(std::string_view name, base::LogIndex& committed
   const Configurations::Change* const group = configurations_.committed();
   if (group == nullptr || !is_quorum(group->configuration, {recovered.self})) return;
   if (recovered.last.index < last_index()) {
-    findings_.safety(kName, "member " + std::string(name) + " came back with a log that ends at " + entry_text(recovered.last) +
+    findings_.safety(kName, "member " + std::string(name) + " restarted with a log that ends at " + entry_text(recovered.last) +
                                 ", but index " + base::to_text(last_index()) + " was committed: acknowledged writes are lost");
   } else if (last_index() != base::LogIndex() && logs_.term_at(name, last_index()) != term_at(last_index())) {
-    findings_.safety(kName, "member " + std::string(name) + " came back with another entry at index " + base::to_text(last_index()));
+    findings_.safety(kName, "member " + std::string(name) + " restarted with a different entry at index " + base::to_text(last_index()));
   }
 }
 

@@ -64,10 +64,10 @@ void ConfigurationOracle::on_told(std::string_view member, base::LogIndex index,
   const bool is_unchanged = known != nullptr && known->id == base::EntryId();
   if (source == Source::own_log && is_unchanged && beginning != nullptr && raft::encode(*beginning) == told) return;
   const base::Result<raft::Configuration> read = raft::decode_configuration(told);
-  const std::string_view how = source == Source::snapshot ? " got a snapshot that says of index " : " came back with a log that says of index ";
-  findings_.safety(kName, "member " + std::string(member) + std::string(how) + base::to_text(index) + " that the group is " +
-                              (read ? to_text(*read, configurations_) : read.error().detail) + ", where it was " +
-                              (known != nullptr ? to_text(known->configuration, configurations_) : "nothing that anybody knows"));
+  const std::string_view how = source == Source::snapshot ? " received a snapshot whose configuration at index " : " restarted with a log whose configuration at index ";
+  findings_.safety(kName, "member " + std::string(member) + std::string(how) + base::to_text(index) + " is " +
+                              (read ? to_text(*read, configurations_) : read.error().detail) + "; expected " +
+                              (known != nullptr ? to_text(known->configuration, configurations_) : "none, because no member had one at that index"));
 }
 
 void ConfigurationOracle::on_turn_end() {
@@ -77,31 +77,31 @@ void ConfigurationOracle::on_turn_end() {
 
 void ConfigurationOracle::judge(const Proposed& proposed) {
   const auto accuse = [&](const std::string& how) {
-    findings_.safety(kName, "member " + proposed.member + " proposed a change of the group, " + entry_text(proposed.id) + ", " + how);
+    findings_.safety(kName, "member " + proposed.member + " proposed a membership change, " + entry_text(proposed.id) + ", " + how);
   };
-  if (proposed.before == nullptr) return accuse("of which nobody knows how it began");
+  if (proposed.before == nullptr) return accuse("without a known previous configuration");
   const base::EntryId before = proposed.before->id;
   const base::LogIndex committed = std::min(committed_.last_index(), proposed.id.index.previous());
   if (before.index > committed || (before.index > base::LogIndex() && committed_.term_at(before.index) != before.term)) {
-    return accuse("while the one before it, " + base::to_text(before) + ", is not committed");
+    return accuse("while the previous change, " + base::to_text(before) + ", is not committed");
   }
   // Who has been deposed without knowing it proposes behind what others have committed since, and nothing will come of it.
   if (!committed_.has_term(proposed.id.term, committed)) {
-    return accuse("before anything of that term was committed");
+    return accuse("before it had committed an entry of that term");
   }
   const auto change = configurations_.at(proposed.member, proposed.id.index);
   if (change == nullptr || change->id != proposed.id) return;  // it cannot be read
   if (!is_step(proposed.before->configuration, change->configuration)) {
     accuse("from " + to_text(proposed.before->configuration, configurations_) + " to " + to_text(change->configuration, configurations_) +
-           ", whose majorities need not meet");
+           ", whose majorities need not overlap");
   }
 }
 
 void ConfigurationOracle::at_end() {
   const Configurations::Change* const last = configurations_.committed();
   if (last == nullptr || outgoing(last->configuration).empty()) return;
-  findings_.report(VerdictKind::liveness, kName, "the joint group " + to_text(last->configuration, configurations_) + ", " + base::to_text(last->id) +
-                                                     ", was committed and is never left");
+  findings_.report(VerdictKind::liveness, kName, "the joint configuration " + to_text(last->configuration, configurations_) + ", " + base::to_text(last->id) +
+                                                     ", was committed, but the cluster never left it");
 }
 
 }  // namespace sim

@@ -43,11 +43,11 @@ void Configurations::on_recovered(std::string_view member, const io::Recovered& 
   const base::MemberId before = id_of(member);
   const auto known = names_.emplace(recovered.self, member).first;
   if (known->second != member || (before != base::MemberId::none && before != recovered.self)) {
-    return findings_.safety(kName, who + " came up with an id, " + base::to_text(recovered.self) + ", that is not its own");
+    return findings_.safety(kName, who + " started with the member ID " + base::to_text(recovered.self) + ", which is not its own");
   }
   if (recovered.first_kept != base::LogIndex(1)) return;
   const base::Result<raft::Configuration> beginning = raft::decode_configuration(recovered.configuration);
-  if (!beginning) return findings_.safety(kName, who + " begins with a configuration that nobody can read: " + beginning.error().detail);
+  if (!beginning) return findings_.safety(kName, who + " started with a configuration that cannot be decoded: " + beginning.error().detail);
   if (!is_founder(member)) {
     beginnings_.insert_or_assign(std::string(member), *beginning);
     return;
@@ -61,7 +61,7 @@ void Configurations::on_recovered(std::string_view member, const io::Recovered& 
   const bool is_expected = members.size() == founders_.voters.size() + founders_.learners.size() && voters == founders_.voters.size() &&
                            !is_joint && self != members.end() && is_voter(*self) == contains(founders_.voters, member);
   if (!is_expected || first->second.configuration != *beginning) {
-    findings_.safety(kName, who + " begins with the group " + sim::to_text(*beginning, *this) + ", which is not the one that was founded");
+    findings_.safety(kName, who + " started with the configuration " + sim::to_text(*beginning, *this) + ", which is not the cluster's initial configuration");
   }
 }
 
@@ -71,7 +71,7 @@ void Configurations::on_appended(std::string_view member, const io::Appended& ap
   if (here.count(appended.id.term) != 0) return;  // the same bytes (GroupLog)
   base::Result<raft::Configuration> configuration = raft::decode_configuration(appended.bytes);
   if (!configuration) {
-    return findings_.safety(kName, "member " + std::string(member) + " appended a configuration that nobody can read: " + configuration.error().detail);
+    return findings_.safety(kName, "member " + std::string(member) + " appended a configuration that cannot be decoded: " + configuration.error().detail);
   }
   here.emplace(appended.id.term, Change{appended.id, std::move(*configuration)});
 }
@@ -142,9 +142,9 @@ std::string to_text(const raft::Configuration& configuration, const Configuratio
   std::string out;
   for (const raft::Member& member : configuration.members) {
     out += (out.empty() ? "{" : ", ") + names.to_text({member.id});
-    if (member.is_learner) out += " learns";
-    if (member.is_leaving) out += " leaves";
-    else if (member.is_outgoing) out += " stays";
+    if (member.is_learner) out += " learner";
+    if (member.is_leaving) out += " leaving";
+    else if (member.is_outgoing) out += " staying";
   }
   return out + "}";
 }

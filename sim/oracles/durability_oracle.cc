@@ -65,17 +65,17 @@ void DurabilityOracle::begin_write(std::string_view name, Member& member, std::s
 
 void DurabilityOracle::on_started(std::string_view name, Member& member, const io::WroteStart& wrote) {
   if (wrote.store.applied < wrote.last.index) {
-    accuse(name, "writes that its log begins behind " + entry_text(wrote.last) + ", and its store is " + store_text(wrote.store));
+    accuse(name, "truncated its WAL through " + entry_text(wrote.last) + ", but its store is only at " + store_text(wrote.store));
   }
   if (!wrote.is_reset) {
     if (member.generation < wrote.store.generation && member.generation != base::StoreGeneration()) {
-      accuse(name, "lets its log name the store " + store_text(wrote.store) + ", another than before, and keeps what stands in that log");
+      accuse(name, "switched its WAL to a different store, " + store_text(wrote.store) + ", without discarding the WAL's old entries");
     }
     return;
   }
   member.generation = wrote.store.generation;
   if (!truth_.is_store_durable(name, wrote.store.generation)) {
-    accuse(name, "lets its log name the store " + store_text(wrote.store) + " in place of the one it had, before all of that is durable");
+    accuse(name, "switched its WAL to the store " + store_text(wrote.store) + " before that store was fully durable");
   }
   begin_write(name, member, wrote.file, wrote.offset, wrote.bytes);
   member.newest->last = wrote.last;
@@ -126,7 +126,7 @@ void DurabilityOracle::adopt(Member& member) {
 
 void DurabilityOracle::on_installed(std::string_view name, Member& member, const base::StoreMark& store) {
   settle(name, member);
-  if (member.named != store) accuse(name, "put the store " + store_text(store) + " in place, which its log does not name durably");
+  if (member.named != store) accuse(name, "installed the store " + store_text(store) + " before its WAL durably named that store");
 }
 
 void DurabilityOracle::on_recovered(std::string_view name, Member& member, const io::Recovered& recovered) {
@@ -143,13 +143,12 @@ void DurabilityOracle::on_recovered(std::string_view name, Member& member, const
   member.generation = recovered.store.generation;
   if (last != member.read_end && !has_come_through) {
     const bool is_longer = last.index > member.read_end.index;
-    accuse(name, "came back with a log that ends at " + entry_text(last) + ", although " +
-                     (is_longer ? "all that is left of it ended at " : "its disk held it durably up to ") + entry_text(member.read_end));
+    accuse(name, "restarted with a log that ends at " + entry_text(last) + ", although " +
+                     (is_longer ? "the part that survived ended at " : "its disk held it durably up to ") + entry_text(member.read_end));
   }
   member.read_end = last;
   if (recovered.store < member.named) {
-    accuse(name, "came back with the store " + store_text(recovered.store) + ", although its log named " + store_text(member.named) +
-                     " durably");
+    accuse(name, "restarted with the store " + store_text(recovered.store) + ", although its WAL had durably named " + store_text(member.named));
   }
   member.copies.erase(member.copies.upper_bound(last.index), member.copies.end());
 }
@@ -189,7 +188,7 @@ void DurabilityOracle::on_answered(std::string_view name, Member& member, const 
   const std::string leader = " to the leader of term " + base::to_text(answer.term);
   if (answer.is_accepted) {
     if (!has_log_of_leader(name, member, answer.term, answer.index)) {
-      accuse(name, "says" + leader + " that it has its log up to index " + base::to_text(answer.index) + ", which is not durable");
+      accuse(name, "reported" + leader + " that it has the log up to index " + base::to_text(answer.index) + ", which is not durable");
     }
     if (member.answered < answer.term) member.acknowledged = {};
     member.answered = std::max(member.answered, answer.term);
@@ -198,14 +197,14 @@ void DurabilityOracle::on_answered(std::string_view name, Member& member, const 
   }
   // Index 0: only that the time of that leader is over.
   if (answer.term != member.answered || answer.index == base::LogIndex() || answer.index > member.acknowledged) return;
-  accuse(name, "says" + leader + " that it has not its entry at index " + base::to_text(answer.index) + ", after it acknowledged up to " +
+  accuse(name, "reported" + leader + " that it lacks the entry at index " + base::to_text(answer.index) + ", after it had acknowledged entries up to " +
                    base::to_text(member.acknowledged));
 }
 
 void DurabilityOracle::on_committed(std::string_view name, base::EntryId id) {
   if (id.index <= settled_) return;
   const Configurations::Change* const group = configurations_.at(name, id.index);
-  if (group == nullptr) return accuse(name, "called " + entry_text(id) + " committed in a group that nobody knows");
+  if (group == nullptr) return accuse(name, "reported " + entry_text(id) + " as committed in an unknown configuration");
   std::set<base::MemberId> holders;
   for (const auto& [member, voter] : configurations_.names()) {
     if (has_durable(voter, id)) holders.insert(member);
@@ -218,9 +217,9 @@ void DurabilityOracle::on_committed(std::string_view name, base::EntryId id) {
     before = later->id.index;
   }
   if (!is_safe) {
-    return accuse(name, "called " + entry_text(id) + " committed, but of the group " + to_text(group->configuration, configurations_) + " " +
-                            (holders.empty() ? "nobody has it" : "only " + configurations_.to_text(holders) + " had it") +
-                            " on the disk durably: a power loss now could lose an acknowledged write");
+    return accuse(name, "reported " + entry_text(id) + " as committed, but in the configuration " + to_text(group->configuration, configurations_) + " " +
+                            (holders.empty() ? "no member had it" : "only " + configurations_.to_text(holders) + " had it") +
+                            " durably on disk: a power loss now could lose an acknowledged write");
   }
   settled_ = id.index;
   for (auto& one : members_) {

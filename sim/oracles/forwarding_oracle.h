@@ -1,6 +1,7 @@
-// sim/oracles/forwarding_oracle.h: a proposal that a follower forwards reaches the leader, unless its connection breaks or the follower crashes.
+// sim/oracles/forwarding_oracle.h: checks that a follower's forwarded proposal reaches the leader.
 //
-// Nothing sends a proposal twice, so its client waits for a whole request timeout if the follower drops it.
+// A proposal may only be lost if its connection breaks or the follower crashes. No proposal is sent twice, so the client waits for a whole
+// request timeout if the follower drops it.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace sim {
 class ForwardingOracle final : public Oracle {
  public:
   static constexpr std::string_view kName = "forwarding";
-  // A connection without receipts is given up after five seconds.
+  // A member closes a connection after five seconds without receipts.
   static constexpr base::Duration kArrivesWithin = std::chrono::seconds(15);
 
   // All references outlive the oracle.

@@ -16,7 +16,7 @@ void GroupLog::on_event(std::string_view member, const io::Event& event) {
   auto found = logs_.find(member);
   if (found == logs_.end()) found = logs_.emplace(std::string(member), Terms()).first;
   if (appended != nullptr) on_appended(member, found->second, *appended);
-  else if (recovered != nullptr) become(member, found->second, recovered->last, "came back with a log that ends with ");
+  else if (recovered != nullptr) become(member, found->second, recovered->last, "restarted with a log that ends with ");
   else become(member, found->second, replaced->last, "replaced its log by a snapshot that ends with ");
 }
 
@@ -74,16 +74,16 @@ void GroupLog::on_appended(std::string_view member, Terms& log, const io::Append
   if (at == 0 || at > log.size() + 1) return accuse(" to a log that ends at index " + std::to_string(log.size()));
   log.resize(at - 1);
   const base::Term before = log.empty() ? base::Term() : log.back();
-  if (appended.id.term < before) return accuse(" behind an entry of the later term " + base::to_text(before));
+  if (appended.id.term < before) return accuse(" after an entry of the later term " + base::to_text(before));
   log.push_back(appended.id.term);
   const base::Hash128 hash = base::hash128(appended.bytes, static_cast<std::uint64_t>(appended.kind));
   if (known_.size() < at) known_.resize(at);
   if (const Known* known = find(appended.id); known == nullptr) {
     known_[at - 1].push_back({appended.id.term, before, appended.kind, hash, std::make_shared<const std::string>(appended.bytes)});
   } else if (known->hash != hash) {
-    accuse(" with other bytes than this entry had before");
+    accuse(" with different bytes than the same entry had before");
   } else if (known->before != before) {
-    accuse(" behind an entry of term " + base::to_text(before) + ", where one of term " + base::to_text(known->before) + " stood before it");
+    accuse(" after an entry of term " + base::to_text(before) + ", but elsewhere it follows an entry of term " + base::to_text(known->before));
   }
 }
 
@@ -91,7 +91,7 @@ void GroupLog::become(std::string_view member, Terms& log, base::EntryId last, s
   const std::uint64_t size = last.index.value();
   if (size > 0 && find(last) == nullptr) {
     return findings_.safety(kName, "member " + std::string(member) + " " + std::string(how) + entry_text(last) +
-                                       ", which nobody has ever appended");
+                                       ", which no member ever appended");
   }
   log.resize(size);
   base::EntryId at = last;

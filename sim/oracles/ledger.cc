@@ -141,9 +141,8 @@ void Ledger::on_recovered(std::string_view name, Member& member, const io::Recov
   const auto give_up = [&](const std::string& what) {
     is_beyond_ = true;
     note(name, Loss::forgotten);
-    findings_.report(VerdictKind::refused, kName, "member " + std::string(name) + " has forgotten " + what +
-                                                      ": it stood in the last batch that it had synced, which is spoilt, and nobody can tell that from "
-                                                      "a torn write", Subject{{}, std::string(name), {}});
+    findings_.report(VerdictKind::refused, kName, "member " + std::string(name) + " lost " + what +
+                                                      ": it was in the last synced WAL batch, which a fault corrupted, and that is indistinguishable from a torn write", Subject{{}, std::string(name), {}});
   };
   if (is_vote_cut) return give_up("its vote");
   if (forgotten.empty() || !is_excused) return;

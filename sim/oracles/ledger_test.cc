@@ -243,7 +243,7 @@ TEST_CASE("ledger: what a member could not notice is borne when a quorum of the 
     group.commit("m1", 2);
     forget();
     CHECK_EQ(group.findings.verdict().kind, VerdictKind::refused);
-    CHECK(group.findings.verdict().message.find("m1 has forgotten " + entry_text(id(1, 2))) != std::string::npos);
+    CHECK(group.findings.verdict().message.find("m1 lost " + entry_text(id(1, 2))) != std::string::npos);
     CHECK(group.ledger.is_beyond());
   }
   SUBCASE("nobody has called it committed yet, and m1 has acknowledged it") {
@@ -268,7 +268,7 @@ TEST_CASE("ledger: what a member could not notice is borne when a quorum of the 
     }
     group.recover("m1", id(1, 2), 1);
     CHECK_EQ(group.findings.verdict().kind, VerdictKind::refused);
-    CHECK(group.findings.verdict().message.find("m1 has forgotten its vote") != std::string::npos);
+    CHECK(group.findings.verdict().message.find("m1 lost its vote") != std::string::npos);
   }
   SUBCASE("its disk was sound: that is no excuse") {
     group.have("m1 m2 m3", 2);

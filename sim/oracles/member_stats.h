@@ -1,4 +1,4 @@
-// sim/oracles/member_stats.h: what a member says of itself at an instant, for StabilityOracle.
+// sim/oracles/member_stats.h: a snapshot of a member's counters and gauges, for StabilityOracle.
 #pragma once
 
 #include <map>
@@ -7,8 +7,8 @@
 namespace sim {
 
 struct MemberStats {
-  std::map<std::string, double> trouble;  // what only grows, and only when something is wrong
-  std::map<std::string, double> held;     // for clients: nothing of it stays when they have gone
+  std::map<std::string, double> trouble;  // counters that only grow when something is wrong
+  std::map<std::string, double> held;     // resources held for clients; zero once all clients have disconnected
 };
 
 }  // namespace sim

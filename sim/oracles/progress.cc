@@ -31,7 +31,7 @@ void Progress::stuck(Milestone milestone, std::string obstacle, Subject subject)
   const Bound& bound = kBounds[static_cast<std::size_t>(milestone)];
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(bound.within).count();
   findings_.report(VerdictKind::liveness, kName,
-                   std::move(obstacle) + ", long after all faults have ended (the bound `" + std::string(bound.name) + "` is " +
+                   std::move(obstacle) + ", long after all faults have ended (the limit `" + std::string(bound.name) + "` is " +
                        std::to_string(seconds) + " s)",
                    std::move(subject));
 }

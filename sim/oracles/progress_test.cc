@@ -31,7 +31,7 @@ TEST_CASE("progress: each bound breaks by itself, at its time, and says so") {
       const Verdict& verdict = calm.findings.verdict();
       CHECK_EQ(verdict.kind, VerdictKind::liveness);
       CHECK_EQ(verdict.oracle, Progress::kName);
-      CHECK(verdict.message.find("m2 waits, long after all faults have ended (the bound `" + std::string(kBounds[static_cast<std::size_t>(milestone)].name) + "`") == 0);
+      CHECK(verdict.message.find("m2 waits, long after all faults have ended (the limit `" + std::string(kBounds[static_cast<std::size_t>(milestone)].name) + "`") == 0);
     }
     SUBCASE("it is late enough") {
       calm.look(50s + within(milestone) - 1ms, milestone);

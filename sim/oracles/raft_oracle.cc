@@ -63,7 +63,7 @@ void RaftOracle::on_part(std::string_view name, Member& member, const io::PartTa
   const std::string term = " in term " + base::to_text(taken.term);
   if (taken.term < member.term) return accuse(name, "went back from term " + base::to_text(member.term) + " to " + base::to_text(taken.term));
   if (taken.term < member.term_kept) {
-    return accuse(name, "came back with term " + base::to_text(taken.term) + ", although it must remember " + base::to_text(member.term_kept));
+    return accuse(name, "restarted with term " + base::to_text(taken.term) + ", although it had to persist term " + base::to_text(member.term_kept));
   }
   const bool is_new = member.part != io::Part::leader || member.term != taken.term;
   member.term = taken.term;
@@ -71,10 +71,10 @@ void RaftOracle::on_part(std::string_view name, Member& member, const io::PartTa
   member.leader = taken.leader;
   if (taken.part == io::Part::leader) {
     member.term_kept = taken.term;  // its vote for itself had to be durable before it asked for others
-    if (taken.leader != taken.self) return accuse(name, "leads" + term + " and calls another its leader");
+    if (taken.leader != taken.self) return accuse(name, "leads" + term + " but names another member as leader");
     const auto [leader, is_first] = leaders_.try_emplace(taken.term, Leader{taken.self, member.incarnation});
     if (leader->second.id != taken.self) {
-      return accuse(name, "leads" + term + ", which member " + base::to_text(leader->second.id) + " led already");
+      return accuse(name, "leads" + term + ", which already had the leader " + base::to_text(leader->second.id));
     }
     if (leader->second.incarnation != member.incarnation) return accuse(name, "leads again" + term + " after a restart, without an election");
     if (!is_first && is_new) return accuse(name, "leads again" + term + " after it had stepped down");
@@ -82,9 +82,9 @@ void RaftOracle::on_part(std::string_view name, Member& member, const io::PartTa
     if (is_new) elected_.emplace_back(name, taken.term);
   } else if (taken.leader != base::MemberId::none) {
     const auto leader = leaders_.find(taken.term);
-    if (leader == leaders_.end()) return accuse(name, "follows member " + base::to_text(taken.leader) + term + ", in which nobody was elected");
+    if (leader == leaders_.end()) return accuse(name, "follows member " + base::to_text(taken.leader) + term + ", in which no member was elected");
     if (leader->second.id != taken.leader) {
-      return accuse(name, "follows member " + base::to_text(taken.leader) + term + ", which member " + base::to_text(leader->second.id) + " leads");
+      return accuse(name, "follows member " + base::to_text(taken.leader) + term + ", but the leader of that term is member " + base::to_text(leader->second.id));
     }
   }
 }
@@ -93,7 +93,7 @@ void RaftOracle::on_appended(std::string_view name, Member& member, base::EntryI
   const bool is_at_end = id.index == member.last.next();
   member.last = id.index;
   if (member.part != io::Part::leader || (is_at_end && id.term == member.term)) return;
-  strange_steps_.push_back({std::string(name), member.term, "put " + entry_text(id) + " into its log, which is not the next entry of its term"});
+  strange_steps_.push_back({std::string(name), member.term, "appended " + entry_text(id) + " to its log, which is not the next entry of its term"});
 }
 
 void RaftOracle::on_replaced(std::string_view name, Member& member, base::EntryId last) {
@@ -132,10 +132,10 @@ void RaftOracle::judge_commits() {
   // Before members said what they are nothing can be said of that.
   if (member.term != base::Term()) {
     if (!leads && !has_led_) {
-      accuse(committer_, "is the first to commit " + entry_text(newest_) + ", and does not lead");
+      accuse(committer_, "was the first to commit " + entry_text(newest_) + ", but is not the leader");
     } else if (leads && newest_.term != member.term) {
       accuse(committer_, "leads term " + base::to_text(member.term) + " and committed " + entry_text(newest_) +
-                             ", of an earlier term, without one of its own term behind it: another leader may still replace that, however many have it (Raft §5.4.2)");
+                             ", an entry of an earlier term, without a later entry of its own term: another leader can still overwrite it, even on a majority (Raft §5.4.2)");
     }
   }
   commits_.push_back({newest_.index, newest_.term});

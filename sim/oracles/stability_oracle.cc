@@ -28,13 +28,13 @@ bool is_trouble(base::Mark mark) {
       pre_vote_refused_as_led, vote_refused_as_led, pre_vote_refused_for_log, vote_refused_for_log, vote_refused_as_given,
       vote_given_up_own_campaign, election_lost, election_split, campaign_waits_for_own_vote, candidate_met_leader, leader_met_later_term,
       leader_without_quorum, transfer_waits_for_log, transfer_given_up, campaign_was_asked, proposal_while_handing_over, disk_hands_over,
-      // what is sent again, or in vain
+      // retransmissions and wasted work
       conflict_truncated, append_rejected_again, rejection_was_old, written_and_lost, entries_recalled, recall_failed, snapshot_was_here,
       snapshot_replaced_longer_log, snapshot_was_old, append_without_room, passed_on_forgotten, write_replaced_in_queue, promise_never_sent,
       read_asked_again, message_lost_for_room, snapshot_waits_for_another, snapshot_not_taken, snapshot_failed, snapshot_needless,
       snapshot_declined, snapshot_declined_busy, snapshot_outlived_by_log, log_cut_under_snapshot, snapshot_address_again, snapshot_stalled,
       snapshot_receiver_silent, snapshot_sender_silent, snapshot_sink_failed,
-      // who has to wait, or is turned away
+      // throttled or rejected requests
       proposal_beyond_uncommitted, gate_unapplied, gate_kept, proposals_slowed, answer_waits_for_memory, stream_waits_for_memory,
       call_refused_for_memory, connection_ended_for_memory, peer_silent, lane_opened_anew, watch_overtaken, watch_without_leader,
       // disks
@@ -43,20 +43,20 @@ bool is_trouble(base::Mark mark) {
 }
 
 void StabilityOracle::on_start(std::string_view member) {
-  if (at_rest_.count(member) > 0) accuse(member, "has ended and started again");
+  if (at_rest_.count(member) > 0) accuse(member, "restarted");
 }
 
 void StabilityOracle::on_event(std::string_view member, const io::Event& event) {
   const auto rest = at_rest_.find(member);
   if (rest == at_rest_.end()) return;
   if (const auto* const taken = std::get_if<io::PartTaken>(&event)) {
-    accuse(member, "takes another part in term " + base::to_text(taken->term));
+    accuse(member, "changed its role or leader in term " + base::to_text(taken->term));
   } else if (rest->second.is_beside_broken) {
     return;
   } else if (std::holds_alternative<io::SnapshotBegun>(event)) {
-    accuse(member, "sends a snapshot to a member that has everything");
+    accuse(member, "sent a snapshot to a member that is up to date");
   } else if (const auto* const answer = std::get_if<io::AppendAnswered>(&event); answer != nullptr && !answer->is_accepted) {
-    accuse(member, "declines entries of the log");
+    accuse(member, "rejected log entries");
   }
 }
 
@@ -76,12 +76,13 @@ void StabilityOracle::end(std::string_view member, const MemberStats& figures, c
   for (const auto& [name, value] : figures.trouble) {
     const auto before = rest.figures.trouble.find(name);
     const double old = before == rest.figures.trouble.end() ? 0 : before->second;
-    if (value > old) return accuse(member, "counts trouble: " + name + " has grown from " + figure_text(old) + " to " + figure_text(value));
+    if (value > old)
+      return accuse(member, "counted an error: " + name + " has grown from " + figure_text(old) + " to " + figure_text(value));
   }
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
     if (is_trouble(mark) && marks[mark] > rest.marks[mark])
-      return accuse(member, "has come to what only trouble leads to: " + std::string(base::to_text(mark)));
+      return accuse(member, "reached a code path that only faults should reach: " + std::string(base::to_text(mark)));
   }
 }
 
@@ -89,19 +90,20 @@ void StabilityOracle::on_left_alone(std::string_view member, const MemberStats& 
   for (const auto& [name, value] : figures.held) {
     if (value == 0) continue;
     return findings_.safety(
-        kName, "member " + std::string(member) + " still holds something when all clients have gone: " + name + " is " + figure_text(value),
+        kName,
+        "member " + std::string(member) + " still holds resources after all clients disconnected: " + name + " is " + figure_text(value),
         Subject{{}, std::string(member), {}});
   }
 }
 
 void StabilityOracle::on_marks(std::string_view member, const base::MarkCounts& marks, bool may_change) {
   if (may_change || marks[base::Mark::caller_blamed] == 0) return;
-  findings_.safety(kName, "member " + std::string(member) + " told a caller that he breaks the rules of HTTP/2, and nobody does",
+  findings_.safety(kName, "member " + std::string(member) + " reported an HTTP/2 protocol error to a caller that follows the protocol",
                    Subject{{}, std::string(member), {}});
 }
 
 void StabilityOracle::accuse(std::string_view member, const std::string& what) {
-  findings_.safety(kName, "nothing is wrong and nobody asks for anything, and member " + std::string(member) + " " + what,
+  findings_.safety(kName, "the cluster is idle and has no faults, but member " + std::string(member) + " " + what,
                    Subject{{}, std::string(member), {}});
 }
 

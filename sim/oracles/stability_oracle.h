@@ -1,8 +1,8 @@
-// sim/oracles/stability_oracle.h: no needless trouble.
+// sim/oracles/stability_oracle.h: checks that a healthy, idle cluster stays stable.
 //
-// When no fault is left, everybody has his answers and nobody asks for more, a healthy group is at rest: every counter of trouble stands
-// still, and so does its leader. When the clients have gone nothing is held for them any more. Who keeps the rules is never told that he
-// breaks them, at any time.
+// When the faults have ended and no request is pending, the leader must not change and no error counter may grow. After the clients have
+// disconnected, members must hold no resources for them. At any time, a member must not report a protocol error to a caller that follows
+// the protocol.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace sim {
 
-// A rare branch that nobody takes who is at rest.
+// Whether the coverage probe is on a path that an idle, healthy member never takes.
 bool is_trouble(base::Mark mark);
 
 class StabilityOracle final : public Oracle {
@@ -24,21 +24,21 @@ class StabilityOracle final : public Oracle {
   static constexpr std::string_view kName = "calm";
   explicit StabilityOracle(Findings& findings) : findings_(findings) {}
 
-  // Between turns. Of what members say to each other a byte may change on its way, and then nobody can tell who is to blame.
+  // Call between turns. A fault may corrupt a byte between members, and a protocol error is then legitimate.
   void on_marks(std::string_view member, const base::MarkCounts& marks, bool may_change);
 
   void on_start(std::string_view member) override;
   void on_event(std::string_view member, const io::Event& event) override;
 
-  // The member is at rest from now on, and stands so.
+  // Starts the member's idle period, with these initial values.
   void begin(std::string_view member, MemberStats figures, const base::MarkCounts& marks);
-  // Likewise, in a group where others stay broken: with those it has trouble for good, but whoever led it leads it still.
+  // Starts the idle period in a cluster where other members stay broken. Errors are then expected, but the leader must not change.
   void begin_beside_broken(std::string_view member);
-  // Its rest ends, and it stands so.
+  // Ends the member's idle period, with these final values.
   void end(std::string_view member, const MemberStats& figures, const base::MarkCounts& marks);
-  // A while after the last client has gone.
+  // Call some time after the last client has disconnected.
   void on_left_alone(std::string_view member, const MemberStats& figures);
-  std::uint64_t rests() const { return rests_; }  // of members, that were judged
+  std::uint64_t rests() const { return rests_; }  // idle periods that were checked
 
  private:
   struct Rest {

@@ -1,4 +1,4 @@
-// Members that are at rest, and such that only seem so.
+// Tests the stability oracle with stable and unstable members.
 #include "sim/oracles/stability_oracle.h"
 
 #include <doctest/doctest.h>
@@ -28,18 +28,18 @@ struct Resting {
 
 }  // namespace
 
-TEST_CASE("members that do nothing are at rest, and so are those that go on with their work") {
+TEST_CASE("idle members are stable, and so are members that do routine work") {
   Resting resting;
   resting.oracle.on_event("m1", io::Committed{{base::Term(1), base::LogIndex(4)}});
   resting.oracle.on_event("m2", io::AppendAnswered{base::MemberId(1), base::Term(1), base::LogIndex(4), true});
   resting.marks.add(base::Mark::compaction_resumed);
   resting.oracle.end("m1", {{{"snapshots", 2}}, {{"streams", 7}}}, resting.marks);
-  resting.oracle.on_event("m1", io::PartTaken{});  // its rest is over
+  resting.oracle.on_event("m1", io::PartTaken{});  // its idle period has ended
   resting.oracle.on_left_alone("m1", {{{"snapshots", 3}}, {{"streams", 0}}});
   CHECK_EQ(resting.found(), "");
 }
 
-TEST_CASE("what happens to members at rest is needless trouble") {
+TEST_CASE("elections, snapshots and restarts in an idle cluster are reported") {
   struct Case {
     std::string_view name;
     io::Event event;
@@ -48,9 +48,9 @@ TEST_CASE("what happens to members at rest is needless trouble") {
   const base::EntryId last{base::Term(1), base::LogIndex(4)};
   const Case cases[] = {
       {"an election", io::PartTaken{base::Term(3), io::Part::candidate, base::MemberId(2), base::MemberId::none, false},
-       "takes another part in term 3"},
-      {"a snapshot", io::SnapshotBegun{base::MemberId(1), last}, "sends a snapshot"},
-      {"a refusal", io::AppendAnswered{base::MemberId(1), base::Term(1), last.index, false}, "declines entries"},
+       "changed its role or leader in term 3"},
+      {"a snapshot", io::SnapshotBegun{base::MemberId(1), last}, "sent a snapshot"},
+      {"a refusal", io::AppendAnswered{base::MemberId(1), base::Term(1), last.index, false}, "rejected log entries"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
@@ -60,10 +60,10 @@ TEST_CASE("what happens to members at rest is needless trouble") {
   }
   Resting resting;
   resting.oracle.on_start("m2");
-  CHECK_NE(resting.found().find("member m2 has ended and started again"), std::string::npos);
+  CHECK_NE(resting.found().find("member m2 restarted"), std::string::npos);
 }
 
-TEST_CASE("beside a broken member there is trouble, but no election") {
+TEST_CASE("with a broken member, errors are allowed but elections are not") {
   Resting resting;
   resting.oracle.begin_beside_broken("m1");
   resting.oracle.on_event("m1", io::SnapshotBegun{base::MemberId(2), {}});
@@ -71,10 +71,10 @@ TEST_CASE("beside a broken member there is trouble, but no election") {
   CHECK_EQ(resting.found(), "");
   resting.oracle.begin_beside_broken("m1");
   resting.oracle.on_event("m1", io::PartTaken{});
-  CHECK_NE(resting.found().find("member m1 takes another part"), std::string::npos);
+  CHECK_NE(resting.found().find("member m1 changed its role or leader"), std::string::npos);
 }
 
-TEST_CASE("a counter of trouble that grows is named, and so is a rare branch") {
+TEST_CASE("a growing error counter is named, and so is a rare code path") {
   Resting counted;
   counted.oracle.end("m1", {{{"snapshots", 3}}, {}}, counted.marks);
   CHECK_NE(counted.found().find("snapshots has grown from 2 to 3"), std::string::npos);
@@ -89,13 +89,13 @@ TEST_CASE("a counter of trouble that grows is named, and so is a rare branch") {
   CHECK_NE(marked.found().find("election_split"), std::string::npos);
 }
 
-TEST_CASE("nothing is held for clients that have gone") {
+TEST_CASE("nothing is held for clients that have disconnected") {
   Resting resting;
   resting.oracle.on_left_alone("m1", {{}, {{"streams", 1}}});
   CHECK_NE(resting.found().find("streams is 1"), std::string::npos);
 }
 
-TEST_CASE("nobody is told that he breaks the protocol, unless a byte may have changed on its way") {
+TEST_CASE("a member reports no protocol error, unless a byte may have been corrupted in transit") {
   Findings findings;
   StabilityOracle oracle(findings);
   base::MarkCounts marks;
@@ -104,7 +104,7 @@ TEST_CASE("nobody is told that he breaks the protocol, unless a byte may have ch
   oracle.on_marks("m1", marks, true);
   CHECK(findings.is_clean());
   oracle.on_marks("m1", marks, false);
-  CHECK_NE(findings.verdict().message.find("member m1 told a caller that he breaks the rules"), std::string::npos);
+  CHECK_NE(findings.verdict().message.find("member m1 reported an HTTP/2 protocol error to a caller"), std::string::npos);
   CHECK_EQ(findings.verdict().oracle, StabilityOracle::kName);
 }
 

@@ -38,8 +38,8 @@ base::LogIndex StateOracle::applied(std::string_view name) const {
 
 // The connection has checked every byte, so what is wrong with it was wrong when it left, or the one who refuses it has spoilt it.
 void StateOracle::on_refused(std::string_view name, const io::SnapshotRefused& refused) {
-  findings_.safety(kName, "member " + std::string(name) + " was sent a snapshot that ends with " + entry_text(refused.last) +
-                              " by member " + base::to_text(refused.from) + ", and it does not hold what it says: " + std::string(refused.why));
+  findings_.safety(kName, "member " + std::string(name) + " received a snapshot that ends with " + entry_text(refused.last) +
+                              " from member " + base::to_text(refused.from) + ", and the snapshot is inconsistent: " + std::string(refused.why));
 }
 
 void StateOracle::on_applied(std::string_view name, Member& member, const io::Applied& applied) {
@@ -51,13 +51,13 @@ void StateOracle::on_applied(std::string_view name, Member& member, const io::Ap
   }
   member.applied = applied.id.index;
   if (applied.id.index.value() > known_.size() + 1) {
-    findings_.safety(kName, who + " applied index " + base::to_text(applied.id.index) + ", which follows nothing that was applied");
+    findings_.safety(kName, who + " applied index " + base::to_text(applied.id.index) + ", but no member applied the entry before it");
   } else if (applied.id.index.value() == known_.size() + 1) {
     known_.push_back({applied.effect, applied.state});
   } else {
     const Known& before = known_[applied.id.index.value() - 1];
     if (before.effect != applied.effect || before.state != applied.state) {
-      findings_.safety(kName, who + " applied " + entry_text(applied.id) + " with another effect than when it was applied first");
+      findings_.safety(kName, who + " applied " + entry_text(applied.id) + " with a different result than when it was first applied");
     }
   }
 }
@@ -68,12 +68,12 @@ void StateOracle::on_recovered(std::string_view name, Member& member, const io::
   // A spoilt store may go back as far as the log does not know better: the log still has what follows.
   const base::StoreMark least = !member.is_store_spoilt ? member.durable : member.is_log_spoilt ? member.proven : member.logged;
   if (recovered.store < least) {
-    findings_.safety(kName, who + " came back with the store " + store_text(recovered.store) + ", below its durable mark " +
+    findings_.safety(kName, who + " restarted with the store " + store_text(recovered.store) + ", below its last durable checkpoint at index " +
                                 base::to_text(least));
   } else if (index.value() > known_.size()) {
-    findings_.safety(kName, who + " came back with a store at index " + base::to_text(index) + ", which nobody has applied");
+    findings_.safety(kName, who + " restarted with a store at index " + base::to_text(index) + ", which no member has applied");
   } else if (index != base::LogIndex() && known_[index.value() - 1].state != recovered.state) {
-    findings_.safety(kName, who + " came back with a store that says index " + base::to_text(index) + " and holds other rows");
+    findings_.safety(kName, who + " restarted with a store at index " + base::to_text(index) + " whose rows differ from the state at that index");
   }
   member.applied = index;
   if (member.is_store_spoilt) member.durable = recovered.store;
@@ -83,7 +83,7 @@ void StateOracle::on_recovered(std::string_view name, Member& member, const io::
 
 void StateOracle::on_durable(std::string_view name, Member& member, const base::StoreMark& mark) {
   if (mark < member.durable || mark.applied > member.applied) {
-    findings_.safety(kName, "member " + std::string(name) + " moved its durable mark from " + store_text(member.durable) + " to " +
+    findings_.safety(kName, "member " + std::string(name) + " moved its durable checkpoint from " + store_text(member.durable) + " to " +
                                 store_text(mark) + " with index " + base::to_text(member.applied) + " applied");
   }
   member.durable = mark;
@@ -97,11 +97,11 @@ void StateOracle::on_installed(std::string_view name, Member& member, const io::
   if (index != installed.last.index || installed.store.generation <= member.durable.generation) {
     findings_.safety(kName, who + " as the store " + store_text(installed.store) + ", after " + store_text(member.durable));
   } else if (index <= member.applied) {
-    findings_.safety(kName, who + " with index " + base::to_text(member.applied) + " applied: it went back");
+    findings_.safety(kName, who + " when index " + base::to_text(member.applied) + " was already applied, so its state went backwards");
   } else if (index.value() > known_.size()) {
-    findings_.safety(kName, who + ", which nobody has applied");
+    findings_.safety(kName, who + ", which no member has applied");
   } else if (known_[index.value() - 1].state != installed.state) {
-    findings_.safety(kName, who + " and holds other rows than those who applied it");
+    findings_.safety(kName, who + ", whose rows differ from the state of the members that applied that index");
   }
   member.applied = index;
   member.durable = installed.store;

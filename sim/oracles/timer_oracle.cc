@@ -31,7 +31,7 @@ void TimerOracle::on_event(std::string_view name, const io::Event& event) {
   const bool is_sooner = member.voted && now - *member.voted < true_time(least_);
   if (taken->part == io::Part::candidate && is_sooner && !taken->is_asked && now - member.started > kBeginning && !is_sole_voter(name)) {
     findings_.safety(kName, "member " + std::string(name) + " campaigned " + milliseconds(now - *member.voted) +
-                                " after it had given its vote to another, and waits " + milliseconds(least_) + " at least");
+                                " after it voted for another member; the minimum election timeout is " + milliseconds(least_));
   }
   if (taken->part != io::Part::follower || taken->leader != base::MemberId::none) member.voted.reset();
 }

@@ -52,15 +52,15 @@ bool VoteOracle::counts(const std::string& voter, base::Term term, base::MemberI
 void VoteOracle::on_leader(std::string_view name, const io::PartTaken& taken) {
   const std::string who = "member " + std::string(name) + " leads in term " + base::to_text(taken.term);
   const Configurations::Change* const group = configurations_.newest(name);
-  if (group == nullptr) return findings_.safety(kName, who + " of a group that nobody knows");
+  if (group == nullptr) return findings_.safety(kName, who + " of an unknown configuration");
   std::set<base::MemberId> votes;
   for (const auto& [id, voter] : configurations_.names()) {
     if (counts(voter, taken.term, taken.self)) votes.insert(id);
   }
   if (is_quorum(group->configuration, votes)) return;
-  findings_.safety(kName, who + ", but of the group " + to_text(group->configuration, configurations_) + " " +
-                              (votes.empty() ? "nobody" : "only " + configurations_.to_text(votes)) +
-                              " had a vote for it durably on the disk: after a power loss another could be elected in the same term");
+  findings_.safety(kName, who + ", but in the configuration " + to_text(group->configuration, configurations_) + " " +
+                              (votes.empty() ? "no member" : "only " + configurations_.to_text(votes)) +
+                              " had a vote for it durably on disk: after a power loss another member could be elected in the same term");
 }
 
 }  // namespace sim
