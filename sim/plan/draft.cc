@@ -47,7 +47,7 @@ base::Result<std::optional<Disturbance>> parse_disturbance(const Operation& line
   Disturbance out;
   out.at = line.at;
   if (parse(line.what, kKill, out) || parse(line.what, kPause, out)) return std::optional<Disturbance>(out);
-  return base::fail(base::Code::invalid, "`" + line.what + "` is nothing that happens to a process");
+  return base::fail(base::Code::invalid, "`" + line.what + "` is not a valid process fault");
 }
 
 void Draft::add(std::uint32_t process, base::Duration at, std::string what) {

@@ -12,8 +12,8 @@ namespace sim {
 
 namespace {
 
-// The new fault repeats one of the plan's own, so the plan stays one that its scenario and `--without` allow. False: the plan has none to
-// repeat, or the faults have ended by then.
+// The new fault repeats one of the plan's faults, so the scenario and `--without` still allow the plan. Returns false if the plan has no
+// fault to repeat, or the faults have ended by then.
 bool add_fault_behind(const MarkSighting& sighting, io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint64_t kDelayDoublings = 15;  // from 64 microseconds to a second
   std::vector<const Action*> repeatable;
@@ -54,7 +54,7 @@ void Guided::begin_round(std::uint64_t first, std::uint64_t count) {
   for (auto& [seed, sightings] : std::exchange(sightings_, {})) learn(seed, std::move(sightings));
   varied_.clear();
   if (leads_.empty()) return;
-  // The second half and not every other seed: two jobs then share both kinds of plans.
+  // Varies the second half rather than every other seed, so that two jobs each get both kinds of plans.
   for (std::uint64_t place = kRoundSeeds / 2; place < count; ++place) {
     const auto is_rarer = [](const auto& a, const auto& b) { return a.second.visits < b.second.visits; };
     auto& [mark, lead] = *std::min_element(leads_.begin(), leads_.end(), is_rarer);
@@ -68,7 +68,7 @@ void Guided::on_outcome(std::uint64_t seed, const Outcome& outcome) {
   if (!outcome.verdict.is_failure()) sightings_[seed] = outcome.sightings;
 }
 
-// Inherited marks do not count. Otherwise the offspring of one plan would take over every lead.
+// Inherited probes do not count. Otherwise the descendants of one plan would take over the search.
 void Guided::learn(std::uint64_t seed, std::vector<MarkSighting> sightings) {
   std::set<base::Mark> own;
   for (const MarkSighting& sighting : sightings) own.insert(sighting.mark);

@@ -1,11 +1,11 @@
-// sim/plan/guided.h: a search that varies the plans of runs that reached a rare mark.
+// sim/plan/guided.h: a search that varies the plans of runs that reached a rare coverage probe.
 //
-// The search goes in rounds. Half of a round's seeds keep the scenario's own plan. Each of the others varies an earlier plan:
+// The search runs in rounds. Half of a round's seeds keep the scenario's own plan. Each of the others varies an earlier plan:
 //
-//   another chance   the same plan under the new seed, so every delay and every fault by rate differs
-//   another fault    the same run up to the mark, and one more fault right behind it
+//   a new seed    the same plan under the new seed, so every delay and every rate-based fault differs
+//   a new fault   the same run up to the probe, and one more fault right after it
 //
-// The plans of a round follow from the outcomes of earlier rounds alone. The order in which those arrived does not matter.
+// The plans of a round depend only on the outcomes of earlier rounds, not on the order in which those outcomes arrived.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class Guided final : public Scenario {
 
   // Learns from the last round, and decides the plans of the seeds [first, first + count).
   void begin_round(std::uint64_t first, std::uint64_t count);
-  // A run that failed teaches nothing: its variations would find the same failure again.
+  // Failed runs are ignored, because their variations would find the same failure again.
   void on_outcome(std::uint64_t seed, const Outcome& outcome);
   bool is_varied(std::uint64_t seed) const { return varied_.count(seed) > 0; }
 
@@ -46,8 +46,8 @@ class Guided final : public Scenario {
     std::vector<MarkSighting> sightings;
   };
   struct Lead {
-    std::shared_ptr<const Parent> parent;  // the newest run that reached the mark, and did not inherit it
-    std::uint64_t visits = 0;              // such runs, and the variations that were spent on the mark
+    std::shared_ptr<const Parent> parent;  // the newest run that reached the probe without inheriting it
+    std::uint64_t visits = 0;              // the number of such runs, plus the variations spent on the probe
   };
   struct Variation {
     Plan plan;
@@ -58,8 +58,8 @@ class Guided final : public Scenario {
 
   const Scenario& scenario_;
   std::map<base::Mark, Lead> leads_;
-  std::map<std::uint64_t, Variation> varied_;                     // of this round, by seed
-  std::map<std::uint64_t, std::vector<MarkSighting>> sightings_;  // likewise
+  std::map<std::uint64_t, Variation> varied_;                     // this round's, by seed
+  std::map<std::uint64_t, std::vector<MarkSighting>> sightings_;  // this round's, by seed
 };
 
 }  // namespace sim

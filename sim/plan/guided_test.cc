@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kGuidedRound = Guided::kRoundSeeds;
 constexpr std::uint64_t kRareSeed = 5;
 
-// The size `origin` says which seed a plan comes from.
+// The size `origin` records the seed that a plan comes from.
 struct LabelledScenario final : Scenario {
   std::string_view name() const override { return "labelled"; }
   Plan draw_plan(std::uint64_t seed) const override {
@@ -33,7 +33,7 @@ struct LabelledScenario final : Scenario {
   }
 };
 
-// The varied plans of the second round. In the first one every run reached a common mark, and kRareSeed a rare one at `rare_at`.
+// The varied plans of the second round. In the first round every run reached a common probe, and kRareSeed a rare one at `rare_at`.
 std::vector<Plan> second_round(base::Duration rare_at, VerdictKind rare_verdict = VerdictKind::pass, bool is_reversed = false) {
   const LabelledScenario scenario;
   Guided guided(scenario);
@@ -61,7 +61,7 @@ std::vector<Plan> second_round(base::Duration rare_at, VerdictKind rare_verdict 
 
 }  // namespace
 
-TEST_CASE("a guided search varies the plan with the rarest mark, by another seed or by a fault behind the mark") {
+TEST_CASE("a guided search varies the plan with the rarest probe, by a new seed or by a fault after the probe") {
   std::size_t with_fault = 0;
   for (const Plan& plan : second_round(20s)) {
     CHECK_EQ(plan.sizes.at("origin"), kRareSeed);
@@ -79,7 +79,7 @@ TEST_CASE("a guided search varies the plan with the rarest mark, by another seed
   CHECK_LT(with_fault, kGuidedRound / 2);
 }
 
-TEST_CASE("a guided search adds no fault to the calm") {
+TEST_CASE("a guided search adds no fault to the recovery phase") {
   for (const Plan& plan : second_round(50s)) {
     CHECK_EQ(plan.actions.size(), 2);
     CHECK_NE(plan.seed, kRareSeed);

@@ -16,24 +16,26 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// What happens in one round.
-enum class Blow : std::uint8_t {
-  unheard_leader,  // it goes on to hear old answers, and leads beside the next one
+// The fault of one round.
+enum class RoundFault : std::uint8_t {
+  unheard_leader,  // the leader still receives old responses, and leads alongside its successor
   cut_leader,
   frozen,     // paused or suspended
-  crash,      // of the leader, of anybody, or of all
-  hand_over,  // the leader is asked to end, perhaps right behind another member
+  crash,      // of the leader, of any member, or of all
+  hand_over,  // the leader is shut down gracefully, perhaps right after another member
   slow_disk,
-  start_in_want,  // without descriptors, or on a full disk
+  starved_start,  // without descriptors, or on a full disk
   cut_client,
 };
 
-// As often as they stand here.
-constexpr std::array kBlowsOfGroup = {Blow::unheard_leader, Blow::unheard_leader, Blow::unheard_leader, Blow::cut_leader,
-                                      Blow::cut_leader,     Blow::frozen,         Blow::frozen,         Blow::crash,
-                                      Blow::crash,          Blow::crash,          Blow::hand_over,      Blow::slow_disk};
-constexpr std::array kBlowsOfOne = {Blow::crash,         Blow::crash,  Blow::crash,     Blow::crash,     Blow::hand_over,
-                                    Blow::start_in_want, Blow::frozen, Blow::slow_disk, Blow::cut_client};
+// A fault's weight is the number of times that it is listed.
+constexpr std::array kFaultsOfCluster = {RoundFault::unheard_leader, RoundFault::unheard_leader, RoundFault::unheard_leader,
+                                         RoundFault::cut_leader,     RoundFault::cut_leader,     RoundFault::frozen,
+                                         RoundFault::frozen,         RoundFault::crash,          RoundFault::crash,
+                                         RoundFault::crash,          RoundFault::hand_over,      RoundFault::slow_disk};
+constexpr std::array kFaultsOfSingle = {RoundFault::crash,  RoundFault::crash,     RoundFault::crash,
+                                        RoundFault::crash,  RoundFault::hand_over, RoundFault::starved_start,
+                                        RoundFault::frozen, RoundFault::slow_disk, RoundFault::cut_client};
 
 class LeaderFaultDrawer {
  public:
@@ -42,17 +44,17 @@ class LeaderFaultDrawer {
 
   void draw() {
     draw_rates();
-    const std::span<const Blow> all = is_group() ? std::span<const Blow>(kBlowsOfGroup) : kBlowsOfOne;
-    std::vector<Blow> blows(1 + below("drill-kinds", 3));
-    for (std::uint64_t i = 0; i < blows.size(); ++i) blows[i] = all[decisions_.below("drill-kind", {i}, all.size())];
+    const std::span<const RoundFault> all = is_group() ? std::span<const RoundFault>(kFaultsOfCluster) : kFaultsOfSingle;
+    std::vector<RoundFault> round_faults(1 + below("drill-kinds", 3));
+    for (std::uint64_t i = 0; i < round_faults.size(); ++i) round_faults[i] = all[decisions_.below("drill-kind", {i}, all.size())];
     const bool has_stragglers = is_group() && below("drill-stragglers", 2) == 0;
     const bool strikes_twice = below("drill-twice", 3) == 0;
     for (base::Duration at = 3 * election_ + milliseconds(500); at + 2 * election_ < plan_.faults_until;) {
       if (has_stragglers && at >= straggles_until_) add_straggler(at - election_);
-      base::Duration over = add(blows[below("drill-blow", blows.size())], at);
-      if (strikes_twice && below("drill-again", 2) == 0) {  // whoever has just taken over
+      base::Duration over = add(round_faults[below("drill-blow", round_faults.size())], at);
+      if (strikes_twice && below("drill-again", 2) == 0) {  // hits the new leader
         const base::Duration again = at + between("drill-again-at", election_, 5 * election_ / 2);
-        over = std::max(over, add(blows[below("drill-blow", blows.size())], again));
+        over = std::max(over, add(round_faults[below("drill-blow", round_faults.size())], again));
       }
       at = over + between("drill-rest", election_ / 2, 3 * election_);
     }
@@ -68,7 +70,7 @@ class LeaderFaultDrawer {
     return decisions_.between(purpose, {next_id()}, from, to);
   }
 
-  // Few, and high: the run is short. What only says how a crash or a failed sync goes wrong costs nothing, and is always there.
+  // Draws a few high rates, because the run is short. Rates that only shape a crash or a failed sync cost nothing, and are always set.
   void draw_rates() {
     constexpr std::uint64_t kLeastOfManner = 500'000;
     const std::uint64_t one_in = is_group() ? 8 : 4;
@@ -94,24 +96,24 @@ class LeaderFaultDrawer {
     return action;
   }
 
-  // When it has healed.
+  // Adds the action, and returns when it has healed.
   base::Duration keep(const Action& action) {
     plan_.actions.push_back(action);
     return action.at + action.delay + action.lasting;
   }
 
-  base::Duration add(Blow blow, base::Duration at) {
-    // Mostly long enough for another leader to be elected, and to answer.
+  base::Duration add(RoundFault round_fault, base::Duration at) {
+    // Usually long enough for a new leader to be elected and to respond.
     const base::Duration lasting = between("drill-lasting", 3 * election_ / 2, 4 * election_);
-    switch (blow) {
-      case Blow::unheard_leader: return add_cut(Shape::outgoing, at, lasting);
-      case Blow::cut_leader: return add_cut(below("drill-deaf", 4) == 0 ? Shape::incoming : Shape::halves, at, lasting);
-      case Blow::frozen: return add_at_leader(ActionKind::pause, at, lasting + election_);
-      case Blow::crash: return add_crash(at, lasting);
-      case Blow::hand_over: return add_hand_over(at, lasting);
-      case Blow::slow_disk: return add_at_leader(ActionKind::disk_hang, at, lasting);
-      case Blow::start_in_want: return add_start_in_want(at, lasting);
-      case Blow::cut_client: break;
+    switch (round_fault) {
+      case RoundFault::unheard_leader: return add_cut(Shape::outgoing, at, lasting);
+      case RoundFault::cut_leader: return add_cut(below("drill-deaf", 4) == 0 ? Shape::incoming : Shape::halves, at, lasting);
+      case RoundFault::frozen: return add_at_leader(ActionKind::pause, at, lasting + election_);
+      case RoundFault::crash: return add_crash(at, lasting);
+      case RoundFault::hand_over: return add_hand_over(at, lasting);
+      case RoundFault::slow_disk: return add_at_leader(ActionKind::disk_hang, at, lasting);
+      case RoundFault::starved_start: return add_starved_start(at, lasting);
+      case RoundFault::cut_client: break;
     }
     Action action = begin(ActionKind::cut_link, at, lasting);
     action.client = static_cast<std::uint32_t>(below("drill-client", plan_.clients));
@@ -141,7 +143,7 @@ class LeaderFaultDrawer {
     const std::uint64_t whom = below("drill-whom", 4);
     if (whom == 0) action.others = all_others(plan_, action.member);
     action.hits_leader = is_group() && whom != 1;
-    // Nobody waits for one who is alone, or for all.
+    // If the only member or all members are down, no election happens meanwhile, so the outage can be short.
     if (!is_group() || whom == 0) action.lasting = between("drill-down", milliseconds(1), election_);
     return keep(action);
   }
@@ -154,13 +156,14 @@ class LeaderFaultDrawer {
     return add_at_leader(ActionKind::process_stop, at, lasting);
   }
 
-  base::Duration add_start_in_want(base::Duration at, base::Duration lasting) {
+  base::Duration add_starved_start(base::Duration at, base::Duration lasting) {
     const base::Duration over = keep(begin(below("drill-full", 2) == 0 ? ActionKind::disk_full : ActionKind::no_descriptors, at, lasting));
     keep(begin(ActionKind::process_kill, at + lasting / 4, milliseconds(1)));
     return over;
   }
 
-  // It misses some rounds, and comes back to a log of several terms, or to a snapshot. A group of three has no quorum while its leader is away too.
+  // The straggler misses some rounds, and returns to a log of several terms, or to a snapshot. A cluster of three has no quorum while its
+  // leader is away too.
   void add_straggler(base::Duration at) {
     const base::Duration lasting = between("drill-away", 4 * election_, 14 * election_);
     const base::Duration rest = between("drill-back", 4 * election_, 14 * election_);
@@ -182,7 +185,7 @@ void draw_leader_faults(io::sim::Decisions& decisions, base::Duration election_t
   draw_turn_cost(decisions, plan);
   if (machines_of(plan) > 1) draw_broken(decisions, plan);
   LeaderFaultDrawer(decisions, election_timeout, plan).draw();
-  // A leader that hangs keeps its place by heartbeats. The other ailments cost it the lead at once.
+  // A leader with a hung disk keeps its leadership through heartbeats. The other ailments cost it the leadership immediately.
   if (!plan.broken.empty() && decisions.below("drill-hangs-for-good", {}, 2) == 0) plan.broken.front().ailment = Ailment::hanging;
 }
 

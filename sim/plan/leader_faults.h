@@ -1,7 +1,8 @@
-// sim/plan/leader_faults.h: runs that repeat a few kinds of faults, one after the other, and leave the rest out.
+// sim/plan/leader_faults.h: leader-fault runs, which repeat a few kinds of faults in sequence and omit the rest.
 //
-// The faults of a swarm (swarm.h) fall anywhere. Many strike a member that is down already, or a group without a leader, and few strike the
-// leader. Most mistakes need a healthy group that loses its leader while clients are busy. A drill has that a dozen times, at half the cost.
+// The faults of a swarm run (swarm.h) occur at random times. Many hit a member that is already down or a cluster without a leader, and few
+// hit the leader. Most bugs need a healthy cluster that loses its leader while clients are busy. A leader-fault run produces that a dozen
+// times, at half the cost.
 #pragma once
 
 #include <chrono>
@@ -15,11 +16,11 @@ namespace sim {
 
 inline constexpr base::Duration kLeaderFaultsFor = std::chrono::seconds(25);
 
-// Two seeds of three are.
+// True for two seeds of three.
 bool is_leader_fault_run(io::sim::Decisions& decisions);
 
-// Takes the place of draw_faults(), draw_more_faults() and draw_damage(). No disk is spoilt. A round lasts a few `election_timeout`s, also
-// for a single member. Requires: members, clients and faults_until are set, and the plan has no faults yet.
+// Replaces draw_faults(), draw_more_faults() and draw_damage(), and corrupts no disk. A round lasts a few `election_timeout`s, even for a
+// single member. Requires: members, clients and faults_until are set, and the plan has no faults yet.
 void draw_leader_faults(io::sim::Decisions& decisions, base::Duration election_timeout, Plan& plan);
 
 struct Period {
@@ -27,8 +28,8 @@ struct Period {
   base::Duration to{};
 };
 
-// When a request meets a fault of the plan: right before it strikes, and from the earliest election until it has healed.
-// None is empty, and none ends behind faults_until.
+// The periods in which a request runs into a fault: just before the fault, and from the earliest election until the fault has healed. No
+// period is empty, and none ends after faults_until.
 std::vector<Period> critical_periods(const Plan& plan, base::Duration election_timeout);
 
 }  // namespace sim

@@ -25,7 +25,7 @@ Plan leader_faults_of(std::uint64_t seed, std::uint32_t members) {
 
 }  // namespace
 
-TEST_CASE("every drill can be run, has many rounds, and spoils no disk") {
+TEST_CASE("every leader-fault plan is valid, has many rounds, and corrupts no disk") {
   for (const std::uint32_t members : {1U, 2U, 3U, 5U}) {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
       CAPTURE(members);
@@ -44,7 +44,7 @@ TEST_CASE("every drill can be run, has many rounds, and spoils no disk") {
   }
 }
 
-TEST_CASE("most faults of a group's drills are meant for the leader") {
+TEST_CASE("in a cluster, most faults of a leader-fault run target the leader") {
   std::size_t all = 0;
   std::size_t aimed = 0;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
@@ -56,13 +56,13 @@ TEST_CASE("most faults of a group's drills are meant for the leader") {
   CHECK_GT(3 * aimed, 2 * all);
 }
 
-TEST_CASE("critical periods lie around the strike and behind the election, and within the time of faults") {
+TEST_CASE("critical periods lie around the fault and after the election, and end before the recovery phase") {
   using std::chrono::milliseconds;
   Plan plan;
   plan.faults_until = milliseconds(6000);
   plan.actions = {{.at = milliseconds(1000), .lasting = milliseconds(1500)}, {.at = milliseconds(5900), .lasting = milliseconds(1000)}};
   const std::vector<Period> periods = critical_periods(plan, kLeaderFaultElection);
-  REQUIRE_EQ(periods.size(), 3);  // the second fault has its election in the calm
+  REQUIRE_EQ(periods.size(), 3);  // the election after the second fault is in the recovery phase
   CHECK_LT(periods[0].from, milliseconds(1000));
   CHECK_GT(periods[0].to, milliseconds(1000));
   CHECK_EQ(periods[1].from, milliseconds(1400));

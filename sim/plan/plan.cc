@@ -97,46 +97,46 @@ static bool can_hit_leader(ActionKind kind) {
 
 std::string contradiction(const Plan& plan) {
   if (plan.members == 0 || plan.members > kMembersMax) return "`members` must be in [1, " + std::to_string(kMembersMax) + "]";
-  if (plan.spares > kMembersMax - plan.members) return "`members` and `spares` must be " + std::to_string(kMembersMax) + " at most";
+  if (plan.spares > kMembersMax - plan.members) return "`members` plus `spares` must be at most " + std::to_string(kMembersMax);
   if (plan.learners >= plan.members) return "`learners` must be fewer than `members`";
   if (plan.clients == 0 || plan.clients > 1000) return "`clients` must be in [1, 1000]";
   for (std::size_t i = 0; i < plan.speaks_later.size(); ++i) {
     if (plan.speaks_later[i] >= machines_of(plan)) return "`speaks_later` names a member that does not exist";
-    if (i > 0 && plan.speaks_later[i] <= plan.speaks_later[i - 1]) return "`speaks_later` is not ascending";
+    if (i > 0 && plan.speaks_later[i] <= plan.speaks_later[i - 1]) return "`speaks_later` must be in ascending order";
   }
   for (const Operation& operation : plan.operations) {
-    if (operation.client >= plan.clients) return "an operation of a client that does not exist";
+    if (operation.client >= plan.clients) return "an operation names a client that does not exist";
   }
   for (const Action& action : plan.actions) {
     const std::string which = "action " + std::to_string(action.id) + " names ";
     if (action.member >= machines_of(plan)) return which + "a member that does not exist";
     if (action.kind == ActionKind::cut_link && action.client >= plan.clients) return which + "a client that does not exist";
     if (action.kind == ActionKind::cut_leader && action.moment != Moment::any && action.moment != Moment::changing) {
-      return "action " + std::to_string(action.id) + " waits for what is no moment of a leader";
+      return "action " + std::to_string(action.id) + " waits for a moment that does not apply to a leader";
     }
-    if (action.is_suspension && action.kind != ActionKind::pause) return "action " + std::to_string(action.id) + " is a suspension, and no pause";
+    if (action.is_suspension && action.kind != ActionKind::pause) return "action " + std::to_string(action.id) + " is marked as a suspension, but is not a pause";
     if (action.hits_leader && !can_hit_leader(action.kind)) {
-      return "action " + std::to_string(action.id) + " cannot be meant for the leader by `hits_leader`";
+      return "action " + std::to_string(action.id) + " is of a kind that does not support `hits_leader`";
     }
-    if (action.bytes_per_second > kBytesPerSecondMax) return "action " + std::to_string(action.id) + " has links that are too fast";
+    if (action.bytes_per_second > kBytesPerSecondMax) return "action " + std::to_string(action.id) + " has a link speed above the maximum";
     for (std::size_t i = 0; i < action.others.size(); ++i) {
       const std::uint32_t other = action.others[i];
       if (other >= machines_of(plan)) return which + "a member that does not exist";
-      if (other == action.member || (i > 0 && other <= action.others[i - 1])) return which + "other members that are not ascending, or its own";
+      if (other == action.member || (i > 0 && other <= action.others[i - 1])) return which + "other members that are not ascending, or that include its own member";
     }
   }
   std::array<bool, kMembersMax> is_broken{};
   for (const Broken& broken : plan.broken) {
-    if (broken.member >= machines_of(plan)) return "a broken member that does not exist";
-    if (is_broken[broken.member]) return "a member that is broken twice";
+    if (broken.member >= machines_of(plan)) return "`broken` names a member that does not exist";
+    if (is_broken[broken.member]) return "`broken` names a member twice";
     is_broken[broken.member] = true;
   }
   const auto is_undialled = [](const Broken& broken) { return broken.ailment == Ailment::undialled; };
-  if (std::count_if(plan.broken.begin(), plan.broken.end(), is_undialled) > 1) return "two members that nobody can dial do not reach each other";
+  if (std::count_if(plan.broken.begin(), plan.broken.end(), is_undialled) > 1) return "at most one member may refuse incoming connections: two such members cannot reach each other";
   if (plan.spares > 0) return {};  // who is needed then shows when the faults end
   const auto voters = is_broken.begin() + voters_of(plan);
   const auto broken_voters = static_cast<std::uint32_t>(std::count(is_broken.begin(), voters, true));
-  if (voters_of(plan) - broken_voters < quorum_of(voters_of(plan))) return "so many members stay broken that no quorum is left";
+  if (voters_of(plan) - broken_voters < quorum_of(voters_of(plan))) return "too many members stay broken: no quorum is left";
   return {};
 }
 

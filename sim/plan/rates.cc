@@ -90,7 +90,7 @@ base::Result<Faults> faults_of(const std::map<std::string, std::uint64_t>& rates
       faults.stopped_per_million = per_million;
       is_known = true;
     }
-    if (!is_known) return base::fail(base::Code::invalid, "no fault rate is called `" + name + "`");
+    if (!is_known) return base::fail(base::Code::invalid, "unknown fault rate `" + name + "`");
   }
   return faults;
 }

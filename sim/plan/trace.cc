@@ -40,20 +40,20 @@ class Reader {
     const Json* value = member(object, name);
     if (value == nullptr) return 0;
     if (!value->is_number_unsigned()) {
-      fail(std::string("`") + name + "` is not a number that is zero or more");
+      fail(std::string("`") + name + "` must be a non-negative integer");
       return 0;
     }
     return value->get<std::uint64_t>();
   }
   std::uint32_t small(const Json& object, const char* name) {
     const std::uint64_t value = number(object, name);
-    if (value > UINT32_MAX) fail(std::string("`") + name + "` is too large a number");
+    if (value > UINT32_MAX) fail(std::string("`") + name + "` is too large");
     return static_cast<std::uint32_t>(value);
   }
   std::vector<std::uint32_t> small_numbers(const Json& object, const char* name) {
     std::vector<std::uint32_t> out;
     for (const Json& value : list(object, name)) {
-      if (!value.is_number_unsigned() || value.get<std::uint64_t>() > UINT32_MAX) fail(std::string("`") + name + "` has something else than small numbers");
+      if (!value.is_number_unsigned() || value.get<std::uint64_t>() > UINT32_MAX) fail(std::string("`") + name + "` must contain only unsigned 32-bit integers");
       else out.push_back(value.get<std::uint32_t>());
     }
     return out;
@@ -62,7 +62,7 @@ class Reader {
     const Json* value = member(object, name);
     if (value == nullptr) return {};
     if (!value->is_string()) {
-      fail(std::string("`") + name + "` is not a text");
+      fail(std::string("`") + name + "` must be a string");
       return {};
     }
     return value->get<std::string>();
@@ -70,12 +70,12 @@ class Reader {
   bool boolean(const Json& object, const char* name) {
     const Json* value = member(object, name);
     if (value != nullptr && value->is_boolean()) return value->get<bool>();
-    fail(std::string("`") + name + "` is neither true nor false");
+    fail(std::string("`") + name + "` must be true or false");
     return false;
   }
   base::Duration duration(const Json& object, const char* name) {
     const std::uint64_t value = number(object, name);
-    if (value > static_cast<std::uint64_t>(INT64_MAX) / 2) fail(std::string("`") + name + "` is too long a time");
+    if (value > static_cast<std::uint64_t>(INT64_MAX) / 2) fail(std::string("`") + name + "` is too long a duration");
     return base::Duration(static_cast<std::int64_t>(value));
   }
   // Parts per million by which a clock is wrong; at minus a million it would stand still.
@@ -84,7 +84,7 @@ class Reader {
     if (value == nullptr) return 0;
     const std::int64_t limit = 1'000'000;
     if (!value->is_number_integer() || value->get<std::int64_t>() <= -limit || value->get<std::int64_t>() > limit) {
-      fail(std::string("`") + name + "` is not a number above -1000000 and up to 1000000");
+      fail(std::string("`") + name + "` must be a number above -1000000 and at most 1000000");
       return 0;
     }
     return value->get<std::int32_t>();
@@ -92,18 +92,18 @@ class Reader {
   const Json& list(const Json& object, const char* name) {
     const Json* value = member(object, name);
     if (value != nullptr && value->is_array()) return *value;
-    fail(std::string("`") + name + "` is not a list");
+    fail(std::string("`") + name + "` must be a list");
     return nothing_;
   }
   std::map<std::string, std::uint64_t> numbers(const Json& object, const char* name) {
     std::map<std::string, std::uint64_t> out;
     const Json* value = member(object, name);
     if (value == nullptr || !value->is_object()) {
-      fail(std::string("`") + name + "` is not an object");
+      fail(std::string("`") + name + "` must be an object");
       return out;
     }
     for (const auto& item : value->items()) {
-      if (!item.value().is_number_unsigned()) fail(std::string("`") + name + "." + item.key() + "` is not a number");
+      if (!item.value().is_number_unsigned()) fail(std::string("`") + name + "." + item.key() + "` must be a non-negative integer");
       else out[item.key()] = item.value().get<std::uint64_t>();
     }
     return out;
@@ -113,7 +113,7 @@ class Reader {
     if (digits.empty() || digits.size() > 16) fail("a hexadecimal number is too long or empty");
     for (const char c : digits) {
       const std::size_t digit = std::string_view("0123456789abcdef").find(c);
-      if (digit == std::string_view::npos) fail("a hexadecimal number has another character");
+      if (digit == std::string_view::npos) fail("a hexadecimal number contains an invalid character");
       value = value << 4U | (digit & 0xfU);
     }
     return value;
@@ -232,7 +232,7 @@ base::Result<Trace> decode_trace(std::string_view text) {
   if (json.is_discarded() || !json.is_object()) return base::fail(base::Code::invalid, "not a trace: this is not a JSON object");
   Reader reader;
   if (const std::uint64_t format = reader.number(json, "lockstep_trace"); reader.ok() && format != kFormat) {
-    return base::fail(base::Code::invalid, "a trace of format " + std::to_string(format) + "; this version reads format 1");
+    return base::fail(base::Code::invalid, "the trace has format " + std::to_string(format) + "; this version reads format 1");
   }
   Trace trace;
   Plan& plan = trace.plan;
@@ -266,7 +266,7 @@ base::Result<Trace> decode_trace(std::string_view text) {
   if (const std::string wrong = contradiction(plan); !wrong.empty()) reader.fail(wrong);
   if (const Json* pins = reader.member(json, "pins"); pins != nullptr && pins->is_object()) {
     for (const auto& pin : pins->items()) {
-      if (!pin.value().is_string()) reader.fail("a pin is not a text");
+      if (!pin.value().is_string()) reader.fail("a pin must be a string");
       else plan.pins[reader.hex(pin.key())] = reader.hex(pin.value().get<std::string>());
     }
   }

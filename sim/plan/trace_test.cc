@@ -149,7 +149,7 @@ TEST_CASE("a trace that was edited into nonsense is refused with a reason") {
       {"a member in company of itself", "\"member\": 3,", "\"member\": 4,", "not ascending"},
       {"a shape that nobody knows", "bridge", "ferry", "ferry"},
       {"an ailment that nobody knows", "hanging", "sulking", "sulking"},
-      {"broken twice", "\"member\": 2,", "\"member\": 4,", "broken twice"},
+      {"broken twice", "\"member\": 2,", "\"member\": 4,", "`broken` names a member twice"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
