@@ -25,16 +25,16 @@ using ::etcd::parse;
 std::string complaint(const etcdserverpb::PutRequest& put) {
   if (put.key().empty()) return "a put without a key";
   if (put.value().empty()) return "a put without a value";
-  if (put.lease() != 0 || put.ignore_lease() || put.ignore_value()) return "a put with a lease, or that keeps a value or a lease";
+  if (put.lease() != 0 || put.ignore_lease() || put.ignore_value()) return "a put with a lease, ignore_lease or ignore_value";
   return {};
 }
 
 std::string complaint(const RangeRequest& range) {
   if (range.key().empty()) return "a range without a key";
   if (range.limit() < 0 || range.revision() < 0) return "a range with a negative limit or revision";
-  if (range.sort_target() != RangeRequest::KEY || !RangeRequest::SortOrder_IsValid(range.sort_order())) return "a range sorted by other things than keys";
+  if (range.sort_target() != RangeRequest::KEY || !RangeRequest::SortOrder_IsValid(range.sort_order())) return "a range that is not sorted by key";
   if (range.min_mod_revision() != 0 || range.max_mod_revision() != 0 || range.min_create_revision() != 0 || range.max_create_revision() != 0) {
-    return "a range with bounds for revisions";
+    return "a range with a revision filter";
   }
   return {};
 }
@@ -59,12 +59,12 @@ std::string complaint(const google::protobuf::RepeatedPtrField<RequestOp>& branc
         if (operation.request_delete_range().key().empty()) wrong = "a delete without a key";
         break;
       case RequestOp::kRequestTxn: wrong = complaint(operation.request_txn()); break;
-      case RequestOp::REQUEST_NOT_SET: wrong = "a transaction with an operation that is none"; break;
+      case RequestOp::REQUEST_NOT_SET: wrong = "a transaction with an empty operation"; break;
     }
     if (!wrong.empty()) return wrong;
   }
   // Only a put says in the log whose it is.
-  if (has_delete && !has_put) return "a transaction that deletes without a put beside it";
+  if (has_delete && !has_put) return "a transaction that deletes without a put in the same branch";
   return {};
 }
 
@@ -73,7 +73,7 @@ std::string complaint(const TxnRequest& txn) {
     if (compare.key().empty()) return "a compare without a key";
     const bool is_known = etcdserverpb::Compare::CompareTarget_IsValid(compare.target()) && compare.target() != etcdserverpb::Compare::LEASE &&
                           etcdserverpb::Compare::CompareResult_IsValid(compare.result());
-    if (!is_known) return "a compare of something else";
+    if (!is_known) return "a compare with an unsupported target or result";
   }
   const std::string wrong = complaint(txn.success());
   return wrong.empty() ? complaint(txn.failure()) : wrong;
@@ -141,13 +141,13 @@ base::Status HistoryFacts::read_request(const History& history, OperationIndex i
   std::string wrong;
   switch (operation.call) {
     case HistoryCall::put: {
-      if (!parse(messages.put, operation.request)) return refuse("a put that cannot be read");
+      if (!parse(messages.put, operation.request)) return refuse("a put that cannot be parsed");
       wrong = complaint(messages.put);
       if (!wrong.empty()) return refuse(wrong);
       return add_value(bytes_field(operation.request, etcdserverpb::PutRequest::kValueFieldNumber), index);
     }
     case HistoryCall::range: {
-      if (!parse(messages.range, operation.request)) return refuse("a range that cannot be read");
+      if (!parse(messages.range, operation.request)) return refuse("a range that cannot be parsed");
       wrong = complaint(messages.range);
       facts.may_be_stale = messages.range.serializable();
       facts.asked = messages.range.revision();
@@ -156,7 +156,7 @@ base::Status HistoryFacts::read_request(const History& history, OperationIndex i
       return {};
     }
     case HistoryCall::txn: {
-      if (!parse(messages.txn, operation.request)) return refuse("a transaction that cannot be read");
+      if (!parse(messages.txn, operation.request)) return refuse("a transaction that cannot be parsed");
       wrong = complaint(messages.txn);
       if (!wrong.empty()) return refuse(wrong);
       facts.may_be_stale = may_be_stale(messages.txn);
@@ -182,7 +182,7 @@ base::Result<HistoryFacts> HistoryFacts::read(const History& history) {
     const HistoryOperation& operation = history.operations[i];
     if (base::Status read = out.read_request(history, i, messages); !read) {
       return base::fail(base::Code::invalid, "client " + std::to_string(operation.client) + ", operation " + std::to_string(operation.number) +
-                                                 ": " + read.error().detail + ", which cannot be judged");
+                                                 ": " + read.error().detail + ", which the checker does not support");
     }
     OperationFacts& facts = out.facts_[i];
     if (operation.end == HistoryEnd::failed) facts.meaning = meaning_of({operation.code, std::string(operation.answer)});

@@ -70,8 +70,8 @@ void HistoryReplay::sort_reads() {
 std::string HistoryReplay::begin() {
   std::vector<ModelKeyValue> kvs;
   for (const std::string_view bytes : history_.base) {
-    if (!parse(kv_, bytes)) return "A pair of the store in which the run began cannot be read.";
-    if (kv_.mod_revision() > history_.first_revision) return "A pair of the store in which the run began is newer than that: " + shown(kv_) + ".";
+    if (!parse(kv_, bytes)) return "A key-value pair of the initial store cannot be parsed.";
+    if (kv_.mod_revision() > history_.first_revision) return "A key-value pair of the initial store is newer than the initial revision: " + shown(kv_) + ".";
     kvs.push_back(from_wire(kv_));
   }
   model_.begin_at(history_.first_revision, kvs);
@@ -102,11 +102,11 @@ std::string HistoryReplay::check_put(OperationIndex index) {
   const HistoryOperation& operation = history_.operations[index];
   ASSERT(parse(put_, operation.request));
   if (operation.end == HistoryEnd::answered) {
-    if (!parse(put_answer_, operation.answer)) return "An answer cannot be read: that to " + words_.of(index) + ".";
+    if (!parse(put_answer_, operation.answer)) return "A response cannot be parsed: " + words_.of(index) + ".";
     const ModelKeyValue* const before = put_.prev_kv() ? model_.find(put_.key(), model_.revision()) : nullptr;
     const bool is_right = before == nullptr ? !put_answer_.has_prev_kv() : put_answer_.has_prev_kv() && is_same(put_answer_.prev_kv(), *before);
     if (!is_right) {
-      return "A put was answered with a wrong previous pair, " + (put_answer_.has_prev_kv() ? shown(put_answer_.prev_kv()) : "none") +
+      return "A put returned the wrong previous key-value pair, " + (put_answer_.has_prev_kv() ? shown(put_answer_.prev_kv()) : "none") +
              " instead of " + (before == nullptr ? "none" : shown(to_wire(*before)) + " of " + maker_of(before->mod_revision)) + ": " +
              words_.of(index) + ".";
     }
@@ -121,7 +121,7 @@ std::string HistoryReplay::check_txn(OperationIndex index) {
   const TxnAnswer expected = run_txn(model_, txn_);
   ASSERT(expected.has_value());  // it names neither a revision nor a lease
   if (model_.revision() == before) {
-    return "Revision " + number(before + 1) + " of the log is that of a transaction which would have written nothing there: " +
+    return "Revision " + number(before + 1) + " of the log belongs to a transaction that should have written nothing at that point: " +
            words_.of(index) + after(before);
   }
   return history_.operations[index].end == HistoryEnd::answered ? check_txn_answer(index, *expected) : std::string();
@@ -130,7 +130,7 @@ std::string HistoryReplay::check_txn(OperationIndex index) {
 // Does the log have what the write did?
 std::string HistoryReplay::check_changes(OperationIndex operation, const LogRevision& revision) {
   const auto accuse = [&](const std::string& what) {
-    return "Revision " + number(revision.revision) + " of the log is not what its write does: " + what + "; the write is " +
+    return "Revision " + number(revision.revision) + " of the log does not match its write: " + what + "; the write is " +
            words_.of(operation) + ".";
   };
   changed_.assign(model_.changed_keys().begin(), model_.changed_keys().end());
@@ -146,7 +146,7 @@ std::string HistoryReplay::check_changes(OperationIndex operation, const LogRevi
     key_count_ += (kv != nullptr ? 1 : 0) - (was_there ? 1 : 0);
     if (kv != nullptr) {
       if (puts == revision.puts.size()) return accuse("it lacks the put of " + shown(to_wire(*kv)));
-      if (!parse(kv_, revision.puts[puts++])) return accuse("it holds a pair that cannot be read");
+      if (!parse(kv_, revision.puts[puts++])) return accuse("it holds a key-value pair that cannot be parsed");
       if (!is_same(kv_, *kv)) return accuse("it holds " + shown(kv_) + " instead of " + shown(to_wire(*kv)));
     } else if (was_there) {
       if (deletes == revision.deletes.size() || revision.deletes[deletes++] != key) {
@@ -155,7 +155,7 @@ std::string HistoryReplay::check_changes(OperationIndex operation, const LogRevi
     }
   }
   if (puts < revision.puts.size()) {
-    return accuse("it also holds " + (parse(kv_, revision.puts[puts]) ? shown(kv_) : "a pair that cannot be read"));
+    return accuse("it also holds " + (parse(kv_, revision.puts[puts]) ? shown(kv_) : "a key-value pair that cannot be parsed"));
   }
   if (deletes < revision.deletes.size()) return accuse("it also deletes " + base::escaped(revision.deletes[deletes]));
   if (revision.key_count >= 0 && revision.key_count != key_count_) {
@@ -187,13 +187,13 @@ std::string HistoryReplay::written_by(const std::string& wrong, const KeyValues&
 std::string HistoryReplay::check_range(OperationIndex index) {
   const HistoryOperation& operation = history_.operations[index];
   ASSERT(parse(range_, operation.request));
-  if (!parse(range_answer_, operation.answer)) return "An answer cannot be read: that to " + words_.of(index) + ".";
+  if (!parse(range_answer_, operation.answer)) return "A response cannot be parsed: " + words_.of(index) + ".";
   range_expected_.Clear();
   fill_range(model_, range_, model_.revision(), range_expected_);
   const std::string wrong = difference(range_answer_, range_expected_);
   if (wrong.empty()) return {};
   const std::int64_t at = range_.revision() > 0 ? range_.revision() : model_.revision();
-  return "The answer to " + words_.of(index) + ", at revision " + number(at) + ", is not what was written by then: " +
+  return "The response to " + words_.of(index) + ", at revision " + number(at) + ", does not match the store at that revision: " +
          written_by(wrong, range_answer_.kvs(), range_expected_.kvs()) + ".";
 }
 
@@ -202,8 +202,8 @@ std::string HistoryReplay::check_read_txn(OperationIndex index) {
   ASSERT(operation.call == HistoryCall::txn);
   ASSERT(parse(txn_, operation.request));
   if (writes_at(model_, txn_, model_.revision())) {
-    return "A transaction was answered at revision " + number(model_.revision()) +
-           " that it wrote nothing, but there its compares choose a path which writes: " + words_.of(index) + after(model_.revision());
+    return "A transaction reported no writes at revision " + number(model_.revision()) +
+           ", but at that revision its compares select a branch that writes: " + words_.of(index) + after(model_.revision());
   }
   const TxnAnswer expected = read_txn(model_, txn_, {model_.revision(), -1});
   ASSERT(expected.has_value());  // it names neither a revision nor a lease
@@ -216,7 +216,7 @@ std::string HistoryReplay::check_txn_answer(OperationIndex index, const etcdserv
   txn_answer_.mutable_header()->clear_member_id();
   txn_answer_.mutable_header()->clear_raft_term();
   if (txn_answer_.SerializeAsString() == expected.SerializeAsString()) return {};
-  return "A transaction was answered with { " + short_text(txn_answer_) + " } instead of { " + short_text(expected) + " }: " +
+  return "A transaction returned { " + short_text(txn_answer_) + " } instead of { " + short_text(expected) + " }: " +
          words_.of(index) + after(facts_[index].committed != 0 ? facts_[index].committed - 1 : facts_[index].told);
 }
 

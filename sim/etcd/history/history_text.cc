@@ -40,7 +40,7 @@ bool read_list(JsonLine& line, ByteArena& arena, std::vector<std::string_view>& 
 bool read_small(JsonLine& line, std::uint32_t& out) {
   std::int64_t number = 0;
   if (!line.read_number(number)) return false;
-  if (number < 0 || number > std::int64_t{UINT32_MAX}) return line.fail("a number that cannot be meant");
+  if (number < 0 || number > std::int64_t{UINT32_MAX}) return line.fail("the number is out of range");
   out = static_cast<std::uint32_t>(number);
   return true;
 }
@@ -49,9 +49,9 @@ bool read_error(JsonLine& line, ByteArena& arena, HistoryOperation& out) {
   std::int64_t code = 0;
   bool has_one = false;
   if (!line.begin_array() || !line.next_element(has_one) || !line.read_number(code)) return false;
-  if (code < 1 || code > 16) return line.fail("no status code of gRPC");
+  if (code < 1 || code > 16) return line.fail("invalid gRPC status code");
   if (!line.next_element(has_one) || !line.read_bytes(arena, out.answer) || !line.next_element(has_one)) return false;
-  if (has_one) return line.fail("an error is a code and a text");
+  if (has_one) return line.fail("an error must consist of a code and a message");
   out.end = HistoryEnd::failed;
   out.code = static_cast<rpc::StatusCode>(code);
   return true;
@@ -76,13 +76,13 @@ struct Line {
 };
 
 bool read_call(JsonLine& line, ByteArena& arena, HistoryCall call, Line& out) {
-  if (std::exchange(out.seen.call, true)) return line.fail("an operation is one call");
+  if (std::exchange(out.seen.call, true)) return line.fail("an operation must have only one of put, range and txn");
   out.operation.call = call;
   return line.read_bytes(arena, out.operation.request);
 }
 
 bool read_member(JsonLine& line, ByteArena& arena, std::string_view name, Line& out) {
-  const auto once = [&](bool Seen::*flag) { return !std::exchange(out.seen.*flag, true) || line.fail("a member that stands there twice"); };
+  const auto once = [&](bool Seen::*flag) { return !std::exchange(out.seen.*flag, true) || line.fail("duplicate field"); };
   if (name == "client") return once(&Seen::client) && read_small(line, out.operation.client);
   if (name == "number") return once(&Seen::number) && read_small(line, out.operation.number);
   if (name == "endpoint") return read_small(line, out.operation.endpoint);
@@ -105,7 +105,7 @@ bool read_member(JsonLine& line, ByteArena& arena, std::string_view name, Line& 
   if (name == "base") return read_list(line, arena, out.base);
   if (name == "operations") return once(&Seen::operations) && line.read_number(out.operation_count);
   if (name == "revisions") return once(&Seen::revisions) && line.read_number(out.revision_count);
-  return line.fail("no line has a member `" + std::string(name) + "`");
+  return line.fail("unknown field `" + std::string(name) + "`");
 }
 
 bool read_line(JsonLine& line, ByteArena& arena, Line& out) {
@@ -123,9 +123,9 @@ std::string line_complaint(const Line& line, std::size_t endpoint_count) {
   const Seen& seen = line.seen;
   const HistoryOperation& operation = line.operation;
   if (!seen.number || !seen.start || !seen.call) return "an operation needs client, number, start and one of put, range and txn";
-  if (operation.start_ns < 0) return "a clock begins at 0";
-  if (seen.outcome != seen.end) return "an operation has an end and an answer or an error, or neither";
-  if (seen.end && operation.end_ns <= operation.start_ns) return "an operation ends after its start";
+  if (operation.start_ns < 0) return "start must not be negative";
+  if (seen.outcome != seen.end) return "an operation needs both an end and an answer or error, or neither";
+  if (seen.end && operation.end_ns <= operation.start_ns) return "an operation must end after it starts";
   if (operation.endpoint >= endpoint_count) return "there is no endpoint " + std::to_string(operation.endpoint);
   return {};
 }
@@ -186,13 +186,13 @@ base::Status HistoryReader::add_line(std::string_view text) {
   Line line;
   JsonLine json(text);
   if (!read_line(json, history_.arena, line)) return refuse(json.error());
-  if (has_end_) return refuse("it stands behind the end");
+  if (has_end_) return refuse("unexpected line after the end line");
   if ((line_ == 1) != line.seen.header) {
-    return refuse(line_ == 1 ? "this is no history: its first line has no lockstep_history" : "a second header");
+    return refuse(line_ == 1 ? "not a history file: the first line has no lockstep_history field" : "a second header");
   }
   if (line.seen.header) {
-    if (line.version != kVersion) return refuse("format version " + std::to_string(line.version) + " is not known here");
-    if (line.revision < 1 || line.revision > kRevisionMax) return refuse("a store begins at revision 1");
+    if (line.version != kVersion) return refuse("format version " + std::to_string(line.version) + " is not supported");
+    if (line.revision < 1 || line.revision > kRevisionMax) return refuse("the initial revision is out of range; the lowest is 1");
     history_.first_revision = line.revision;
     history_.endpoints.assign(line.endpoints.begin(), line.endpoints.end());
     history_.base = std::move(line.base);
@@ -209,18 +209,18 @@ base::Status HistoryReader::add_line(std::string_view text) {
     history_.log.push_back(std::move(line.log));
     return {};
   }
-  if (!line.seen.operations || !line.seen.revisions) return refuse("neither an operation nor a revision nor the end");
+  if (!line.seen.operations || !line.seen.revisions) return refuse("expected an operation, a revision or the end line");
   has_end_ = true;
   if (line.operation_count != static_cast<std::int64_t>(history_.operations.size()) ||
       line.revision_count != static_cast<std::int64_t>(history_.log.size())) {
     return refuse("lines are missing: " + std::to_string(history_.operations.size()) + " operations and " +
-                  std::to_string(history_.log.size()) + " revisions came before the end");
+                  std::to_string(history_.log.size()) + " revisions came before the end line");
   }
   return {};
 }
 
 base::Result<History> HistoryReader::finish() {
-  if (!has_end_) return base::fail(base::Code::invalid, "it is not whole: behind line " + std::to_string(line_) + " the end is missing");
+  if (!has_end_) return base::fail(base::Code::invalid, "the history is truncated: no end line follows line " + std::to_string(line_));
   return std::move(history_);
 }
 

@@ -15,7 +15,7 @@ constexpr std::size_t kTextBytes = 400;
 template <typename Message>
 std::string shown_request(std::string_view bytes) {
   Message message;
-  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return "a request that cannot be read";
+  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return "a request that cannot be parsed";
   std::string text = to_text(message);
   if (text.size() > kTextBytes) text = text.substr(0, kTextBytes) + "…";
   return text;
@@ -51,7 +51,7 @@ std::string HistoryWords::of(OperationIndex index) const {
                     seconds(operation.start_ns - begin_ns_) + ", ";
   switch (operation.end) {
     case HistoryEnd::answered: return out + "acknowledged at " + seconds(operation.end_ns - begin_ns_) + ")";
-    case HistoryEnd::open: return out + "never answered)";
+    case HistoryEnd::open: return out + "no response)";
     case HistoryEnd::failed: break;
   }
   return out + "failed at " + seconds(operation.end_ns - begin_ns_) + " with " +

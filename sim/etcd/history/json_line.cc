@@ -30,7 +30,7 @@ void JsonLine::skip_space() {
 
 bool JsonLine::take(char c, const char* what) {
   skip_space();
-  if (at_ >= text_.size() || text_[at_] != c) return fail(std::string("here should be ") + what);
+  if (at_ >= text_.size() || text_[at_] != c) return fail(std::string("expected ") + what);
   ++at_;
   is_first_ = true;
   return true;
@@ -44,10 +44,10 @@ std::optional<std::string_view> JsonLine::next_member() {
     return std::string_view();
   }
   if (!is_first_ && !take(',', "a comma or the end of the object")) return std::nullopt;
-  if (!take('"', "the name of a member")) return std::nullopt;
+  if (!take('"', "a field name")) return std::nullopt;
   const std::size_t end = text_.find('"', at_);
   if (end == std::string_view::npos || end == at_) {
-    fail("a name without an end");
+    fail("unterminated field name");
     return std::nullopt;
   }
   const std::string_view name = text_.substr(at_, end - at_);
@@ -71,8 +71,8 @@ bool JsonLine::read_number(std::int64_t& out) {
   const char* const begin = text_.data() + at_;
   const char* const limit = text_.data() + text_.size();
   const auto [end, error] = std::from_chars(begin, limit, out);
-  if (error != std::errc()) return fail("here should be a whole number");
-  if (end != limit && (*end == '.' || *end == 'e' || *end == 'E')) return fail("here should be a whole number");
+  if (error != std::errc()) return fail("expected an integer");
+  if (end != limit && (*end == '.' || *end == 'e' || *end == 'E')) return fail("expected an integer");
   at_ += static_cast<std::size_t>(end - begin);
   return true;
 }
@@ -89,10 +89,10 @@ bool JsonLine::read_bytes(ByteArena& arena, std::string_view& out) {
     while (from != limit && is_plain(*from)) *to++ = *from++;
     used = static_cast<std::size_t>(to - room);
     at_ = static_cast<std::size_t>(from - text_.data());
-    if (from == limit) return fail("a string without an end");
+    if (from == limit) return fail("unterminated string");
     ++at_;
     if (*from == '"') break;
-    if (*from != '\\') return fail("a byte in a string that should be written as \\u00XX");
+    if (*from != '\\') return fail("this byte must be escaped as \\u00XX");
     if (!read_escape(room[used++])) return false;
   }
   is_first_ = false;
@@ -101,13 +101,13 @@ bool JsonLine::read_bytes(ByteArena& arena, std::string_view& out) {
 }
 
 bool JsonLine::read_escape(char& out) {
-  if (at_ >= text_.size()) return fail("a string without an end");
+  if (at_ >= text_.size()) return fail("unterminated string");
   const char c = text_[at_++];
   if (c == 'u') {
-    if (text_.size() - at_ < 4 || text_[at_] != '0' || text_[at_ + 1] != '0') return fail("a character that is no byte");
+    if (text_.size() - at_ < 4 || text_[at_] != '0' || text_[at_ + 1] != '0') return fail("expected an escape of the form \\u00XX");
     const int high = hex_digit(text_[at_ + 2]);
     const int low = hex_digit(text_[at_ + 3]);
-    if (high < 0 || low < 0) return fail("a character that is no byte");
+    if (high < 0 || low < 0) return fail("expected an escape of the form \\u00XX");
     out = static_cast<char>(high * 16 + low);
     at_ += 4;
     return true;
@@ -115,14 +115,14 @@ bool JsonLine::read_escape(char& out) {
   constexpr std::string_view kEscapes = "\"\\/bfnrt";
   constexpr std::string_view kMeanings = "\"\\/\b\f\n\r\t";
   const std::size_t which = kEscapes.find(c);
-  if (which == std::string_view::npos) return fail("an escape that JSON does not have");
+  if (which == std::string_view::npos) return fail("invalid JSON escape");
   out = kMeanings[which];
   return true;
 }
 
 bool JsonLine::at_end() {
   skip_space();
-  return at_ == text_.size() || fail("something behind the object");
+  return at_ == text_.size() || fail("unexpected text after the object");
 }
 
 }  // namespace sim::etcd

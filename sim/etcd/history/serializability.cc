@@ -63,7 +63,7 @@ class Checker {
     std::int64_t expected = history_.first_revision;
     for (const LogRevision& revision : history_.log) {
       if (revision.revision != ++expected) {
-        return "The log has no revision " + number(expected) + ": behind " + number(expected - 1) + " comes " + number(revision.revision) + ".";
+        return "The log has no revision " + number(expected) + ": after " + number(expected - 1) + " comes " + number(revision.revision) + ".";
       }
       std::string wrong = find_maker(revision);
       if (!wrong.empty()) return wrong;
@@ -84,7 +84,7 @@ class Checker {
       }
       const std::string what = where() + "put " + base::escaped(bytes_field(bytes, mvccpb::KeyValue::kKeyFieldNumber)) + " to \"" +
                                base::escaped(value.substr(0, 24)) + "\"";
-      if (changed_at != revision.revision) return what + ", but the pair says that it changed at " + number(changed_at) + ".";
+      if (changed_at != revision.revision) return what + ", but the key-value pair has mod revision " + number(changed_at) + ".";
       if (writer == kNoOperation) return what + ", which no client ever sent.";
       return where() + "mixes two writes: " + words_.of(maker) + ", and " + words_.of(writer) + ".";
     }
@@ -97,7 +97,7 @@ class Checker {
     facts.committed = revision.revision;
     const HistoryOperation& operation = history_.operations[maker];
     if (operation.end == HistoryEnd::failed && facts.meaning != ErrorMeaning::unknown) {
-      return "A write took effect at revision " + number(revision.revision) + ", although its client was told that it did not: " +
+      return "A write took effect at revision " + number(revision.revision) + ", although its client received an error that rules this out: " +
              words_.of(maker) + ".";
     }
     makers_.push_back(maker);
@@ -117,11 +117,11 @@ class Checker {
 
   std::string check_revision(OperationIndex index) {
     const OperationFacts& facts = facts_[index];
-    if (!facts.is_readable) return "An answer cannot be read: that to " + words_.of(index) + ".";
+    if (!facts.is_readable) return "A response cannot be parsed: " + words_.of(index) + ".";
     if (is_before_run(facts)) return {};
     if (facts.told < history_.first_revision) {
-      return "An answer is at revision " + number(facts.told) + ", before the " + number(history_.first_revision) +
-             " at which the run began: that to " + words_.of(index) + ".";
+      return "A response has revision " + number(facts.told) + ", below the initial revision " + number(history_.first_revision) +
+             ": " + words_.of(index) + ".";
     }
     if (facts.says_wrote && facts.committed == 0) {
       return "An acknowledged write is lost: " + words_.of(index) + " was acknowledged at revision " + number(facts.told) +
@@ -132,14 +132,14 @@ class Checker {
              words_.of(index) + ".";
     }
     if (!facts.says_wrote && facts.committed != 0) {
-      return "A transaction took effect at revision " + number(facts.committed) + ", although its answer, at " + number(facts.told) +
-             ", says that it wrote nothing: " + words_.of(index) + ".";
+      return "A transaction took effect at revision " + number(facts.committed) + ", although its response, at revision " + number(facts.told) +
+             ", reports no writes: " + words_.of(index) + ".";
     }
     if (facts.told > head()) {
-      return "An answer is at revision " + number(facts.told) + ", but the log ends at " + number(head()) + ": that to " + words_.of(index) + ".";
+      return "A response has revision " + number(facts.told) + ", but the log ends at " + number(head()) + ": " + words_.of(index) + ".";
     }
     if (facts.asked > facts.told) {
-      return "Revision " + number(facts.asked) + " was read of a store at revision " + number(facts.told) + ": " + words_.of(index) + ".";
+      return "Revision " + number(facts.asked) + " was read from a store that was only at revision " + number(facts.told) + ": " + words_.of(index) + ".";
     }
     return {};
   }
@@ -152,7 +152,7 @@ class Checker {
   // Who has the revision that somebody was told.
   std::string instead(std::int64_t revision) const {
     if (revision <= history_.first_revision || revision > head()) return {};
-    return "; there stands " + words_.of(makers_[static_cast<std::size_t>(revision - history_.first_revision - 1)]);
+    return "; that revision belongs to " + words_.of(makers_[static_cast<std::size_t>(revision - history_.first_revision - 1)]);
   }
 
   // --- 3. ---------------------------------------------------------------------------------------------
@@ -196,12 +196,12 @@ class Checker {
     for (const OperationIndex i : by_start_) {
       const OperationFacts& facts = facts_[i];
       if (facts.committed != 0 && facts.committed <= facts.floor) {
-        return "A write stands in the log at revision " + number(facts.committed) + ", which had been shown before it was sent: " +
+        return "A write took effect at revision " + number(facts.committed) + ", which was visible before the write was sent: " +
                words_.of(i) + shown_by(facts) + ".";
       }
       if (history_.operations[i].end == HistoryEnd::answered && !facts.may_be_stale && facts.told < facts.floor) {
-        return "An answer is older than what had been shown before its request was sent: revision " + number(facts.told) + " instead of " +
-               number(facts.floor) + " or later, to " + words_.of(i) + shown_by(facts) + ".";
+        return "A response is stale: it has revision " + number(facts.told) + " instead of " +
+               number(facts.floor) + " or later, which was visible before the request was sent: " + words_.of(i) + shown_by(facts) + ".";
       }
     }
     return {};
@@ -209,7 +209,7 @@ class Checker {
 
   std::string shown_by(const OperationFacts& facts) const {
     if (facts.floor_by == kNoOperation) return "; the run began at revision " + number(facts.floor);
-    return "; revision " + number(facts.floor) + " had been shown to " + words_.of(facts.floor_by);
+    return "; revision " + number(facts.floor) + " was returned to " + words_.of(facts.floor_by);
   }
 
   std::string check_errors() const {
@@ -219,14 +219,14 @@ class Checker {
       if (operation.end != HistoryEnd::failed) continue;
       // None of them names a lease.
       const bool is_nonsense = facts.meaning == ErrorMeaning::not_allowed || facts.meaning == ErrorMeaning::no_lease;
-      if (is_nonsense) return "No such request may get such an error: " + words_.of(i) + ".";
+      if (is_nonsense) return "A request received an error that is impossible for it: " + words_.of(i) + ".";
       if (facts.meaning != ErrorMeaning::out_of_range) continue;
-      if (facts.asked == 0) return "A request that names no revision was told that it is out of range: " + words_.of(i) + ".";
+      if (facts.asked == 0) return "A request that names no revision failed with an out-of-range error: " + words_.of(i) + ".";
       if (operation.answer.find("future") == std::string_view::npos) {
-        return "A revision was refused as compacted, and nobody compacts: " + words_.of(i) + ".";
+        return "A revision was rejected as compacted, but no client compacts: " + words_.of(i) + ".";
       }
       if (!facts.may_be_stale && facts.asked <= facts.floor) {
-        return "A revision was refused as not there yet, although it had been shown before: " + words_.of(i) + shown_by(facts) + ".";
+        return "A revision was rejected as a future revision, although it was already visible: " + words_.of(i) + shown_by(facts) + ".";
       }
     }
     return {};

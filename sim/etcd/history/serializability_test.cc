@@ -189,7 +189,7 @@ TEST_CASE("each kind of violation is found, and named with the operations that s
       {"a write took effect twice", [](Script& s) { s.log(5, {pair("k", "two", 5, 5, 1)}, {}, 2); }, "took effect twice, at revision 3 and at 5", "put k \"two\""},
       {"two writes are one revision",
        [](Script& s) { s.history.log[1].puts.push_back(s.history.log[0].puts[0]); s.history.log.erase(s.history.log.begin()); s.history.log[0].revision = 2; },
-       "the pair says that it changed at 3", ""},
+       "the key-value pair has mod revision 3", ""},
       {"a revision mixes two writes",
        [](Script& s) {
          s.history.log[1].puts.push_back(s.history.arena.add(pair("x", "one", 3, 3, 1).SerializeAsString()));
@@ -198,46 +198,46 @@ TEST_CASE("each kind of violation is found, and named with the operations that s
       {"a key vanished by itself", [](Script& s) { s.log(5, {}, {"marker"}, 0); }, "holds no put, so no client sent what it did", ""},
       {"a refused write took effect",
        [](Script& s) { s.fail(s.history.operations[2], rpc::StatusCode::resource_exhausted, "etcdserver: mvcc: database space exceeded"); },
-       "although its client was told that it did not", "database space exceeded"},
+       "although its client received an error that rules this out", "database space exceeded"},
       // 2. answers and the log
-      {"an acknowledged write is lost", [](Script& s) { s.put(2, 35, 45, "x", "lost", 3); }, "An acknowledged write is lost: client 2's operation 6", "there stands client 0's operation 2 (put k \"two\""},
+      {"an acknowledged write is lost", [](Script& s) { s.put(2, 35, 45, "x", "lost", 3); }, "An acknowledged write is lost: client 2's operation 6", "that revision belongs to client 0's operation 2 (put k \"two\""},
       {"a write has another revision than its client was told", [](Script& s) { s.put(0, 10, 20, "k", "one", 3); s.history.operations.erase(s.history.operations.begin()); },
        "acknowledged at revision 3, but the log holds it at 2", ""},
       {"a transaction says that it wrote nothing",
        [](Script& s) { s.replace_answer(s.history.operations[4], [](pb::TxnResponse& t) { t.set_succeeded(false); t.clear_responses(); }); },
-       "took effect at revision 4, although its answer, at 4, says that it wrote nothing", ""},
-      {"an answer from a revision that nobody has", [](Script& s) { s.get(2, 111, 119, "k", 9, {}); }, "at revision 9, but the log ends at 4", ""},
-      {"an answer without a revision", [](Script& s) { s.get(2, 111, 119, "k", 0, {}); }, "at revision 0, before the 1", ""},
-      {"the future was read", [](Script& s) { s.get(2, 31, 39, "k", 2, {kSecond}, false, 3); }, "Revision 3 was read of a store at revision 2", ""},
-      {"an answer that is none", [](Script& s) { s.history.operations[4].answer = "\x0a\x02\x18\x04\xff"; }, "An answer cannot be read", ""},
+       "took effect at revision 4, although its response, at revision 4, reports no writes", ""},
+      {"an answer from a revision that nobody has", [](Script& s) { s.get(2, 111, 119, "k", 9, {}); }, "has revision 9, but the log ends at 4", ""},
+      {"an answer without a revision", [](Script& s) { s.get(2, 111, 119, "k", 0, {}); }, "has revision 0, below the initial revision 1", ""},
+      {"the future was read", [](Script& s) { s.get(2, 31, 39, "k", 2, {kSecond}, false, 3); }, "Revision 3 was read from a store that was only at revision 2", ""},
+      {"an answer that is none", [](Script& s) { s.history.operations[4].answer = "\x0a\x02\x18\x04\xff"; }, "A response cannot be parsed", ""},
       // 3. real time
       {"a read shows less than had been shown", [](Script& s) { s.get(2, 111, 119, "k", 3, {kSecond}); },
-       "An answer is older than what had been shown before its request was sent: revision 3 instead of 4", "had been shown to client 0's operation 4"},
+       "A response is stale: it has revision 3 instead of 4", "was returned to client 0's operation 4"},
       {"a write lies below what had been shown", [](Script& s) { s.history.operations[2].start_ns = 85; s.history.operations[2].end_ns = 88; },
-       "A write stands in the log at revision 3, which had been shown before it was sent", "had been shown to client 1's operation 3"},
+       "A write took effect at revision 3, which was visible before the write was sent", "was returned to client 1's operation 3"},
       {"a write with an open outcome lies below what had been shown",
        [](Script& s) { s.history.operations[0].start_ns = 45; s.history.operations[0].end = HistoryEnd::open; },
-       "A write stands in the log at revision 2, which had been shown before it was sent", "client 1's operation 1"},
+       "A write took effect at revision 2, which was visible before the write was sent", "client 1's operation 1"},
       {"a possibly stale read shows what nobody had sent yet", [](Script& s) { s.get(2, 41, 48, "k", 3, {kSecond}, true); },
-       "A write stands in the log at revision 3, which had been shown before it was sent", "client 2's operation 6"},
+       "A write took effect at revision 3, which was visible before the write was sent", "client 2's operation 6"},
       {"what had been shown is not there yet",
        [](Script& s) { s.fail(s.get(2, 61, 69, "k", 0, {}, false, 3), rpc::StatusCode::out_of_range, "etcdserver: mvcc: required revision is a future revision"); },
-       "refused as not there yet, although it had been shown before", "had been shown to client 0's operation 2"},
+       "rejected as a future revision, although it was already visible", "was returned to client 0's operation 2"},
       // Errors
       {"something is compacted", [](Script& s) { s.fail(s.get(2, 61, 69, "k", 0, {}, false, 2), rpc::StatusCode::out_of_range, "etcdserver: mvcc: required revision has been compacted"); },
-       "refused as compacted, and nobody compacts", ""},
+       "rejected as compacted, but no client compacts", ""},
       {"a put is out of range", [](Script& s) { s.fail(s.put(2, 61, 69, "k", "x", 0), rpc::StatusCode::out_of_range, "etcdserver: mvcc: required revision is a future revision"); },
-       "names no revision was told that it is out of range", ""},
+       "names no revision failed with an out-of-range error", ""},
       {"an error that nobody may get", [](Script& s) { s.fail(s.put(2, 61, 69, "k", "x", 0), rpc::StatusCode::data_loss, "etcdserver: corrupt cluster"); },
-       "No such request may get such an error", "corrupt cluster"},
+       "A request received an error that is impossible for it", "corrupt cluster"},
       {"a lease is not there, and none was named", [](Script& s) { s.fail(s.put(2, 61, 69, "k", "x", 0), rpc::StatusCode::not_found, "etcdserver: requested lease not found"); },
-       "No such request may get such an error", "requested lease not found"},
+       "A request received an error that is impossible for it", "requested lease not found"},
       // 4. the replay
       {"a read shows another value", [](Script& s) { s.get(2, 31, 39, "k", 2, {pair("k", "two", 2, 2, 1)}); },
-       "is not what was written by then: it holds k=two (create 2, mod 2, version 1) instead of k=one", "that was written by client 0's operation 0 (put k \"one\""},
+       "does not match the store at that revision: it holds k=two (create 2, mod 2, version 1) instead of k=one", "that was written by client 0's operation 0 (put k \"one\""},
       {"a read lacks a key", [](Script& s) { s.get(2, 31, 39, "k", 2, {}); }, "it lacks k=one", "that was written by client 0's operation 0"},
       {"a read shows what was deleted", [](Script& s) { s.get(2, 111, 119, "k", 4, {kSecond}); }, "it also holds k=two", "that was written by client 0's operation 2"},
-      {"a possibly stale read shows what never was", [](Script& s) { s.get(2, 72, 78, "k", 2, {kSecond}, true); }, "is not what was written by then", ""},
+      {"a possibly stale read shows what never was", [](Script& s) { s.get(2, 72, 78, "k", 2, {kSecond}, true); }, "does not match the store at that revision", ""},
       {"a wrong version", [](Script& s) { s.get(2, 71, 79, "k", 3, {pair("k", "two", 2, 3, 1)}); }, "version 1) instead of k=two (create 2, mod 3, version 2)", ""},
       {"a read counts wrongly", [](Script& s) {
          pb::RangeResponse range;
@@ -247,18 +247,18 @@ TEST_CASE("each kind of violation is found, and named with the operations that s
          read.answer = s.history.arena.add(range.SerializeAsString());
        }, "it counts 2 keys instead of 1", ""},
       {"a compare that holds was said not to", [](Script& s) { s.erase(2, 71, 79, "k", 3, "stays", 3, false, 0); },
-       "its compares choose a path which writes", "the last write before it was client 0's operation 2"},
+       "its compares select a branch that writes", "the last write before it was client 0's operation 2"},
       {"a transaction wrote although its compares do not hold",
        [](Script& s) {
          s.erase(2, 111, 119, "k", 3, "again", 5, true, 0);
          s.log(5, {pair("marker", "again", 4, 5, 2)}, {}, 1);
        },
-       "would have written nothing there", "the last write before it was client 0's operation 4"},
+       "should have written nothing at that point", "the last write before it was client 0's operation 4"},
       {"a delete counts wrongly",
        [](Script& s) { s.replace_answer(s.history.operations[4], [](pb::TxnResponse& t) { t.mutable_responses(1)->mutable_response_delete_range()->set_deleted(2); }); },
        "deleted: 2", "instead of"},
       {"the log has other bytes than were sent", [](Script& s) { s.history.log[1].puts = {s.history.arena.add(pair("j", "two", 3, 3, 1).SerializeAsString())}; },
-       "is not what its write does: it holds j=two", "put k \"two\""},
+       "does not match its write: it holds j=two", "put k \"two\""},
       {"the log says that nothing was deleted", [](Script& s) { s.history.log[2].deletes.clear(); }, "it lacks the delete of k", ""},
       {"the log deletes more", [](Script& s) { s.history.log[1].deletes = {"x"}; }, "it also deletes x", ""},
       {"the log puts more", [](Script& s) { s.history.log[2].puts.push_back(s.history.arena.add(pair("z", "gone", 4, 4, 1).SerializeAsString())); },
@@ -294,8 +294,8 @@ TEST_CASE("a previous pair is that of the revision before") {
   };
   const mvccpb::KeyValue right = pair("marker", "gone", 4, 4, 1);
   CHECK_EQ(run(&right), "");
-  CHECK(contains(run(nullptr), "wrong previous pair, none instead of marker=gone"));
-  CHECK(contains(run(&kFirst), "wrong previous pair, k=one"));
+  CHECK(contains(run(nullptr), "wrong previous key-value pair, none instead of marker=gone"));
+  CHECK(contains(run(&kFirst), "wrong previous key-value pair, k=one"));
 }
 
 TEST_CASE("what was there before the run counts, and a lagging member may answer from before it") {
@@ -311,7 +311,7 @@ TEST_CASE("what was there before the run counts, and a lagging member may answer
   CHECK_EQ(checked->violation, "");
   CHECK_EQ(checked->counts.not_judged, 1);
   s.get(1, 70, 80, "k", 7, {pair("k", "old", 3, 7, 4)});
-  CHECK(contains(verdict(s), "at revision 7, before the 8 at which the run began"));
+  CHECK(contains(verdict(s), "has revision 7, below the initial revision 8"));
 }
 
 TEST_CASE("a history that cannot be judged is refused") {
@@ -327,12 +327,12 @@ TEST_CASE("a history that cannot be judged is refused") {
   add("the value one is put twice").put(2, 200, 210, "x", "one", 5);
   add("a put without a value").put(2, 200, 210, "x", "", 5);
   add("a range without a key").get(2, 200, 210, "", 4, {});
-  txn(add("deletes without a put beside it"), [](pb::TxnRequest& t) { t.add_success()->mutable_request_delete_range()->set_key("k"); });
+  txn(add("deletes without a put in the same branch"), [](pb::TxnRequest& t) { t.add_success()->mutable_request_delete_range()->set_key("k"); });
   txn(add("that reads an old revision"), [](pb::TxnRequest& t) {
     t.add_success()->mutable_request_range()->set_key("k");
     t.mutable_success(0)->mutable_request_range()->set_revision(2);
   });
-  txn(add("with an operation that is none"), [](pb::TxnRequest& t) { t.add_success(); });
+  txn(add("with an empty operation"), [](pb::TxnRequest& t) { t.add_success(); });
   for (const auto& one : cases) CHECK(contains(verdict(one.first), one.second));
 }
 
