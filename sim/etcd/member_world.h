@@ -1,4 +1,4 @@
-// sim/etcd/member_world.h: a machine's world as its member has it: in runs that say so members speak TLS with each other.
+// sim/etcd/member_world.h: the world that a member runs in. It adds peer TLS in the runs that use it.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 class MemberWorld {
  public:
-  // `outer` outlives it. `host` and `serial` stand in its certificate. Operators have one too, to ask at peer ports.
+  // `outer` must outlive this object. `host` and `serial` go into the certificate. Operators also have one, to call peer ports.
   MemberWorld(const io::World& outer, const std::string& host, std::uint32_t serial, bool speaks_tls);
   MemberWorld(const MemberWorld&) = delete;
   MemberWorld& operator=(const MemberWorld&) = delete;
@@ -19,7 +19,7 @@ class MemberWorld {
   const io::World& world() const { return world_; }
 
  private:
-  // Whatever the URLs say: TLS wherever members listen for each other.
+  // Uses TLS on every peer port, regardless of the URL scheme.
   class PeerPorts final : public io::Network {
    public:
     explicit PeerPorts(io::Network& network) : network_(network) {}

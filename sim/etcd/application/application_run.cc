@@ -131,12 +131,12 @@ std::optional<Tenant::Waiting> ApplicationRun::unanswered() const {
     const Part& part = parts_[process];
     const std::string who = "process " + std::to_string(process);
     if (part.job) {
-      return Tenant::Waiting{who + " has not ended its job " + std::to_string(part.job->number) + " (" + part.job->what + ")",
+      return Tenant::Waiting{who + " has not finished job " + std::to_string(part.job->number) + " (" + part.job->what + ")",
                              Subject{oracle_.newest_of(process), {}, {}, {}}};
     }
     if (!part.jobs.empty()) {
       const auto& next = part.jobs.front();
-      return Tenant::Waiting{who + " has not begun its job " + std::to_string(next.number) + " (" + next.what + ")"};
+      return Tenant::Waiting{who + " has not started job " + std::to_string(next.number) + " (" + next.what + ")"};
     }
   }
   return std::nullopt;

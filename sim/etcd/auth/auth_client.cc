@@ -23,12 +23,13 @@ using ::etcd::CommandKind;
 
 constexpr base::Duration kAskAgainDelay = std::chrono::milliseconds(100);
 constexpr base::Duration kLookWhenDone = std::chrono::minutes(1);
-// Who cannot log in moves on with every line, and may wait at a dead machine each time. What is still overdue so far into the calm is dropped.
+// A client that cannot log in tries another server for every line, and may wait at a dead machine each time. Lines that are still overdue
+// this far into the recovery phase are dropped.
 constexpr base::Duration kDropsOverdueAfter = std::chrono::seconds(20);
-constexpr std::uint32_t kShowsFormer = 8;          // one line in so many
-constexpr std::uint32_t kForges = 13;              // of so many lines one shows a forgery of its signed token
-constexpr std::uint32_t kMovesBehindLogin = 2;     // one login in so many
-constexpr std::uint32_t kFirstOfAuth = 1'000'000;  // numbers that no line has
+constexpr std::uint32_t kShowsFormer = 8;          // one line in this many uses an earlier token
+constexpr std::uint32_t kForges = 13;              // one line in this many sends a forgery of its JWT
+constexpr std::uint32_t kMovesBehindLogin = 2;     // the client switches servers after one login in this many
+constexpr std::uint32_t kFirstOfAuth = 1'000'000;  // above the numbers of the plan's lines
 
 ServerChoiceOptions auth_servers(const ClientSetting& setting, base::Duration faults_until) {
   return {setting.servers, faults_until, setting.broken, "auth-client-server", "auth-client-next-server"};
@@ -51,7 +52,7 @@ authpb::Permission::Type type_of(const std::string& word) {
 
 AuthRequest change(std::string_view path, CommandKind kind, std::string bytes) { return {path, std::move(bytes), kind, false}; }
 
-// Of the service Auth, and of those services that say how a member is.
+// Builds a request for the Auth service, or for a service that reports a member's state.
 AuthRequest request_in(const AuthLine& line) {
   const std::vector<std::string>& words = line.words;
   switch (line.verb) {
@@ -168,7 +169,7 @@ LeaseAsked asked_of(AuthVerb verb) {
 bool is_of_leases(AuthVerb verb) { return verb >= AuthVerb::lease_grant && verb <= AuthVerb::lease_list; }
 bool is_change(AuthVerb verb) { return verb >= AuthVerb::enable && verb != AuthVerb::status; }
 
-// What a read may miss; a transaction that reads nothing may miss anything (kv_oracle.cc).
+// Whether the operation may return stale data. A transaction that reads nothing always may (kv_oracle.cc).
 bool reads_stale(const KvOperation& operation) {
   if (operation.kind != OperationKind::txn) return operation.is_serializable || operation.kind != OperationKind::get;
   const auto is_stale = [](const KvOperation& one) { return one.kind == OperationKind::get && one.is_serializable; };
@@ -176,10 +177,10 @@ bool reads_stale(const KvOperation& operation) {
          std::all_of(operation.failure.begin(), operation.failure.end(), is_stale);
 }
 
-// Whoever asks again is told the same, unless something changes. Root is nobody only to a member that lags.
+// Whether a retry would get the same response if nothing changes. Only a lagging member fails to recognise root.
 bool is_decided(const AuthLine& line, const rpc::Status& status) {
   if (status.code == rpc::StatusCode::ok) return true;
-  // A member that never comes back keeps the feature level where it is, and nobody becomes a user.
+  // A member that never returns keeps the feature level from rising, so no user can ever be added.
   if (status.message == ::etcd::wire_error(::etcd::ErrorId::not_capable).text) return true;
   if (status.message == ::etcd::wire_error(::etcd::ErrorId::user_empty).text) return line.user != "root";
   return !is_no_answer(status) && meaning_of(status) != ErrorMeaning::refused && status.code != rpc::StatusCode::unauthenticated;
@@ -198,7 +199,7 @@ AuthClient::AuthClient(const io::World& world, ClientSetting setting, base::Dura
     : world_(world),
       setting_(std::move(setting)),
       faults_until_(faults_until),
-      judges_(judges),
+      oracles_(judges),
       is_finished_(is_finished),
       lines_(lines.begin(), lines.end()),
       caller_(world, auth_servers(setting_, faults_until), setting_.request_timeout) {
@@ -208,7 +209,7 @@ AuthClient::AuthClient(const io::World& world, ClientSetting setting, base::Dura
 
 AuthClient::~AuthClient() { world_.clock.disarm(*this); }
 
-// --- what it does -------------------------------------------------------------------------------------
+// --- running the lines --------------------------------------------------------------------------------
 
 void AuthClient::go_on() {
   if (now() >= faults_until_ && !std::exchange(has_seen_calm_, true)) caller_.on_calm();
@@ -237,9 +238,9 @@ void AuthClient::do_line(const ScheduledAuthLine& scheduled) {
     line.verb == AuthVerb::move ? caller_.go_elsewhere() : drop_token(line.user);
     return end(scheduled, {});
   }
-  const bool needs_token = line.known_by == KnownBy::password && tokens_.count(line.user) == 0 && judges_.users.newest().is_enabled();
+  const bool needs_token = line.known_by == KnownBy::password && tokens_.count(line.user) == 0 && oracles_.users.newest().is_enabled();
   if (needs_token && !std::exchange(has_logged_in_, true)) {
-    return log_in(scheduled, judges_.users.password_of(line.user, {"w0", "w1", "w2"}));
+    return log_in(scheduled, oracles_.users.password_of(line.user, {"w0", "w1", "w2"}));
   }
   ask(scheduled);
 }
@@ -247,7 +248,7 @@ void AuthClient::do_line(const ScheduledAuthLine& scheduled) {
 AuthQuery AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest request) const {
   AuthQuery question;
   question.by = {setting_.client, scheduled.number};
-  question.told_as = question.by;
+  question.timeline_name = question.by;
   question.words = to_text(scheduled.line);
   question.request = std::move(request);
   if (scheduled.line.known_by == KnownBy::certificate) question.user = scheduled.line.user;
@@ -267,26 +268,26 @@ AuthQuery AuthClient::question(const ScheduledAuthLine& scheduled, AuthRequest r
   return question;
 }
 
-// With whom it talks can change before it sends.
+// The client may switch servers before it sends the request.
 void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, Caller::Then judge) {
   AuthQuery asked = question(scheduled, std::move(request));
-  const bool is_told_by_others = scheduled.line.verb == AuthVerb::kv;  // the oracle of answers does
-  if (is_told_by_others) asked.told_as.number = kFirstOfAuth + requests_ - 1;
-  judges_.users.ask(asked, now());
-  if (!is_told_by_others) tell_asked(scheduled, asked.words);
+  const bool is_reported_elsewhere = scheduled.line.verb == AuthVerb::kv;  // the KV oracle reports these
+  if (is_reported_elsewhere) asked.timeline_name.number = kFirstOfAuth + requests_ - 1;
+  oracles_.users.ask(asked, now());
+  if (!is_reported_elsewhere) tell_asked(scheduled, asked.words);
   caller_.use_token(asked.token ? asked.token->text : std::string());
-  const Caller::Then then = [this, scheduled, asked, is_told_by_others, judge = std::move(judge)](const rpc::Status& status,
-                                                                                                  std::string_view answer) {
+  const Caller::Then then = [this, scheduled, asked, is_reported_elsewhere, judge = std::move(judge)](const rpc::Status& status,
+                                                                                                      std::string_view answer) {
     rpc::Status said = status;
     if (asked.request.path.ends_with("Watch/Watch") && status.code == rpc::StatusCode::ok) {
       etcdserverpb::WatchResponse response;
       if (::etcd::parse(response, answer) && response.canceled()) said = {rpc::StatusCode::permission_denied, response.cancel_reason()};
     }
-    if (!is_told_by_others) tell_ended(scheduled, said);
+    if (!is_reported_elsewhere) tell_ended(scheduled, said);
     if (said.code == rpc::StatusCode::ok) {
-      judges_.users.on_answer(asked, answer, now());
+      oracles_.users.on_answer(asked, answer, now());
       judge(said, answer);
-    } else if (!judges_.users.on_error(asked, said, now())) {
+    } else if (!oracles_.users.on_error(asked, said, now())) {
       judge(said, answer);
     } else {
       judge({rpc::StatusCode::permission_denied, said.message}, {});
@@ -301,7 +302,7 @@ void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, C
   caller_.ask(asked.request.path, asked.request.bytes, then);
 }
 
-// --- for the story of a run ---------------------------------------------------------------------------
+// --- the run's timeline -------------------------------------------------------------------------------
 
 void AuthClient::tell_asked(const ScheduledAuthLine& scheduled, const std::string& words) {
   if (setting_.listener != nullptr) setting_.listener->on_asked({setting_.client, scheduled.number}, words);
@@ -344,24 +345,24 @@ void AuthClient::log_in(const ScheduledAuthLine& scheduled, const std::string& p
   AuthQuery asked = question(scheduled, std::move(request));
   asked.user.clear();
   asked.token.reset();
-  judges_.users.ask(asked, now());
+  oracles_.users.ask(asked, now());
   tell_asked(scheduled, "log in as " + scheduled.line.user);
   caller_.use_token({});
   caller_.ask(asked.request.path, asked.request.bytes, [this, scheduled, asked](const rpc::Status& status, std::string_view answer) {
     tell_ended(scheduled, status);
     if (status.code == rpc::StatusCode::ok) {
-      if (std::optional<HeldToken> token = judges_.users.on_login(asked, answer, now())) {
+      if (std::optional<HeldToken> token = oracles_.users.on_login(asked, answer, now())) {
         drop_token(scheduled.line.user);
         tokens_.insert_or_assign(scheduled.line.user, std::move(*token));
       }
       if (++logins_ % kMovesBehindLogin == 0) caller_.go_elsewhere();
     } else {
-      judges_.users.on_error(asked, status, now());
+      oracles_.users.on_error(asked, status, now());
     }
     if (scheduled.line.verb == AuthVerb::login) return end(scheduled, {});
-    // Each failure moves it on. Of two servers it would always log in at the dead one, and ask the other without a token.
+    // Each failure switches servers. With two servers the client would always log in at the dead one, and reach the other without a token.
     if (must_be_decided(scheduled) && is_no_answer(status)) return end(scheduled, status);
-    go_on_soon({});  // with the line, whatever came of it
+    go_on_soon({});  // continues with the line, whatever the result
   });
 }
 
@@ -374,12 +375,12 @@ void AuthClient::ask(const ScheduledAuthLine& scheduled) {
 
 void AuthClient::ask_kv(const ScheduledAuthLine& scheduled) {
   const KvOperation& operation = scheduled.line.operation;
-  const Request request = judges_.answers.send(setting_.client, kFirstOfAuth + requests_++, operation);
+  const Request request = oracles_.answers.send(setting_.client, kFirstOfAuth + requests_++, operation);
   AuthRequest asked{request.wire.path, request.wire.bytes, command_of(operation, request.wire.is_write), reads_stale(operation)};
   send(scheduled, std::move(asked), [this, request](const rpc::Status& status, std::string_view answer) {
-    if (status.code == rpc::StatusCode::ok) return judges_.answers.on_answer(request, answer);
+    if (status.code == rpc::StatusCode::ok) return oracles_.answers.on_answer(request, answer);
     const bool is_forbidden = status.code == rpc::StatusCode::permission_denied;
-    is_forbidden ? judges_.answers.on_forbidden(request, status) : judges_.answers.on_error(request, status);
+    is_forbidden ? oracles_.answers.on_forbidden(request, status) : oracles_.answers.on_error(request, status);
   });
 }
 
@@ -387,27 +388,28 @@ void AuthClient::ask_lease(const ScheduledAuthLine& scheduled, AuthRequest reque
   const AuthLine& line = scheduled.line;
   const std::int64_t lease = line.words.empty() ? 0 : number_in(line, 0);
   const std::int64_t ttl = line.verb == AuthVerb::lease_grant ? number_in(line, 1) : 0;
-  const LeaseQuestion question = judges_.leases.ask({setting_.client, scheduled.number}, asked_of(line.verb), lease, now());
+  const LeaseQuestion question = oracles_.leases.ask({setting_.client, scheduled.number}, asked_of(line.verb), lease, now());
   const bool has_keys = line.words.size() > 1;
   send(scheduled, std::move(request), [this, question, ttl, has_keys](const rpc::Status& status, std::string_view answer) {
-    if (status.code == rpc::StatusCode::permission_denied) return judges_.leases.on_refused(question);
-    if (status.code != rpc::StatusCode::ok) return judges_.leases.on_error(question, status);
+    if (status.code == rpc::StatusCode::permission_denied) return oracles_.leases.on_refused(question);
+    if (status.code != rpc::StatusCode::ok) return oracles_.leases.on_error(question, status);
     const auto read = [&](auto response, const auto& judge) {
-      if (!::etcd::parse(response, answer)) return judges_.leases.accuse(question, LeaseGuarantee::answered, "its answer cannot be read");
+      if (!::etcd::parse(response, answer))
+        return oracles_.leases.accuse(question, LeaseGuarantee::answered, "the response cannot be parsed");
       judge(response);
     };
     switch (question.what) {
       case LeaseAsked::grant:
-        return read(etcdserverpb::LeaseGrantResponse(), [&](const auto& response) { judges_.leases.on_granted(question, ttl, response); });
+        return read(etcdserverpb::LeaseGrantResponse(), [&](const auto& response) { oracles_.leases.on_granted(question, ttl, response); });
       case LeaseAsked::renew:
         return read(etcdserverpb::LeaseKeepAliveResponse(),
-                    [&](const auto& response) { judges_.leases.on_renewed(question, response, now()); });
+                    [&](const auto& response) { oracles_.leases.on_renewed(question, response, now()); });
       case LeaseAsked::look:
         return read(etcdserverpb::LeaseTimeToLiveResponse(),
-                    [&](const auto& response) { judges_.leases.on_sampled(question, has_keys, response, now()); });
+                    [&](const auto& response) { oracles_.leases.on_sampled(question, has_keys, response, now()); });
       case LeaseAsked::list:
-        return read(etcdserverpb::LeaseLeasesResponse(), [&](const auto& response) { judges_.leases.on_listed(question, response); });
-      case LeaseAsked::revoke: return judges_.leases.on_revoked(question);
+        return read(etcdserverpb::LeaseLeasesResponse(), [&](const auto& response) { oracles_.leases.on_listed(question, response); });
+      case LeaseAsked::revoke: return oracles_.leases.on_revoked(question);
     }
   });
 }

@@ -1,8 +1,8 @@
-// sim/etcd/auth/auth_client.h: one simulated client that is somebody, or nobody (auth_plan.h): one request at a time.
+// sim/etcd/auth/auth_client.h: a simulated client that sends one request at a time, as a user or anonymously (auth_plan.h).
 //
-// Whoever is known by a password logs in when he has no token, with the password that he has by then, and may go to another member at once. Now and then
-// he shows a token that he had before. Changes of users and roles, and what is asked in
-// the calm, are asked until somebody decides.
+// A client with a password logs in whenever it has no token. It uses the user's current password, and may switch to another member right
+// after the login. Sometimes it sends an earlier token. It retries changes to users and roles, and all requests of the recovery phase,
+// until it gets a definite response.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct ScheduledAuthLine {
   AuthLine line;
 };
 
-// Who judges what such clients are told.
+// The oracles that check the responses to these clients.
 struct AuthOracles {
   KvOracle& answers;
   LeaseOracle& leases;
@@ -39,7 +39,7 @@ struct AuthOracles {
 
 class AuthClient final : private io::Timer {
  public:
-  // `is_finished` becomes true once all that was asked in the calm has been answered. All references outlive it.
+  // Sets `is_finished` once every request of the recovery phase has a response. All references must outlive the client.
   AuthClient(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledAuthLine>& lines,
              AuthOracles judges, bool& is_finished);
   ~AuthClient();
@@ -58,9 +58,9 @@ class AuthClient final : private io::Timer {
   void send(const ScheduledAuthLine& scheduled, AuthRequest request, Caller::Then judge);
   void tell_asked(const ScheduledAuthLine& scheduled, const std::string& words);
   void tell_ended(const ScheduledAuthLine& scheduled, const rpc::Status& status);
-  // The line is over, or is done again.
+  // Finishes the line, or schedules a retry.
   void end(const ScheduledAuthLine& scheduled, const rpc::Status& status);
-  // It is asked until somebody decides.
+  // Whether the line is retried until it gets a definite response.
   bool must_be_decided(const ScheduledAuthLine& scheduled) const;
   void drop_token(const std::string& user);
   AuthQuery question(const ScheduledAuthLine& scheduled, AuthRequest request) const;
@@ -69,7 +69,7 @@ class AuthClient final : private io::Timer {
   const io::World& world_;
   const ClientSetting setting_;
   const base::Duration faults_until_;
-  AuthOracles judges_;
+  AuthOracles oracles_;
   bool& is_finished_;
   std::deque<ScheduledAuthLine> lines_;      // by time
   std::map<std::string, HeldToken> tokens_;  // by user
@@ -78,7 +78,7 @@ class AuthClient final : private io::Timer {
   Caller caller_;
   std::uint32_t requests_ = 0;
   bool is_asking_ = false;
-  bool has_logged_in_ = false;  // for this line, or tried to
+  bool has_logged_in_ = false;  // a login was attempted for this line
   bool has_seen_calm_ = false;
   base::Instant next_at_;
 };

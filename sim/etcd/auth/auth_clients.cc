@@ -30,7 +30,7 @@ base::Result<bool> AuthClients::take(const Operation& line) {
   if (!*parsed) return false;
   const std::string shown = (*parsed)->known_by == KnownBy::certificate ? (*parsed)->user : std::string();
   if (has(line.client) && certificate_of(line.client) != shown) {
-    return base::fail(base::Code::invalid, "`" + line.what + "`: a client shows the same certificate whatever it asks");
+    return base::fail(base::Code::invalid, "`" + line.what + "`: a client must use the same certificate in all of its lines");
   }
   lines_.add(line.client, {line.number, line.at, std::move(**parsed)});
   return true;

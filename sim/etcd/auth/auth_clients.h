@@ -1,7 +1,7 @@
-// sim/etcd/auth/auth_clients.h: the clients of a run that are somebody, and those who change users and roles (auth_plan.h), with the oracle that judges
-// them.
+// sim/etcd/auth/auth_clients.h: a run's clients that act as users or change users and roles (auth_plan.h), and their oracle.
 //
-// Where there are any, everybody else is the user `root` by his certificate, so he may do everything and needs to know nothing of this.
+// In a run with such clients, every other client has a certificate for the user `root`, so it has all permissions and can ignore
+// authentication.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ namespace sim::etcd {
 
 class AuthClients final : public ClientKind {
  public:
-  // `config` is what all members have in common. All references but that one outlive it.
+  // `config` holds the settings that all members share. All other references must outlive this object.
   AuthClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, LeaseOracle& leases, Findings& findings);
 
   base::Result<bool> take(const Operation& line) override;
@@ -28,7 +28,7 @@ class AuthClients final : public ClientKind {
   std::optional<Tenant::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
-  // Whether there are users in this run, and then what a client's certificate says; empty: he shows none.
+  // Whether this run has users, and the name in a client's certificate (empty if the client has no certificate).
   bool has_any() const { return lines_.has_any(); }
   std::string certificate_of(std::uint32_t client) const;
   MemberStates& members() { return oracle_.members(); }

@@ -26,7 +26,7 @@ using ::etcd::parse;
 
 constexpr std::string_view kAnyKey("\0", 1);
 
-// What members say of users and roles.
+// The errors that concern users and roles.
 constexpr std::array kOfUsers = {
     ErrorId::root_user_not_exist,
     ErrorId::root_role_not_exist,
@@ -54,8 +54,8 @@ ModelNo meaning_for_users(const rpc::Status& status) {
   return known == kOfUsers.end() ? ModelNo() : ModelNo(*known);
 }
 
-// The error is about the state of the member or the way to it, and any request may get it. The code UNKNOWN alone does not say so: etcd
-// gives it to every error for which it has no other.
+// Whether the error concerns the member's state or the connection, so that any request may get it. The code UNKNOWN alone does not imply
+// that: etcd uses it for every error that has no other code.
 bool is_of_the_member(const rpc::Status& status) {
   if (status.message == ::etcd::wire_error(ErrorId::corrupt).text) return true;
   const ErrorMeaning meaning = meaning_of(status);
@@ -70,7 +70,7 @@ std::string changed(std::string_view bytes, Change change) {
   return message.SerializeAsString();
 }
 
-// The same of a request and of its command: without what a member puts into it.
+// A key that is equal for a request and its command: the message without the fields that a member adds.
 std::string wanted(CommandKind kind, std::string_view bytes) {
   const auto forget_password = [](auto& message) {
     message.clear_password();
@@ -91,8 +91,8 @@ std::string reason_text(ModelNo no) { return no ? std::string(::etcd::wire_error
 void AuthOracle::accuse(const AuthQuery& question, const std::string& what) {
   findings_.safety(kName,
                    "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + " (" + question.words +
-                       "), asked as " + (question.user.empty() ? "nobody" : question.user) + ": " + what,
-                   Subject{question.told_as, {}, {}, {}});
+                       "), sent as " + (question.user.empty() ? "no user" : question.user) + ": " + what,
+                   Subject{question.timeline_name, {}, {}, {}});
 }
 
 // --- the log ------------------------------------------------------------------------------------------
@@ -104,7 +104,7 @@ void AuthOracle::on_committed(const base::Entry& entry, base::Duration now) {
   if (entry.kind != base::EntryKind::command) return;
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
   const std::optional<::etcd::CommandView> command = record ? ::etcd::decode_command(record->bytes) : std::nullopt;
-  if (!command) return;  // kv_oracle.h says so
+  if (!command) return;  // the KV oracle reports this
   std::string key = wanted(command->kind, command->message);
   if (command->kind == CommandKind::login) {
     lockstep::records::Login login;
@@ -113,7 +113,7 @@ void AuthOracle::on_committed(const base::Entry& entry, base::Duration now) {
   commands_[key].push_back({entry.id.index, ::etcd::author_of(record->requester), log_.newest_refusal()});
 }
 
-// --- what was so at some moment -----------------------------------------------------------------------
+// --- past states --------------------------------------------------------------------------------------
 
 AuthOracle::Moment AuthOracle::moment(const AuthQuery& question, base::LogIndex index) const {
   const UserModel& users = log_.users().at(index);
@@ -141,7 +141,7 @@ ModelNo AuthOracle::rule(const AuthQuery& question, base::LogIndex index) {
   return rule_of_service(question, at);
 }
 
-// What is decided in the log has no rule here but for what comes before.
+// For a request that is decided in the log, checks only the rules that apply before it is proposed.
 ModelNo AuthOracle::rule_of_service(const AuthQuery& question, const Moment& at) {
   const std::string_view path = question.request.path;
   const std::string_view bytes = question.request.bytes;
@@ -211,7 +211,7 @@ ModelNo AuthOracle::rule_of_login(const AuthQuery& question, const Moment& at) {
   return is_right_password(login.password(), user->second.hash) ? ModelNo() : ErrorId::auth_failed;
 }
 
-// At some moment between question and answer, where the member stood that was asked; at this revision of the store, if one is named.
+// Whether the contacted member was in a state with this result at some time between request and response, at the given revision if any.
 bool AuthOracle::was_so(const AuthQuery& question, ModelNo no, std::optional<std::int64_t> revision) {
   const UserModel* users = nullptr;
   std::int64_t seen = 0;
@@ -230,7 +230,7 @@ bool AuthOracle::was_so(const AuthQuery& question, ModelNo no, std::optional<std
   }
 }
 
-// Its leader tells a member of keys that have not come there yet: they decide, too.
+// The leader may report keys that the member has not applied yet. Those keys can also justify a refusal.
 bool AuthOracle::may_refuse_for_leader(const AuthQuery& question, ModelNo no) const {
   if (!question.request.path.ends_with("Lease/LeaseTimeToLive")) return false;
   etcdserverpb::LeaseTimeToLiveRequest look;
@@ -248,9 +248,9 @@ bool AuthOracle::may_refuse_for_leader(const AuthQuery& question, ModelNo no) co
   return false;
 }
 
-// Whoever a member says that wants it did want it, and was known there by then.
+// Whether the author in the command really sent the request, and the member could have authenticated that user by then.
 bool AuthOracle::was_known(const AuthQuery& question, const Author& author) const {
-  if (author.credential.auth_revision == 0) return true;  // authentication was off where he asked, or he is nobody
+  if (author.credential.auth_revision == 0) return true;  // authentication was off on that member, or the request was anonymous
   if (author.credential.user != question.user) return false;
   if (!question.token) return true;
   if (question.token->claims) return author.credential == question.token->claims->credential && !is_surely_void(question);
@@ -282,13 +282,13 @@ void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, b
   if (question.request.command) {
     if (*question.request.command >= CommandKind::auth_enable) ++counts_.changes;
     if (!is_in_log(question, std::nullopt))
-      accuse(question, "it was done, but by what the log says of users, roles and logins he may not do that");
+      accuse(question, "the request took effect, but the users, roles and logins in the log do not permit it");
     return;
   }
   if (question.request.path.ends_with("Lease/LeaseTimeToLive")) {
     etcdserverpb::LeaseTimeToLiveResponse response;
     if (!parse(response, answer)) return;
-    // As the keys are that he is told, and no others.
+    // The permission check covers exactly the keys in the response.
     const KeySet told(response.keys().begin(), response.keys().end());
     const base::LogIndex first = first_of(question);
     for (base::LogIndex index = last_of(question);; index = base::LogIndex(index.value() - 1)) {
@@ -296,16 +296,16 @@ void AuthOracle::on_answer(const AuthQuery& question, std::string_view answer, b
       if (!at.users.as_any_user(at.who) && !at.users.on_keys_of_lease(at.who, UserModel::Way::read, told)) return;
       if (index <= first) break;
     }
-    accuse(question, "he was told of " + std::to_string(told.size()) + " keys, not all of which he may read");
+    accuse(question, "the response lists " + std::to_string(told.size()) + " keys, and the user lacks read permission for some of them");
     return;
   }
   std::optional<std::int64_t> revision;
-  etcdserverpb::RangeResponse read;  // the header of each answer stands in the same place
+  etcdserverpb::RangeResponse read;  // every response type has its header in the same field
   const bool is_read = question.request.path.ends_with("KV/Range") || question.request.path.ends_with("KV/Txn");
   if (is_read && read.ParseFromArray(answer.data(), static_cast<int>(answer.size()))) revision = read.header().revision();
   if (was_so(question, std::nullopt, revision)) return;
-  accuse(question,
-         "it was answered" + (revision ? " at revision " + std::to_string(*revision) : std::string()) + ", but he may not do that");
+  accuse(question, "the request succeeded" + (revision ? " at revision " + std::to_string(*revision) : std::string()) +
+                       ", but the user lacks permission");
 }
 
 bool AuthOracle::is_surely_void(const AuthQuery& question) const {
@@ -313,7 +313,7 @@ bool AuthOracle::is_surely_void(const AuthQuery& question) const {
   return question.token->is_forged || (rules_.has_true_wall_clocks && question.wall_time >= question.token->claims->expires);
 }
 
-// A token that a member does not know, though nothing in the log has ended it.
+// Whether a member may have forgotten the token, although no log entry invalidated it.
 bool AuthOracle::may_be_unknown(const AuthQuery& question, base::Duration now) const {
   if (const auto& claims = question.token->claims) {
     const bool is_over = question.wall_time.nanoseconds + (now - question.at).count() >= claims->expires.nanoseconds;
@@ -325,7 +325,7 @@ bool AuthOracle::may_be_unknown(const AuthQuery& question, base::Duration now) c
   return rules_.clocks.earliest(used == used_.end() ? login : std::max(login, used->second), rules_.token_ttl) <= now;
 }
 
-// A member looks at tokens by what it has applied, however far the others are: they may have switched authentication off meanwhile.
+// A member checks tokens against its own applied state. The other members may be ahead, and may have disabled authentication.
 bool AuthOracle::was_void_there(const AuthQuery& question) const {
   if (question.token->claims) return false;
   const base::LogIndex login = question.token->login;
@@ -340,16 +340,17 @@ bool AuthOracle::on_error(const AuthQuery& question, const rpc::Status& status, 
   const ModelNo no = meaning_for_users(status);
   if (!no) {
     const bool is_of_auth = question.request.path.starts_with("/etcdserverpb.Auth/");
-    if (is_of_auth && !is_of_the_member(status)) accuse(question, "it was told what no rule of users gives: " + rpc::to_text(status));
+    if (is_of_auth && !is_of_the_member(status))
+      accuse(question, "the member returned an error that no authentication rule produces: " + rpc::to_text(status));
     return false;
   }
   ++counts_.refused;
-  const std::string refused = "it was refused: " + reason_text(no);
+  const std::string refused = "the member rejected the request: " + reason_text(no);
   if (*no == ErrorId::invalid_auth_token) {
     ++counts_.tokens_void;
-    if (!question.token) accuse(question, refused + ", but he has none");
+    if (!question.token) accuse(question, refused + ", but the client sent no token");
     else if (!may_be_unknown(question, now) && !was_void_there(question) && !was_so(question, no, std::nullopt))
-      accuse(question, refused + ", but nothing has ended it");
+      accuse(question, refused + ", but the token is still valid");
     return true;
   }
   if (question.request.command && is_in_log(question, no)) return true;
@@ -357,20 +358,20 @@ bool AuthOracle::on_error(const AuthQuery& question, const rpc::Status& status, 
     const bool has_changed = log_.users().states().upper_bound(first_of(question)) != log_.users().states().upper_bound(last_of(question));
     const bool claims_another = question.token && question.token->claims &&
                                 question.token->claims->credential.auth_revision != log_.users().at(first_of(question)).revision();
-    if (!has_changed && !claims_another) accuse(question, refused + ", but nothing had changed meanwhile");
+    if (!has_changed && !claims_another) accuse(question, refused + ", but users and roles did not change during the request");
     return true;
   }
   if (!was_so(question, no, std::nullopt) && !may_refuse_for_leader(question, no))
-    accuse(question, refused + ", but the rules do not say so");
+    accuse(question, refused + ", but the users and roles in the log do not justify that error");
   return true;
 }
 
-// Nothing of it is in the log.
+// A JWT login leaves no entry in the log.
 std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuery& question, HeldToken token, base::Duration now) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   token.claims = claims_in(token.text);
   if (!token.claims || token.claims->credential.user != token.user) {
-    accuse(question, "it was given no signed token of that user");
+    accuse(question, "the login did not return a JWT for that user");
     return std::nullopt;
   }
   const auto& states = log_.users().states();
@@ -378,11 +379,11 @@ std::optional<HeldToken> AuthOracle::on_signed_login(const AuthQuery& question, 
     return state.second.revision() == token.claims->credential.auth_revision && !rule_of_login(question, moment(question, state.first));
   };
   if (std::none_of(std::prev(states.upper_bound(question.committed)), states.end(), fits)) {
-    accuse(question, "its token claims a revision of users at which he could not log in, or that was over when he asked");
+    accuse(question, "the JWT claims an auth revision at which the user could not log in, or one that was outdated before the login");
   }
   const std::int64_t signed_at = token.claims->expires.nanoseconds - rules_.token_ttl.count() - question.wall_time.nanoseconds;
   if (rules_.has_true_wall_clocks && (signed_at <= -kSecond || signed_at > (now - question.at).count())) {
-    accuse(question, "its token lasts for another time than the members were told");
+    accuse(question, "the JWT's expiry does not match the configured token TTL");
   }
   return token;
 }
@@ -396,17 +397,17 @@ std::optional<HeldToken> AuthOracle::on_login(const AuthQuery& question, std::st
   if (rules_.signs_tokens) return on_signed_login(question, {response.token(), request.name(), {}}, now);
   const std::size_t dot = response.token().find('.');
   if (!is_read || dot == std::string::npos) {
-    accuse(question, "it was given no token");
+    accuse(question, "the login returned no token");
     return std::nullopt;
   }
   const base::LogIndex index(std::strtoull(response.token().c_str() + dot + 1, nullptr, 10));
   const auto& logins = commands_[request.name()];
   const auto login = std::find_if(logins.begin(), logins.end(), [&](const Committed& one) { return one.index == index; });
   if (login == logins.end() || login->no || index <= question.committed) {
-    accuse(question, "it was given a token of log index " + std::to_string(index.value()) + ", where he has not logged in since");
+    accuse(question, "the login returned a token for log index " + std::to_string(index.value()) + ", but that entry is not this login");
     return std::nullopt;
   }
-  if (rule_of_login(question, moment(question, index))) accuse(question, "he was let in with a wrong password");
+  if (rule_of_login(question, moment(question, index))) accuse(question, "the member accepted a wrong password");
   return HeldToken{response.token(), request.name(), index};
 }
 

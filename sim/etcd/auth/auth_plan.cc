@@ -24,7 +24,7 @@ constexpr std::string_view kByCertificate = "cert:";
 struct VerbWord {
   std::string_view word;
   AuthVerb verb;
-  std::size_t least;  // so many words follow
+  std::size_t least;  // the minimum number of arguments
   std::size_t most;
 };
 constexpr std::array kVerbs = {
@@ -88,7 +88,7 @@ std::string to_text(const AuthLine& line) {
 base::Result<std::optional<AuthLine>> parse_auth_line(std::string_view text) {
   const std::vector<std::string_view> words = split_words(text);
   if (words.empty() || words[0] != kAs) return std::nullopt;
-  const auto wrong = [&] { return base::fail(base::Code::invalid, "no line of somebody who is known: `" + std::string(text) + "`"); };
+  const auto wrong = [&] { return base::fail(base::Code::invalid, "invalid `as USER ...` line: `" + std::string(text) + "`"); };
   if (words.size() < 3) return wrong();
   AuthLine line;
   if (words[1].starts_with(kByCertificate)) {
@@ -122,12 +122,13 @@ constexpr std::uint64_t kRoles = 4;
 constexpr std::uint64_t kKeys = 10;
 constexpr std::uint64_t kPasswords = 3;
 constexpr std::uint64_t kLeases = 3;
-constexpr std::int64_t kFirstLease = 901;  // that nobody else has
+constexpr std::int64_t kFirstLease = 901;  // no other client uses these IDs
 constexpr base::Duration kSetUp = std::chrono::seconds(2);
 
 std::string key(std::uint64_t number) { return "p" + std::to_string(number); }
 
-// In braces, draws come from left to right. As operands or arguments they come as the compiler likes, and seeds would differ.
+// A braced list evaluates its draws from left to right. Operands and arguments have no fixed order, so compilers would draw different
+// plans.
 std::string phrase(std::initializer_list<std::string> words) {
   std::string out;
   for (const std::string& word : words) out += (out.empty() ? "" : " ") + word;
@@ -146,7 +147,7 @@ class UserDrawer {
   }
 
  private:
-  // All draws are told apart by client and place.
+  // Each draw is keyed by the client and its position.
   std::uint64_t below(std::string_view purpose, std::uint64_t bound) {
     return decisions_.below(purpose, Identity{client_, draws_++}, bound);
   }
@@ -168,12 +169,12 @@ class UserDrawer {
   std::string role() { return "r" + std::to_string(below("plan-auth-role", kRoles)); }
   std::string password() { return "w" + std::to_string(below("plan-auth-password", kPasswords)); }
   std::string lease() { return std::to_string(kFirstLease + static_cast<std::int64_t>(below("plan-auth-lease", kLeases))); }
-  // Mostly one of those that this client may use as long as nobody changes that.
+  // Usually picks a key that this client's initial permissions cover.
   std::uint64_t place() {
     return below("plan-auth-at-home", 3) == 0 ? below("plan-auth-key", kKeys) : 2 * home_ + below("plan-auth-home-key", 4);
   }
   std::string one_key() { return key(place()); }
-  // One key, up to another one, or all from there on.
+  // A single key, a bounded range, or an open-ended range.
   std::string range() {
     const std::uint64_t from = place();
     switch (below("plan-auth-range-kind", 10)) {
@@ -188,7 +189,7 @@ class UserDrawer {
     return phrase({"permit", role, std::string(kTypes[below("plan-auth-type", kTypes.size())]), range()});
   }
 
-  // --- who changes users and roles
+  // --- operators that change users and roles
 
   void draw_operator(std::uint64_t number) {
     who_ = below("plan-auth-operator-certificate", 2) == 0 ? "cert:root" : "root";
@@ -256,13 +257,13 @@ class UserDrawer {
       }
       case 16: add(at, "disable"); return add(at + soon(), "enable");
       case 17: return add(at, "user-get " + user());
-      // What others may not see or end comes to their leases.
+      // Attaches to other users' leases a key that they may neither read nor delete.
       default: return add(at, phrase({"put", one_key(), "30", "lease=" + lease()}));
     }
   }
   base::Duration soon() { return between("plan-auth-soon", std::chrono::milliseconds(1), std::chrono::milliseconds(1500)); }
 
-  // --- who may do some of it
+  // --- users with limited permissions
 
   void draw_user(std::uint64_t number) {
     const std::string name = "u" + std::to_string(number % kUsers);
@@ -272,7 +273,7 @@ class UserDrawer {
     who_ = kind == 0 ? std::string(kNobody) : kind < 3 ? std::string(kByCertificate) + name : name;
     const std::uint64_t requests = 60 + below("plan-auth-requests", 140);
     for (std::uint64_t one = 0; one < requests; ++one) ask(between("plan-auth-request-at", kSetUp, plan_.faults_until));
-    // Who logs in while his password changes.
+    // Logs in while the user's password is being changed.
     for (const auto& [whose, at] : passwords_) {
       if (whose != who_) continue;
       const base::Duration before = at - between("plan-auth-login-before", std::chrono::milliseconds(1), std::chrono::milliseconds(50));
@@ -300,7 +301,7 @@ class UserDrawer {
     return "delete " + what + (below("plan-auth-delete-prev", 4) == 0 ? " prev" : "");
   }
 
-  // Within a transaction no key may be written twice (behaviour reference §2.4). One that is taken already is read instead.
+  // A transaction must not write a key twice (behaviour reference §2.4), so a key that is already written is read instead.
   std::string part(std::uint64_t depth) {
     const std::uint64_t kind = below("plan-auth-part", depth < 3 ? 9 : 7);
     if (kind >= 7) return txn(depth + 1);
@@ -350,7 +351,7 @@ class UserDrawer {
   std::uint64_t draws_ = 0;
   std::string who_;
   std::uint64_t home_ = 0;
-  std::vector<std::pair<std::string, base::Duration>> passwords_;  // whose are changed, and when
+  std::vector<std::pair<std::string, base::Duration>> passwords_;  // the user and time of each password change
   std::set<std::string> taken_;                                    // keys that a transaction writes
   std::vector<std::pair<base::Duration, std::string>> lines_;
 };

@@ -1,17 +1,18 @@
-// sim/etcd/auth/auth_plan.h: what a client of a run does as somebody, as lines of a trace.
+// sim/etcd/auth/auth_plan.h: the plan lines of clients that act as a user.
 //
-//   as u1 put p3 40 prev           as the user `u1`, who logs in before if he has to: anything that operation.h knows
-//   as cert:u2 get p0 *            as whom his certificate names, which is the same in all lines of a client
-//   as nobody get p3               without either
+//   as u1 put p3 40 prev           any operation of operation.h as the user `u1`; the client logs in first if necessary
+//   as cert:u2 get p0 *            as the user in the client's certificate, which is the same in all of its lines
+//   `as nobody get p3`             without a token or a certificate
 //
-//   as u1 login w2                 with this password, whatever is right; `forget` forgets the token, `move` goes to another member
-//   as u1 watch p3 [END]           asks for a watcher, and leaves
-//   as u1 lease-grant 901 5        an id and a time in seconds; lease-revoke ID, lease-keep ID, lease-look ID [keys], lease-list
-//   as u1 members                  and alarms, member-status
-//   as root user-add u3 w1         with a password, or with `none`; user-delete USER, password USER PASSWORD, user-grant USER ROLE,
+//   as u1 login w2                 logs in with this password, right or wrong; `forget` drops the token, `move` switches members
+//   as u1 watch p3 [END]           creates a watcher, and closes the stream
+//   as u1 lease-grant 901 5        an ID and a TTL in seconds; also lease-revoke ID, lease-keep ID, lease-look ID [keys], lease-list
+//   as u1 members                  also alarms, member-status
+//   as root user-add u3 w1         with a password, or with `none`; also user-delete USER, password USER PASSWORD, user-grant USER ROLE,
 //                                  user-revoke USER ROLE, user-get USER, user-list
-//   as root role-add r1            role-delete ROLE, permit ROLE read|write|both KEY [END], forbid ROLE KEY [END], role-get ROLE, role-list
-//   as root enable                 and disable, status
+//   as root role-add r1            also role-delete ROLE, permit ROLE read|write|both KEY [END], forbid ROLE KEY [END], role-get ROLE,
+//                                  role-list
+//   as root enable                 also disable, status
 #pragma once
 
 #include <cstdint>
@@ -63,19 +64,18 @@ enum class KnownBy : std::uint8_t { nothing, password, certificate };
 
 struct AuthLine {
   KnownBy known_by = KnownBy::nothing;
-  std::string user;  // of whom it is known who he is
+  std::string user;  // empty for an anonymous line
   AuthVerb verb = AuthVerb::kv;
-  std::vector<std::string> words;  // behind the verb
-  KvOperation operation;           // of kv
+  std::vector<std::string> words;  // the verb's arguments
+  KvOperation operation;           // for AuthVerb::kv
 };
 
 std::string to_text(const AuthLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
 base::Result<std::optional<AuthLine>> parse_auth_line(std::string_view text);
 
-// Adds to one plan in four up to two operators who change users and roles, and up to four clients who are known as some of them, after those that there
-// are: what they do while things go wrong, and in the calm, at `last`. Nothing that was drawn before is drawn otherwise. Requires: all else of the plan
-// is there.
+// In one plan of four, appends up to two operators that change users and roles, and up to four clients that act as those users. They act
+// during the faults, and again at `last` in the recovery phase. Earlier draws do not change. Requires: the rest of the plan is complete.
 void draw_users(io::sim::Decisions& decisions, base::Duration last, Plan& plan);
 
 }  // namespace sim::etcd

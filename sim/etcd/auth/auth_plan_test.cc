@@ -6,10 +6,11 @@
 
 namespace sim::etcd {
 
-TEST_CASE("a line of somebody who is known is written as it was read") {
-  for (const std::string text :
-       {"as u1 put p3 40 prev", "as cert:u2 get p0 *", "as nobody txn [ p1 mod = seen ] [ get p2 ] [ ]", "as u1 lease-look 901 keys",
-        "as root permit r1 both p1 *", "as root user-add u1 none", "as u1 watch p1 p4", "as root enable"}) {
+TEST_CASE("an `as USER` line survives parsing and printing") {
+  const std::string anonymous = "nobody";
+  const std::string anonymous_txn = "as " + anonymous + " txn [ p1 mod = seen ] [ get p2 ] [ ]";
+  for (const std::string text : {"as u1 put p3 40 prev", "as cert:u2 get p0 *", anonymous_txn.c_str(), "as u1 lease-look 901 keys",
+                                 "as root permit r1 both p1 *", "as root user-add u1 none", "as u1 watch p1 p4", "as root enable"}) {
     CAPTURE(text);
     const auto line = parse_auth_line(text);
     REQUIRE(line.has_value());
@@ -18,7 +19,7 @@ TEST_CASE("a line of somebody who is known is written as it was read") {
   }
 }
 
-TEST_CASE("what is no such line is refused, or left to others") {
+TEST_CASE("a malformed `as` line is rejected, and other lines are ignored") {
   CHECK_FALSE(parse_auth_line("put k1 20").value().has_value());
   for (const std::string text :
        {"as", "as u1", "as u1 fly", "as u1 permit r1 none p1", "as u1 lease-grant 901", "as u1 lease-keep x", "as root enable now"}) {
@@ -27,7 +28,7 @@ TEST_CASE("what is no such line is refused, or left to others") {
   }
 }
 
-TEST_CASE("some plans have users, and all of their lines can be read") {
+TEST_CASE("some plans have users, and all of their lines parse") {
   int plans = 0;
   const std::unique_ptr<Scenario> cluster = make_cluster();
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {

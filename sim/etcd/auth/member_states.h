@@ -1,5 +1,6 @@
-// sim/etcd/auth/member_states.h: where each member stands in the log, and since when it remembers who has logged in. One that starts, or installs a
-// snapshot, knows nobody.
+// sim/etcd/auth/member_states.h: tracks each member's applied index, and which logins it still remembers.
+//
+// A member forgets all logins when it starts or installs a snapshot.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +16,7 @@ namespace sim::etcd {
 class MemberStates {
  public:
   void on_started(std::uint32_t machine) { members_[machine].remembers = false; }
-  // Its store has this entry, and goes on behind it.
+  // The member recovered a store at this index, and continues from there.
   void on_recovered(std::uint32_t machine, base::LogIndex index) {
     members_[machine].applied = index;
     members_[machine].recoveries.emplace_back(++recoveries_, index);
@@ -25,17 +26,17 @@ class MemberStates {
     member.applied = index;
     member.furthest = std::max(member.furthest, index);
   }
-  // It serves from now on, or its store is another one.
-  void on_knows_nobody(std::uint32_t machine) {
+  // The member has started serving or replaced its store, so it remembers no login.
+  void on_logins_forgotten(std::uint32_t machine) {
     members_[machine].remembers = true;
     members_[machine].remembers_from = committed_;
   }
   void on_committed(base::LogIndex index) { committed_ = index; }
 
-  // Where a member has been since some moment, over all of its restarts.
+  // The indexes that a member has been at since some point in time, across restarts.
   struct Since {
     base::LogIndex applied;
-    std::uint64_t recoveries = 0;  // of all members
+    std::uint64_t recoveries = 0;  // summed over all members
   };
   Since now(std::uint32_t machine) const {
     const auto known = members_.find(machine);
@@ -54,7 +55,7 @@ class MemberStates {
     const auto known = members_.find(machine);
     return known == members_.end() ? base::LogIndex() : known->second.furthest;
   }
-  // Whoever logged in there in the log is known to it, unless something else has happened.
+  // Whether the member must remember the login at this index, unless something else invalidated the token.
   bool remembers(std::uint32_t machine, base::LogIndex login) const {
     const auto known = members_.find(machine);
     return known != members_.end() && known->second.remembers && known->second.remembers_from < login;
@@ -63,10 +64,10 @@ class MemberStates {
  private:
   struct Member {
     base::LogIndex applied;
-    base::LogIndex furthest;  // that it has ever applied
+    base::LogIndex furthest;  // the highest index that it ever applied
     std::vector<std::pair<std::uint64_t, base::LogIndex>> recoveries;
     bool remembers = false;
-    base::LogIndex remembers_from;  // what was committed then
+    base::LogIndex remembers_from;  // the commit index when it last forgot its logins
   };
   base::LogIndex committed_;
   std::uint64_t recoveries_ = 0;

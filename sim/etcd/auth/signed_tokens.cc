@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kSigningSeed = "a key for simulated members only";  // 32 bytes
 
-// PKCS#8 (RFC 8410): this head, and the seed. 48 bytes need no padding.
+// PKCS#8 (RFC 8410): a fixed prefix, then the seed. The 48 bytes need no base64 padding.
 std::string ed25519_file() {
   constexpr std::string_view kHead("\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20", 16);
   const std::string label = " PRIVATE KEY-----\n";
@@ -30,7 +30,7 @@ std::shared_ptr<const ::etcd::TokenProvider> signer_of(Signing signing, base::Du
   return std::move(*provider);
 }
 
-// OpenSSL reads its configuration when it is first used. That falls into the first run of a process, which only warms it up.
+// OpenSSL reads its configuration on first use. That happens in the first run of a process, which is only a warm-up.
 bool load_openssl() {
   for (const Signing signing : {Signing::hs256, Signing::ed25519}) {
     const auto signer = signer_of(signing, std::chrono::seconds(1));

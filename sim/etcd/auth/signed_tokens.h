@@ -1,4 +1,4 @@
-// sim/etcd/auth/signed_tokens.h: the keys with which members of a run sign tokens (JWT), what such a token claims, and forgeries of one.
+// sim/etcd/auth/signed_tokens.h: JWT signing keys for simulated members, a reader for a JWT's claims, and forged JWTs.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,16 @@
 
 namespace sim::etcd {
 
-// As the size `signed_tokens` has them. Both sign without chance, so runs repeat.
+// The values of the size `signed_tokens`. Both algorithms are deterministic, so runs are reproducible.
 enum class Signing : std::uint8_t { none, hs256, ed25519 };
 
-// Null for `none`.
+// Returns null for `none`.
 std::shared_ptr<const ::etcd::TokenProvider> make_signer(Signing signing, base::Duration ttl);
 
-// Read without a look at the signature, and without the members' code. nullopt: it is no signed token.
+// Decodes the claims without checking the signature, and without the server's code. Returns nullopt if the token is not a JWT.
 std::optional<::etcd::TokenClaims> claims_in(std::string_view token);
 
-// One of several tokens that no member may take, by `which`. Requires: claims_in(token).
+// Returns a token that every member must reject; `which` selects the forgery. Requires: claims_in(token).
 std::string forged(std::string_view token, std::uint64_t which);
 
 }  // namespace sim::etcd

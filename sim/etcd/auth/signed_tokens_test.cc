@@ -6,7 +6,7 @@
 
 namespace sim::etcd {
 
-TEST_CASE("a signed token repeats, says what it was given, and none of its forgeries is taken") {
+TEST_CASE("a JWT is deterministic and carries its claims, and every forgery of it is rejected") {
   constexpr base::WallTime kNow{100'500'000'000};
   CHECK(make_signer(Signing::none, {}) == nullptr);
   CHECK_FALSE(claims_in("abcdefghijklmnop.17").has_value());

@@ -1,4 +1,4 @@
-// sim/etcd/backup/backup_clients.h: the clients of a run that save backups (backup_plan.h), and the oracle that reads them.
+// sim/etcd/backup/backup_clients.h: a run's clients that save backups (backup_plan.h), and the oracle that checks the backups.
 #pragma once
 
 #include "sim/etcd/backup/backup_oracle.h"
@@ -10,7 +10,7 @@ namespace sim::etcd {
 
 class BackupClients final : public ClientKind {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   BackupClients(const Plan& plan, const KvOracle& answers, StaleReads stale, Findings& findings)
       : plan_(plan), oracle_(answers, stale, findings), lines_(plan.clients) {}
 

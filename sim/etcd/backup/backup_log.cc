@@ -50,7 +50,7 @@ void BackupLog::on_committed(const base::Entry& entry, bool is_refused) {
 
 void BackupLog::follow(std::string_view bytes, BackedUpGroup& group) {
   const base::Result<raft::Configuration> configuration = raft::decode_configuration(bytes);
-  if (!configuration) return;  // another oracle's to find
+  if (!configuration) return;  // another oracle reports this
   std::map<std::uint64_t, BackedUpMember> members;
   for (const raft::Member& one : configuration->members) {
     const base::Result<membershippb::Member> context = ::etcd::context_of(one);

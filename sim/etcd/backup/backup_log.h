@@ -1,6 +1,6 @@
-// sim/etcd/backup/backup_log.h: what the log made of members, alarms and the version of the cluster: what a backup has to say of them.
+// sim/etcd/backup/backup_log.h: the members, alarms and cluster version that a backup must contain, derived from the committed log.
 //
-// Keys, leases and users have logs of their own (model/).
+// Keys, leases and users have their own models in model/.
 #pragma once
 
 #include <cstdint>
@@ -26,22 +26,22 @@ struct BackedUpMember {
 struct BackedUpGroup {
   std::map<std::uint64_t, BackedUpMember> members;
   std::set<std::uint64_t> removed;
-  std::set<std::pair<std::uint64_t, int>> alarms;  // whose, and of which kind
+  std::set<std::pair<std::uint64_t, int>> alarms;  // member ID and alarm type
   std::string cluster_version;
 };
 
 class BackupLog {
  public:
-  // `is_refused`: whoever wanted it may not do it.
+  // `is_refused`: the command's author lacked permission.
   void on_committed(const base::Entry& entry, bool is_refused);
-  // After this entry.
+  // The state after this entry.
   const BackedUpGroup& at(base::LogIndex index) const;
 
  private:
   void on_command(std::string_view record, BackedUpGroup& group) const;
   static void follow(std::string_view configuration, BackedUpGroup& group);
 
-  std::map<base::LogIndex, BackedUpGroup> states_{{base::LogIndex(), BackedUpGroup()}};  // by where each begins
+  std::map<base::LogIndex, BackedUpGroup> states_{{base::LogIndex(), BackedUpGroup()}};  // by first index
 };
 
 }  // namespace sim::etcd

@@ -30,7 +30,7 @@ using Texts = std::map<std::string, std::string>;
 constexpr std::string_view kBuckets[] = {"alarm", "auth",  "authRoles", "authUsers",       "cluster",
                                          "key",   "lease", "members",   "members_removed", "meta"};
 
-// An error, which says what is wrong with the file.
+// An error that describes what is wrong with the file.
 tl::unexpected<base::Error> wrong(std::string what) { return base::fail(base::Code::damaged, std::move(what)); }
 
 base::Result<Texts> records_of(const BackupFile& file, std::string_view bucket) {
@@ -59,23 +59,23 @@ void BackupOracle::on_saved(std::string bytes, std::int64_t floor, Subject subje
   ++count_;
   const std::string wrong = difference(std::move(bytes), floor);
   if (wrong.empty()) last_->subject = std::move(subject);
-  else findings_.safety(kName, "a backup is not what it should be: " + wrong, std::move(subject));
+  else findings_.safety(kName, "a backup does not match the log: " + wrong, std::move(subject));
 }
 
 void BackupOracle::at_end() {
   if (!last_) return;
   const std::string wrong = difference_when_restored(last_->pages, answers_, last_->applied, last_->applied.value());
-  if (!wrong.empty()) findings_.safety(kName, "a backup is good for nothing: " + wrong, last_->subject);
+  if (!wrong.empty()) findings_.safety(kName, "a backup is unusable: " + wrong, last_->subject);
 }
 
 std::string BackupOracle::difference(std::string bytes, std::int64_t floor) {
   if (bytes.size() % ::etcd::kChecksumAlignment != ::etcd::kChecksumBytes)
-    return "its " + std::to_string(bytes.size()) + " bytes are no pages and a checksum";
+    return "its " + std::to_string(bytes.size()) + " bytes are not a whole number of pages plus a checksum";
   const std::string checksum = bytes.substr(bytes.size() - ::etcd::kChecksumBytes);
   bytes.resize(bytes.size() - ::etcd::kChecksumBytes);
   ::etcd::Sha256 sum;
   sum.add(bytes);
-  if (sum.value() != checksum) return "its checksum is not that of its pages";
+  if (sum.value() != checksum) return "its checksum does not match its pages";
   bbolt::MemorySource source(bytes);
   const base::Result<BackupFile> file = BackupFile::open(source);
   if (!file) return file.error().detail;
@@ -87,9 +87,9 @@ std::string BackupOracle::difference(std::string bytes, std::int64_t floor) {
   const base::Result<Texts> meta = records_of(*file, "meta");
   if (!meta) return meta.error().detail;
   const std::optional<std::uint64_t> applied = big_endian_in(*meta, "consistent_index");
-  if (!applied || !big_endian_in(*meta, "term")) return "it does not say up to which entry it goes";
+  if (!applied || !big_endian_in(*meta, "term")) return "its bucket `meta` lacks the applied index or the term";
   const base::LogIndex index(*applied);
-  if (!answers_.position(index)) return "it goes up to the entry " + base::to_text(index) + ", which nobody has committed";
+  if (!answers_.position(index)) return "its applied index is " + base::to_text(index) + ", which was never committed";
   std::string different = difference_in_rows(*file, index, floor);
   if (different.empty()) different = difference_in_hash(*file, index);
   if (different.empty()) different = difference_in_users(*file, index);
@@ -102,8 +102,8 @@ std::string BackupOracle::difference(std::string bytes, std::int64_t floor) {
 std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIndex applied, std::int64_t floor) const {
   const ModelPosition position = *answers_.position(applied);
   if (position.revision < floor) {
-    return "it ends at revision " + std::to_string(position.revision) + ", although " + std::to_string(floor) +
-           " had been revealed before it was asked for";
+    return "it ends at revision " + std::to_string(position.revision) + ", but revision " + std::to_string(floor) +
+           " was visible before the backup was requested";
   }
   const base::Result<Texts> meta = records_of(file, "meta");
   if (!meta) return meta.error().detail;
@@ -118,7 +118,7 @@ std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIn
   std::uint64_t id = 0;
   const base::Status keys = file.visit("key", [&](std::string_view key, std::string_view value) -> base::Status {
     const std::optional<::etcd::RevisionKey> revision = ::etcd::parse_revision_key(key);
-    if (!revision) return wrong("a key in the bucket `key` is no revision");
+    if (!revision) return wrong("a key in the bucket `key` is not a revision");
     rows.on_row({sqlite::Bucket::key, ++id, revision->main, revision->sub * 2 + (revision->is_deletion ? 1 : 0), value});
     return {};
   });
@@ -127,7 +127,7 @@ std::string BackupOracle::difference_in_rows(const BackupFile& file, base::LogIn
   const base::Status leases = file.visit("lease", [&](std::string_view key, std::string_view value) -> base::Status {
     leasepb::Lease lease;
     if (key.size() != 8 || !parse(lease, value) || static_cast<std::uint64_t>(lease.id()) != ::etcd::read_big_endian(key)) {
-      return wrong("the lease " + base::escaped(key) + " has something else in its record");
+      return wrong("the record of lease " + base::escaped(key) + " is malformed");
     }
     rows.on_row({sqlite::Bucket::lease, ++id, 0, 0, value});
     return {};
@@ -142,7 +142,7 @@ std::string BackupOracle::difference_in_hash(const BackupFile& file, base::LogIn
   const Model& model = answers_.model();
   const ModelPosition position = *answers_.position(applied);
   const base::Result<::etcd::FileHash> hash = ::etcd::hash_kv_of(file, 0);
-  if (!hash) return "its keys have no hash: " + hash.error().detail;
+  if (!hash) return "hashing its keys failed: " + hash.error().detail;
   const std::uint32_t expected = hash_kv(model, position.revision, position.compacted);
   if (hash->revision != position.revision || hash->compacted != position.compacted || hash->hash != expected) {
     return "the hash of its keys is " + std::to_string(hash->hash) + " at revision " + std::to_string(hash->revision) + ", compacted at " +
@@ -150,7 +150,7 @@ std::string BackupOracle::difference_in_hash(const BackupFile& file, base::LogIn
            ", compacted at " + std::to_string(position.compacted);
   }
   const base::Result<::etcd::FileStatus> status = ::etcd::status_of(file);
-  if (!status) return "it has no status: " + status.error().detail;
+  if (!status) return "reading its status failed: " + status.error().detail;
   const std::string all(1, '\0');
   const auto keys = static_cast<std::uint64_t>(model.range(all, all, position.revision, 0).count);
   return status->key_count == keys ? std::string()
@@ -170,7 +170,7 @@ std::string BackupOracle::difference_in_users(const BackupFile& file, base::LogI
   for (const auto& [name, record] : *users) {
     authpb::User user;
     if (!parse(user, record) || user.name() != name || !user.has_options())
-      return "the record of user " + base::escaped(name) + " is none of his";
+      return "the record of user " + base::escaped(name) + " is malformed or names another user";
     found.add(user);
   }
 
@@ -178,8 +178,9 @@ std::string BackupOracle::difference_in_users(const BackupFile& file, base::LogI
   if (!roles) return roles.error().detail;
   for (const auto& [name, record] : *roles) {
     authpb::Role role;
-    if (!parse(role, record) || role.name() != name) return "the record of role " + base::escaped(name) + " is none of it";
-    found.roles[name];  // it may have no permission
+    if (!parse(role, record) || role.name() != name)
+      return "the record of role " + base::escaped(name) + " is malformed or names another role";
+    found.roles[name];  // a role may have no permissions
     std::string last;
     for (const authpb::Permission& permission : role.keypermission()) {
       if (permission.key() < last) return "the permissions of role " + base::escaped(name) + " are not in order";
@@ -197,10 +198,10 @@ std::string BackupOracle::difference_in_group(const BackupFile& file, base::LogI
   std::set<std::pair<std::uint64_t, int>> found_alarms;
   for (const auto& [key, value] : *alarms) {
     etcdserverpb::AlarmMember alarm;
-    if (!parse(alarm, key) || !value.empty()) return "an alarm is none";
+    if (!parse(alarm, key) || !value.empty()) return "an alarm record is malformed";
     found_alarms.emplace(alarm.memberid(), alarm.alarm());
   }
-  if (found_alarms != expected.alarms) return "the alarms are not those that were active";
+  if (found_alarms != expected.alarms) return "the alarms differ from those in the log";
 
   const base::Result<Texts> members = records_of(file, "members");
   if (!members) return members.error().detail;
@@ -208,21 +209,21 @@ std::string BackupOracle::difference_in_group(const BackupFile& file, base::LogI
   for (const auto& [key, record] : *members) {
     const Json json = Json::parse(record, nullptr, false);
     if (json.is_discarded() || !json.contains("id") || base::hex(json.at("id").get<std::uint64_t>()) != key)
-      return "the member " + key + " is none";
+      return "the record of member " + key + " is malformed";
     found_members[json.at("id").get<std::uint64_t>()] = {texts_in(json, "peerURLs"), json.value("isLearner", false), json.value("name", ""),
                                                          texts_in(json, "clientURLs")};
   }
-  if (found_members != expected.members) return "the members are not those that there were";
+  if (found_members != expected.members) return "the members differ from those in the log";
 
   const base::Result<Texts> removed = records_of(file, "members_removed");
   if (!removed) return removed.error().detail;
   Texts expected_removed;
   for (const std::uint64_t id : expected.removed) expected_removed.emplace(base::hex(id), "removed");
-  if (*removed != expected_removed) return "the members that were removed are others";
+  if (*removed != expected_removed) return "the removed members differ from those in the log";
   const base::Result<Texts> cluster = records_of(file, "cluster");
   if (!cluster) return cluster.error().detail;
   const Texts expected_cluster = expected.cluster_version.empty() ? Texts() : Texts{{"clusterVersion", expected.cluster_version}};
-  return *cluster == expected_cluster ? std::string() : "the version of the cluster is not " + expected.cluster_version;
+  return *cluster == expected_cluster ? std::string() : "the cluster version is not " + expected.cluster_version;
 }
 
 }  // namespace sim::etcd

@@ -1,8 +1,9 @@
-// sim/etcd/backup/backup_oracle.h: a backup is what the log had made up to the entry that it names, whole: keys with the history that compaction has left,
-// leases, users and roles, alarms and members.
+// sim/etcd/backup/backup_oracle.h: checks that a backup holds exactly the state of the log at the backup's applied index.
 //
-// The file is read as etcd's tools read it, and says nothing but that; `lockstep snapshot status` and `hashkv` say of it what is so. What a compaction has made superfluous may be there only as long as the file says that
-// the compaction is not finished. Members that are restored from the last one serve, and have the same (restored_cluster.h).
+// That state consists of the keys with their uncompacted history, leases, users, roles, alarms and members. The oracle reads the file as
+// etcd's tools do, and also checks what `lockstep snapshot status` and `hashkv` report for it. Compacted rows may remain only if the file
+// marks the compaction as unfinished. Members that are restored from the last backup must serve, and hold the same state
+// (restored_cluster.h).
 #pragma once
 
 #include <cstdint>
@@ -22,14 +23,14 @@ namespace sim::etcd {
 class BackupOracle {
  public:
   static constexpr std::string_view kName = "backups";
-  // `stale`: whether a member may lack what another one has acknowledged. `answers` has replayed each entry before this hears of it.
+  // `stale`: whether a member may lack a write that another has acknowledged. `answers` must replay each entry before this oracle sees it.
   BackupOracle(const KvOracle& answers, StaleReads stale, Findings& findings) : answers_(answers), stale_(stale), findings_(findings) {}
 
   void on_committed(const base::Entry& entry) { log_.on_committed(entry, answers_.newest_refusal().has_value()); }
 
-  // What the client is to remember when it asks.
+  // The lowest revision that a backup requested now may have. The client passes it to on_saved().
   std::int64_t floor() const { return stale_ == StaleReads::nothing ? answers_.revealed_revision() : 0; }
-  // All that came of a call that ended well.
+  // Checks the bytes of a Snapshot call that ended with OK.
   void on_saved(std::string bytes, std::int64_t floor, Subject subject);
   void at_end();
 
@@ -42,7 +43,7 @@ class BackupOracle {
     Subject subject;
   };
 
-  // Empty: all is well, and `last_` is this one.
+  // Returns an empty string if the backup is correct, and keeps it in `last_`.
   std::string difference(std::string bytes, std::int64_t floor);
   std::string difference_in_rows(const ::etcd::BackupFile& file, base::LogIndex applied, std::int64_t floor) const;
   std::string difference_in_hash(const ::etcd::BackupFile& file, base::LogIndex applied) const;

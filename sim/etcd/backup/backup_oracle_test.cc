@@ -1,4 +1,4 @@
-// The oracle of backups, fed good and bad files.
+// Tests the backup oracle with correct and incorrect files.
 #include "sim/etcd/backup/backup_oracle.h"
 
 #include <doctest/doctest.h>
@@ -111,27 +111,27 @@ struct BackupFixture {
 
 }  // namespace
 
-TEST_CASE("a backup with all that the log made is right") {
+TEST_CASE("a backup that matches the log passes") {
   BackupFixture fixture;
   CHECK(fixture.judge(written(fixture.right())) == "");
   CHECK(fixture.oracle.count() == 1);
 }
 
-TEST_CASE("a backup that lacks something, or has something else, is found") {
+TEST_CASE("a backup with missing or different data is reported") {
   struct Case {
     std::string_view says;
     std::function<void(Buckets&)> change;
   };
   const Case cases[] = {
-      {"which nobody has committed", [](Buckets& b) { b["meta"]["consistent_index"] = number(5); }},
+      {"which was never committed", [](Buckets& b) { b["meta"]["consistent_index"] = number(5); }},
       {"it has no bucket alarm", [](Buckets& b) { b.erase("alarm"); }},
       {"the store lacks lease 7", [](Buckets& b) { b["lease"].clear(); }},
-      {"which nobody wrote", [](Buckets& b) { b["key"][number(2) + "_" + number(0)] = "\n\x01k"; }},
-      {"the revision of users", [](Buckets& b) { b["auth"]["authRevision"] = number(1); }},
-      {"the users are not those", [](Buckets& b) { b["authUsers"].clear(); }},
-      {"the members are not those", [](Buckets& b) { b["members"].clear(); }},
-      {"were removed are others", [](Buckets& b) { b["members_removed"]["ff"] = "removed"; }},
-      {"the version of the cluster", [](Buckets& b) { b["cluster"].clear(); }},
+      {"which no write in the log produced", [](Buckets& b) { b["key"][number(2) + "_" + number(0)] = "\n\x01k"; }},
+      {"the auth revision", [](Buckets& b) { b["auth"]["authRevision"] = number(1); }},
+      {"the users differ", [](Buckets& b) { b["authUsers"].clear(); }},
+      {"the members differ", [](Buckets& b) { b["members"].clear(); }},
+      {"the removed members differ", [](Buckets& b) { b["members_removed"]["ff"] = "removed"; }},
+      {"the cluster version", [](Buckets& b) { b["cluster"].clear(); }},
   };
   for (const Case& c : cases) {
     CAPTURE(c.says);
@@ -142,13 +142,13 @@ TEST_CASE("a backup that lacks something, or has something else, is found") {
   }
 }
 
-TEST_CASE("a backup that is cut short or changed is found") {
+TEST_CASE("a truncated or corrupted backup is reported") {
   BackupFixture fixture;
   std::string file = written(fixture.right());
-  CHECK(fixture.judge(file.substr(0, file.size() - 32)).find("no pages and a checksum") != std::string::npos);
+  CHECK(fixture.judge(file.substr(0, file.size() - 32)).find("not a whole number of pages plus a checksum") != std::string::npos);
   BackupFixture another;
   file[9'000] = static_cast<char>(file[9'000] ^ 1);
-  CHECK(another.judge(file).find("its checksum is not") != std::string::npos);
+  CHECK(another.judge(file).find("its checksum does not match") != std::string::npos);
 }
 
 }  // namespace sim::etcd

@@ -23,7 +23,8 @@ base::Result<std::optional<SaveLine>> parse_save_line(const Operation& line) {
   if (words.empty() || words[0] != kSaveWord) return std::optional<SaveLine>();
   std::int64_t milliseconds = 0;
   if (words.size() != 2 || !parse_decimal(words[1], milliseconds) || milliseconds < 0 || milliseconds > kRestMillisecondsMax) {
-    return base::fail(base::Code::invalid, "`" + line.what + "` is no `save MILLISECONDS`, with up to 100000 of them");
+    return base::fail(base::Code::invalid,
+                      "`" + line.what + "` is invalid: expected `save MILLISECONDS`, with at most 100000 milliseconds");
   }
   return std::optional(SaveLine{line.number, line.at, std::chrono::milliseconds(milliseconds)});
 }
@@ -35,7 +36,7 @@ void draw_backups(io::sim::Decisions& decisions, base::Duration calm_at, Plan& p
   std::vector<Operation> lines;
   const auto add = [&](std::uint64_t number, base::Duration at) {
     SaveLine line;
-    // Half of them take what comes.
+    // Half of the backups are read without pauses.
     if (decisions.below("plan-backup-rests", {number}, 2) > 0)
       line.rest = std::chrono::milliseconds(1U << decisions.below("plan-backup-rest", {number}, 12));
     lines.push_back({plan.clients, static_cast<std::uint32_t>(number), at, to_text(line)});

@@ -1,6 +1,6 @@
-// sim/etcd/backup/backup_plan.h: clients that save backups, as lines of a trace.
+// sim/etcd/backup/backup_plan.h: the plan lines of clients that save backups.
 //
-//   save 20     a backup of some member; rests so many milliseconds after each piece
+//   save 20     saves a backup from some member, and pauses for 20 milliseconds after each chunk
 #pragma once
 
 #include <cstdint>
@@ -15,17 +15,17 @@
 namespace sim::etcd {
 
 struct SaveLine {
-  std::uint32_t number = 0;  // of the line
+  std::uint32_t number = 0;  // the line's number
   base::Duration at{};
   base::Duration rest{};
 };
 
 std::string to_text(const SaveLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
 base::Result<std::optional<SaveLine>> parse_save_line(const Operation& line);
 
-// Adds such a client after those that there are, in half of the seeds that have the younger faults (draw_more_faults()). Its last backup is to
-// be made `calm_at`.
+// Appends such a client in half of the seeds that have the additional faults (draw_more_faults()). It requests its last backup at
+// `calm_at`.
 void draw_backups(io::sim::Decisions& decisions, base::Duration calm_at, Plan& plan);
 
 }  // namespace sim::etcd

@@ -19,9 +19,9 @@ namespace sim::etcd {
 namespace {
 
 constexpr std::uint64_t kRestoredMax = 3;
-constexpr std::uint64_t kRestoredSegmentBytes = 1U << 20U;  // it fills them with zeros
-constexpr base::Duration kRestoredPatience = std::chrono::seconds(30);
-constexpr base::Duration kRestoreTime = std::chrono::hours(1);  // which the disk may have taken
+constexpr std::uint64_t kRestoredSegmentBytes = 1U << 20U;  // the WAL fills each segment with zeros
+constexpr base::Duration kRestoredTimeout = std::chrono::seconds(30);
+constexpr base::Duration kRestoreTime = std::chrono::hours(1);  // an upper limit for the restore's disk time
 
 struct Patient final : ::etcd::RestoreTimeouts {
   bool is_over() override { return false; }
@@ -33,7 +33,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
 
   ~RestoredMember() { node_.end(); }
 
-  // Empty: it is there.
+  // Returns what went wrong, or an empty string.
   std::string restore(const std::string& bytes) {
     bbolt::MemorySource source(bytes);
     const base::Result<::etcd::BackupFile> file = ::etcd::BackupFile::open(source);
@@ -55,7 +55,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
     server_->start();
   }
   void stop() { server_->stop(*this); }
-  // Its process has ended.
+  // Reads the member's files. Requires: its process has ended.
   void inspect() {
     static_cast<void>(node_.crash(io::sim::CrashKind::process_kill));
     server_.reset();
@@ -70,7 +70,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
   const std::string& failure() const { return failure_; }  // empty: none
   std::string difference(const KvOracle& answers, base::LogIndex applied) const {
     if (!*read_) return read_->error().detail;
-    // What the backup had of compacted revisions goes when the member finds time.
+    // The member removes the backup's compacted rows in the background, so some may remain.
     return answers.fault_in(store_->rows(), applied, StoredRows::Removal::under_way);
   }
 
@@ -119,7 +119,7 @@ class RestoredCluster {
     for (const auto& member : members_) member->stop();
     if (!wait_for(&RestoredMember::has_stopped)) return "members that were restored from it do not stop";
     for (const auto& member : members_) member->inspect();
-    if (!wait_for(&RestoredMember::has_been_read)) return "what members that were restored from it left cannot be read";
+    if (!wait_for(&RestoredMember::has_been_read)) return "the files of the members that were restored from it cannot be read";
     for (const auto& member : members_) {
       if (std::string different = member->difference(answers, applied); !different.empty())
         return "in a member that was restored from it, " + different;
@@ -136,13 +136,13 @@ class RestoredCluster {
           }
           return true;
         },
-        kRestoredPatience);
+        kRestoredTimeout);
   }
   std::string failure() const {
     for (const auto& member : members_) {
       if (!member->failure().empty()) return member->failure();
     }
-    return "nobody says why";
+    return "no member reported an error";
   }
 
   io::sim::Simulation simulation_;
@@ -152,7 +152,7 @@ class RestoredCluster {
 }  // namespace
 
 std::string difference_when_restored(std::string bytes, const KvOracle& answers, base::LogIndex applied, std::uint64_t seed) {
-  // The file has two metas, so that one may be damaged.
+  // The file has two meta pages, so a restore must survive damage to one.
   if (const std::uint64_t damaged = seed / kRestoredMax % (bbolt::kMetaCount + 1); damaged < bbolt::kMetaCount) {
     bytes[damaged * bbolt::kPageBytes + bbolt::kHeaderBytes] ^= 1;
   }

@@ -1,6 +1,6 @@
-// sim/etcd/backup/restored_cluster.h: a cluster of one to three members that start from a backup, in a simulated world of its own.
+// sim/etcd/backup/restored_cluster.h: restores a backup to a cluster of one to three members, in a separate simulated world.
 //
-//   restored -> the power fails everywhere -> they start, elect and serve -> they end -> each left what the backup had
+// The members are restored and all lose power. They then start, elect a leader, serve and shut down. Each store must match the backup.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace sim::etcd {
 
-// `bytes` without the checksum at their end. What the backup had is what the log had made up to `applied`. Empty: all is well.
+// `bytes` is the backup without its trailing checksum, and must match the log up to `applied`. Returns what is wrong, or an empty string.
 std::string difference_when_restored(std::string bytes, const KvOracle& answers, base::LogIndex applied, std::uint64_t seed);
 
 }  // namespace sim::etcd

@@ -10,8 +10,8 @@
 namespace sim::etcd {
 
 namespace {
-constexpr base::Duration kSaverPatience = std::chrono::seconds(10);     // for the next piece
-constexpr base::Duration kSaverPause = std::chrono::milliseconds(500);  // before another member is asked
+constexpr base::Duration kSaverTimeout = std::chrono::seconds(10);      // for the next piece
+constexpr base::Duration kSaverPause = std::chrono::milliseconds(500);  // before trying another member
 }  // namespace
 
 Saver::Saver(const io::World& world, const ClientSetting& setting, base::Duration faults_until, std::vector<SaveLine> lines,
@@ -34,9 +34,9 @@ Saver::~Saver() {
 void Saver::on_timer() {
   if (channel_ != nullptr && std::exchange(is_resting_, false)) {
     channel_->pause_receiving(*this, false);
-    return go_on_at(world_.clock.now() + kSaverPatience);
+    return go_on_at(world_.clock.now() + kSaverTimeout);
   }
-  if (channel_ != nullptr) return end(false);  // nothing more came
+  if (channel_ != nullptr) return end(false);  // timed out
   if (lines_.empty()) return;
   const base::Instant due(lines_.front().at);
   if (world_.clock.now() < due) return go_on_at(due);
@@ -51,18 +51,18 @@ void Saver::ask() {
   channel_->open_stream("/etcdserverpb.Maintenance/Snapshot", {}, *this);
   channel_->send(*this, "");
   channel_->half_close(*this);
-  go_on_at(world_.clock.now() + kSaverPatience);
+  go_on_at(world_.clock.now() + kSaverTimeout);
 }
 
 void Saver::on_message(std::string_view message) {
   etcdserverpb::SnapshotResponse response;
-  if (!::etcd::parse(response, message)) return;  // its checksum is missing then
+  if (!::etcd::parse(response, message)) return;  // the checksum check then fails
   servers_.on_heard();
   bytes_ += response.blob();
   const base::Duration rest = is_calm() ? base::Duration() : lines_.front().rest;
   is_resting_ = rest > base::Duration();
   if (is_resting_) channel_->pause_receiving(*this, true);
-  go_on_at(world_.clock.now() + (is_resting_ ? rest : kSaverPatience));
+  go_on_at(world_.clock.now() + (is_resting_ ? rest : kSaverTimeout));
 }
 
 void Saver::on_status(const rpc::Status& status) {
@@ -74,7 +74,7 @@ void Saver::on_status(const rpc::Status& status) {
   end(has_file);
 }
 
-// The channel goes with a turn of its own: it may have called.
+// The channel may be the caller, so it is destroyed in a later turn.
 void Saver::end(bool has_file) {
   world_.clock.disarm(*this);
   ended_ = has_file;

@@ -1,8 +1,8 @@
-// sim/etcd/backup/saver.h: a client that saves backups, one after the other.
+// sim/etcd/backup/saver.h: a client that saves backups, one at a time.
 //
-//   waiting for its time -> receiving <-> resting -> waiting …
+//   waiting for the next line -> receiving <-> pausing -> waiting …
 //
-// While things go wrong it gives up when something does. Later it goes on with another member until it has its file.
+// During the faults it abandons a backup at the first failure. In the recovery phase it retries on other members until it has the file.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace sim::etcd {
 
 class Saver final : private io::Timer, private io::EndOfTurn, private rpc::ClientCall {
  public:
-  // `is_finished` becomes true once the last backup is there.
+  // Sets `is_finished` once the last backup is saved.
   Saver(const io::World& world, const ClientSetting& setting, base::Duration faults_until, std::vector<SaveLine> lines,
         BackupOracle& oracle, bool& is_finished);
   ~Saver();
@@ -44,14 +44,14 @@ class Saver final : private io::Timer, private io::EndOfTurn, private rpc::Clien
   const base::Duration faults_until_;
   OperationListener* const listener_;
   ServerChoice servers_;
-  std::deque<SaveLine> lines_;  // the first is the one under way
+  std::deque<SaveLine> lines_;  // the first is in progress
   BackupOracle& oracle_;
   bool& is_finished_;
   std::unique_ptr<rpc::Channel> channel_;  // null: waiting
   bool is_resting_ = false;
   std::string bytes_;
   std::int64_t floor_ = 0;
-  std::optional<bool> ended_;  // with a file, or without: in this turn
+  std::optional<bool> ended_;  // set in the turn in which the call ends: whether it produced a file
 };
 
 }  // namespace sim::etcd

@@ -25,7 +25,7 @@ void VersionClient::on_timer() {
   const VersionLine line = lines_.front().line;
   lines_.pop_front();
   if (line.verb == VersionVerb::look) {
-    caller_.go_elsewhere();  // each member is to be heard
+    caller_.go_elsewhere();  // so that every member gets checked
     return caller_.ask("/etcdserverpb.Maintenance/Status", {}, [this](const rpc::Status& status, std::string_view answer) {
       etcdserverpb::StatusResponse response;
       if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer)) {

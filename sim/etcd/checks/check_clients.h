@@ -1,5 +1,6 @@
-// sim/etcd/checks/check_clients.h: the client that asks about the version of the cluster (version_plan.h), and the oracles that judge it, and
-// the members' alarms in every run.
+// sim/etcd/checks/check_clients.h: the client that sends cluster version requests (version_plan.h), with its oracles.
+//
+// The oracles also check the members' CORRUPT alarms, in every run.
 #pragma once
 
 #include <deque>
@@ -21,7 +22,7 @@ struct ScheduledVersionLine {
   VersionLine line;
 };
 
-// One question after the other, each at its time or when the one before is over.
+// Sends one request at a time, each at its scheduled time or when the previous one has finished.
 class VersionClient final : private io::Timer {
  public:
   VersionClient(const io::World& world, ClientSetting setting, base::Duration faults_until, std::vector<ScheduledVersionLine> lines,

@@ -1,8 +1,8 @@
-// sim/etcd/checks/check_oracle.h: who is called corrupt, and what is said of the cluster's version.
+// sim/etcd/checks/check_oracle.h: checks CORRUPT alarms and responses about the cluster version.
 //
-//   - The alarm CORRUPT is raised for a member only after its disk was spoilt, and never for nobody in particular: no member's state differs
-//     otherwise, as the oracle of states sees to. In runs whose members look for what has rotted, it is raised soon.
-//   - Downgrades are let begin and refused as the log has it, and every member knows of one what the log says.
+//   - A CORRUPT alarm names a specific member, and only one whose disk a fault has corrupted. (The state oracle ensures that states differ
+//     for no other reason.) In runs whose members scrub their stores, the alarm is raised within a time limit.
+//   - Downgrade requests succeed or fail according to the log, and every member reports the downgrade that the log contains.
 #pragma once
 
 #include <cstdint>
@@ -24,21 +24,21 @@ namespace sim::etcd {
 
 struct CheckCounts {
   std::uint64_t alarms = 0;
-  std::uint64_t answers = 0;      // about versions
-  base::Duration until_alarms{};  // of all of them together, since the disk was spoilt
+  std::uint64_t answers = 0;      // responses about versions
+  base::Duration until_alarms{};  // the total time from corruption to alarm
 };
 
 class CheckOracle {
  public:
   static constexpr std::string_view kName = "checks";
-  // All references outlive it.
+  // All references must outlive this object.
   CheckOracle(const Plan& plan, const Roster& roster, Findings& findings) : plan_(plan), roster_(roster), findings_(findings) {}
   void use(const Machines& machines) { machines_ = &machines; }
 
   void on_committed(const base::Entry& entry, base::Duration now);
   void at_end(base::Duration now);
 
-  // What is committed so far; an answer to a question that is asked now is not older.
+  // The current commit index. The response to a request that is sent now must not be older.
   base::LogIndex committed() const { return committed_; }
   void on_answer(const VersionLine& asked, base::LogIndex since, const etcdserverpb::DowngradeResponse& answer);
   void on_error(const VersionLine& asked, base::LogIndex since, const rpc::Status& status);
@@ -49,8 +49,8 @@ class CheckOracle {
 
  private:
   void on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now);
-  // When the machine's disk was spoilt first, if it was by now.
-  std::optional<base::Duration> spoilt_at(std::uint32_t machine, base::Duration now) const;
+  // When a fault first corrupted the machine's disk, if that has happened by now.
+  std::optional<base::Duration> corrupted_at(std::uint32_t machine, base::Duration now) const;
   template <typename Holds>
   bool was_so(base::LogIndex since, const Holds& holds) const;
 

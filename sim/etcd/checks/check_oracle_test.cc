@@ -25,7 +25,7 @@ struct CheckedMachines final : Machines {
   std::uint32_t rotten = 1;
 };
 
-// Three members, of which the second one's store is spoilt after ten seconds.
+// Three members. A fault corrupts the store of the second after ten seconds.
 struct CheckedRun {
   CheckedRun() {
     plan.members = 3;
@@ -72,7 +72,7 @@ struct CheckedRun {
   CheckOracle oracle{plan, roster, findings};
 };
 
-TEST_CASE("whoever is called corrupt has to be") {
+TEST_CASE("only a corrupt member may be reported as corrupt") {
   struct Case {
     std::string_view name;
     std::uint64_t member;
@@ -80,12 +80,12 @@ TEST_CASE("whoever is called corrupt has to be") {
     bool is_right;
   };
   constexpr Case cases[] = {
-      {"the one whose disk was spoilt", kFirstId + 1, std::chrono::seconds(12), true},
-      {"before it was", kFirstId + 1, std::chrono::seconds(9), false},
+      {"the member whose disk was corrupted", kFirstId + 1, std::chrono::seconds(12), true},
+      {"before the corruption", kFirstId + 1, std::chrono::seconds(9), false},
       {"much later", kFirstId + 1, std::chrono::seconds(40), false},
-      {"another one", kFirstId, std::chrono::seconds(12), false},
-      {"nobody in particular", 0, std::chrono::seconds(12), false},
-      {"a stranger", 7, std::chrono::seconds(12), false},
+      {"another member", kFirstId, std::chrono::seconds(12), false},
+      {"member ID 0", 0, std::chrono::seconds(12), false},
+      {"an unknown member", 7, std::chrono::seconds(12), false},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
@@ -97,7 +97,7 @@ TEST_CASE("whoever is called corrupt has to be") {
   }
 }
 
-TEST_CASE("what has rotted has to be found, unless it was written again") {
+TEST_CASE("bit rot must be detected, unless the data was overwritten") {
   CheckedRun unnoticed;
   unnoticed.oracle.at_end(std::chrono::seconds(60));
   CHECK_FALSE(unnoticed.findings.is_clean());
@@ -107,7 +107,7 @@ TEST_CASE("what has rotted has to be found, unless it was written again") {
   CHECK(mended.findings.is_clean());
 }
 
-TEST_CASE("answers about downgrades are those of the log") {
+TEST_CASE("responses about downgrades must match the log") {
   CheckedRun run;
   const base::LogIndex begin = run.oracle.committed();
   run.set_version("3.7.0");
@@ -128,14 +128,14 @@ TEST_CASE("answers about downgrades are those of the log") {
   status.mutable_downgradeinfo()->set_targetversion("3.6.0");
   run.oracle.on_status(status);
   REQUIRE(run.findings.is_clean());
-  SUBCASE("a validation while one is under way") { run.oracle.on_answer({VersionVerb::validate, 6}, enabled, seven); }
+  SUBCASE("a validation during a downgrade") { run.oracle.on_answer({VersionVerb::validate, 6}, enabled, seven); }
   SUBCASE("a refusal without a reason") {
     run.oracle.on_error({VersionVerb::enable, 6}, enabled, ::etcd::to_status(::etcd::ErrorId::cluster_version_unavailable));
-    CHECK(run.findings.is_clean());  // a member that lags may say so
+    CHECK(run.findings.is_clean());  // a lagging member may respond like this
     run.downgrade(false, "");
     run.oracle.on_error({VersionVerb::enable, 5}, run.oracle.committed(), ::etcd::to_status(::etcd::ErrorId::downgrade_in_process));
   }
-  SUBCASE("a member that does not know of it") {
+  SUBCASE("a member that does not report the downgrade") {
     status.clear_downgradeinfo();
     run.oracle.on_status(status);
   }

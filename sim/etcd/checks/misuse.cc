@@ -23,10 +23,10 @@ namespace sim::etcd {
 namespace {
 
 constexpr std::string_view kMisuseWord = "misuse";
-constexpr base::Duration kMisusePatience = std::chrono::seconds(2);
+constexpr base::Duration kMisuseTimeout = std::chrono::seconds(2);
 constexpr base::Duration kMisuseAgainAfter = std::chrono::milliseconds(100);
 
-// The member has not looked at the request, or will not serve it now.
+// Whether the member did not examine the request, or cannot serve it at the moment.
 bool is_put_off(const rpc::Status& status) {
   const auto is = [&status](::etcd::ErrorId id) { return status.message == ::etcd::wire_error(id).text; };
   return is_no_answer(status) || meaning_of(status) == ErrorMeaning::refused || is(::etcd::ErrorId::unhealthy) ||
@@ -61,13 +61,13 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   OperationName name() const { return {setting_.client, lines_.front().number}; }
 
   void on_timer() override {
-    if (stage_ == Stage::asking) return end(Stage::unanswered, "nothing came");
+    if (stage_ == Stage::asking) return end(Stage::unanswered, "no response");
     stage_ = Stage::asking;
     kind_.waits_for_ = misuse().name;
     if (setting_.listener != nullptr)
       setting_.listener->on_asked(name(), member_name(server_.number()) + ": " + std::string(misuse().name));
     std::visit([this](const auto& what) { ask(what); }, misuse().what);
-    world_.clock.arm(*this, world_.clock.now() + kMisusePatience);
+    world_.clock.arm(*this, world_.clock.now() + kMisuseTimeout);
   }
 
   // --- gRPC ---
@@ -82,7 +82,7 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
   void on_message(std::string_view message) override {
     const auto& what = std::get<GrpcMisuse>(misuse().what);
     const bool is_listed = what.answers.empty() || std::ranges::find(what.answers, message) != what.answers.end();
-    judge(what.status.code == rpc::StatusCode::ok && is_listed, "the answer " + base::escaped(message.substr(0, 40)));
+    judge(what.status.code == rpc::StatusCode::ok && is_listed, "the response " + base::escaped(message.substr(0, 40)));
   }
   void on_status(const rpc::Status& status) override {
     const bool is_error = status.code != rpc::StatusCode::ok;
@@ -107,8 +107,8 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
     const io::ReadResult read = stream_->read(buffer);
     input_.append(base::as_text(std::span(buffer).first(read.count)));
     answer_.take(input_);
-    if (answer_.is_malformed()) return judge(false, "what is no HTTP");
-    if (!answer_.is_whole()) return read.finished ? end(Stage::unanswered, "the member has closed the connection") : void();
+    if (answer_.is_malformed()) return judge(false, "a response that is not valid HTTP");
+    if (!answer_.is_whole()) return read.finished ? end(Stage::unanswered, "the member closed the connection") : void();
     const auto& what = std::get<HttpMisuse>(misuse().what);
     const bool has_header = what.header.first.empty() || answer_.header(what.header.first) == what.header.second;
     const bool is_right = answer_.status() == what.status && answer_.body().find(what.in_body) != std::string::npos && has_header;
@@ -129,11 +129,11 @@ class MisuseClients::Client final : private io::Timer, private io::EndOfTurn, pr
                                               : rpc::to_text(std::get<GrpcMisuse>(misuse().what).status);
     kind_.findings_.safety(kName,
                            "client " + std::to_string(setting_.client) + " sent " + std::string(misuse().name) + " to " +
-                               member_name(server_.number()) + ", and was told " + told + "; right is " + right,
+                               member_name(server_.number()) + ", and received " + told + "; expected " + right,
                            Subject{name(), {}, {}});
   }
 
-  // The connection goes at the end of the turn: it may have called.
+  // The connection may be the caller, so it is destroyed at the end of the turn.
   void end(Stage how, const std::string& told) {
     if (stage_ != Stage::asking) return;
     stage_ = how;
@@ -176,7 +176,7 @@ base::Result<bool> MisuseClients::take(const Operation& line) {
   if (words.empty() || words[0] != kMisuseWord) return false;
   const auto found = words.size() == 2 ? std::ranges::find(misuses(), words[1], &Misuse::name) : misuses().end();
   if (found == misuses().end())
-    return base::fail(base::Code::invalid, "`" + line.what + "` names nothing of sim/etcd/checks/misuse_table.cc");
+    return base::fail(base::Code::invalid, "`" + line.what + "` names no request in sim/etcd/checks/misuse_table.cc");
   lines_.add(line.client, {line.number, line.at, &*found});
   return true;
 }
@@ -188,7 +188,7 @@ std::unique_ptr<io::sim::Program> MisuseClients::start(io::sim::Node& node, Clie
 std::optional<Tenant::Waiting> MisuseClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for an answer to " + waits_for_};
+  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for a response to " + waits_for_};
 }
 
 void MisuseClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -1,8 +1,8 @@
-// sim/etcd/checks/misuse.h: a client that sends what no stock client does, and holds each answer against misuse_table.h.
+// sim/etcd/checks/misuse.h: a client that sends requests that no standard client sends, and checks the responses against misuse_table.h.
 //
-// While things go wrong a request may stay without an answer. In the calm it is sent to one member after the other until it has one.
+// During the faults a request may get no response. In the recovery phase the client tries each member in turn until one responds.
 //
-//   misuse NAME      on a connection of its own
+//   misuse NAME      sends that request on a new connection
 #pragma once
 
 #include <cstdint>
@@ -46,8 +46,8 @@ class MisuseClients final : public ClientKind {
   std::uint64_t answers_ = 0;
 };
 
-// A third of the seeds has one more client, which does this. Requires: users are drawn. Plans with users have none, for the gateway refuses
-// whoever has a certificate.
+// Appends such a client in a third of the seeds. Plans with users get none, because the gateway rejects clients that have a certificate.
+// Requires: users are drawn.
 void draw_misuse(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

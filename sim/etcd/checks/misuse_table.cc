@@ -14,7 +14,7 @@ using Code = rpc::StatusCode;
 constexpr std::string_view kRangePath = "/etcdserverpb.KV/Range";
 constexpr std::string_view kHealthCheck = "/grpc.health.v1.Health/Check";
 constexpr std::string_view kHealthWatch = "/grpc.health.v1.Health/Watch";
-// Answers of that service. A member that stops does not serve.
+// Responses of the health service. A member that is shutting down reports NOT_SERVING.
 constexpr std::string_view kServing = "\x08\x01";
 constexpr std::string_view kNotServing = "\x08\x02";
 constexpr std::string_view kServiceUnknown = "\x08\x03";
@@ -96,7 +96,7 @@ std::vector<Misuse> by_grpc() {
   };
 }
 
-// With a body that is as long as it says.
+// A POST with a correct Content-Length.
 std::string http_post(std::string_view path, std::string_view body, std::string_view headers = {}) {
   return "POST " + std::string(path) + " HTTP/1.1\r\nHost: m\r\n" + std::string(headers) +
          "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + std::string(body);
@@ -108,7 +108,7 @@ std::string in_chunks(std::string_view chunks) {
   return http_head("POST /v3/kv/range", "Transfer-Encoding: chunked\r\n") + std::string(chunks);
 }
 
-// Each has a key, so a member that read it would answer 200.
+// Each body has a key, so a member that accepted it would respond with 200.
 HttpMisuse bad_json(std::string_view rest) {
   return {http_post("/v3/kv/range", R"({"key":"YQ==",)" + std::string(rest)), 400, R"("code":3)"};
 }

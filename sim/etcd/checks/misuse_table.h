@@ -1,6 +1,6 @@
-// sim/etcd/checks/misuse_table.h: requests that no stock client sends, each with the one answer that a member may give (docs/etcd/).
+// sim/etcd/checks/misuse_table.h: requests that no standard client sends, each with the response that a member must give (docs/etcd/).
 //
-// None of them changes anything, and no answer depends on what the store holds.
+// None of the requests changes anything, and no response depends on the contents of the store.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +18,23 @@ struct GrpcMisuse {
   std::string_view path;
   std::string request;
   rpc::Status status;
-  std::vector<std::string_view> answers = {};  // of a good status: the first message is one of these. None: it may be any
+  std::vector<std::string_view> answers = {};  // with status OK, the allowed first messages; empty allows any
   std::vector<std::pair<std::string, std::string>> metadata = {};
-  std::size_t missing_bytes = 0;  // the request says that it is longer by so much
+  std::size_t missing_bytes = 0;  // the length prefix overstates the message by this many bytes
 };
 
 struct HttpMisuse {
-  std::string request;  // all its bytes
+  std::string request;  // the raw bytes
   int status = 0;
   std::string_view in_body = {};
-  std::pair<std::string_view, std::string_view> header = {};  // that the answer has, with its value
+  std::pair<std::string_view, std::string_view> header = {};  // a header that the response must have, and its value
 };
 
 struct Misuse {
   std::string_view name;  // one word
   std::variant<GrpcMisuse, HttpMisuse> what;
-  // It asks for a change of the group that has to be refused while the group stays as it is. A group in poor health may put that off for ever.
+  // The request is a membership change that must be rejected as long as the membership stays the same. An unhealthy cluster may postpone
+  // that decision indefinitely.
   bool needs_fixed_group = false;
 };
 

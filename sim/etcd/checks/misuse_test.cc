@@ -24,7 +24,7 @@ Plan plan_of_misuses(const std::vector<std::string>& names) {
 
 }  // namespace
 
-TEST_CASE("a member answers every misuse as the table says") {
+TEST_CASE("a member responds to every misuse as the table specifies") {
   std::vector<std::string> names;
   for (const Misuse& one : misuses()) names.emplace_back(one.name);
   const base::Result<Outcome> outcome = sim::run(*make_single(), plan_of_misuses(names));
@@ -33,10 +33,10 @@ TEST_CASE("a member answers every misuse as the table says") {
   CHECK_EQ(outcome->counts.at("misuses_answered"), names.size());
 }
 
-TEST_CASE("a plan names only misuses that the table has") {
+TEST_CASE("a plan may only name misuses from the table") {
   const base::Result<Outcome> outcome = sim::run(*make_single(), plan_of_misuses({"of-no-kind"}));
   REQUIRE_FALSE(outcome);
-  CHECK_NE(outcome.error().detail.find("`misuse of-no-kind` names nothing"), std::string::npos);
+  CHECK_NE(outcome.error().detail.find("`misuse of-no-kind` names no request"), std::string::npos);
 }
 
 }  // namespace sim::etcd

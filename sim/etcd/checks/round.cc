@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kLine = "round";
 constexpr base::Duration kNextTry = std::chrono::milliseconds(300);
-constexpr std::int64_t kLease = 77;  // that nobody has
+constexpr std::int64_t kLease = 77;  // never granted
 
 struct Question {
   std::string_view path;
@@ -64,7 +64,7 @@ void RoundClient::on_timer() {
         setting_.request_timeout);
   }
   const Question& question = questions()[question_];
-  progress_.waits_for = member_name(server_) + " to answer " + std::string(question.path);
+  progress_.waits_for = member_name(server_) + " to respond to " + std::string(question.path);
   if (setting_.listener != nullptr)
     setting_.listener->on_asked({setting_.client, 0}, member_name(server_) + ": " + std::string(question.path));
   const Caller::Then then = [this](const rpc::Status& status, std::string_view) { on_over(status); };
@@ -72,7 +72,7 @@ void RoundClient::on_timer() {
 }
 
 void RoundClient::on_over(const rpc::Status& status) {
-  // Whoever says no, for an alarm or for who asks, has answered.
+  // A rejection because of an alarm or missing permission counts as a response.
   const bool is_answered = status.code == rpc::StatusCode::ok || !is_no_answer(status);
   if (setting_.listener != nullptr) {
     setting_.listener->on_ended({setting_.client, 0}, is_answered ? OperationEnd::answered : OperationEnd::unknown, rpc::to_text(status));
@@ -89,7 +89,8 @@ void RoundClient::on_over(const rpc::Status& status) {
 
 base::Result<bool> RoundClients::take(const Operation& line) {
   if (line.what != kLine) return false;
-  if (plan_.spares > 0) return base::fail(base::Code::invalid, "`round` asks every member, and the group of this plan changes");
+  if (plan_.spares > 0)
+    return base::fail(base::Code::invalid, "`round` queries every member, so it cannot be used in a plan that changes the membership");
   client_ = line.client;
   return true;
 }

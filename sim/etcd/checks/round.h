@@ -1,9 +1,9 @@
-// sim/etcd/checks/round.h: when the faults have ended every member serves, and not only one of them.
+// sim/etcd/checks/round.h: checks that every member serves requests in the recovery phase.
 //
-// Other clients go elsewhere when a member does not answer. This one asks each member that does not stay broken the same few questions, and
-// goes on when it has answered: whoever knows a leader can also pass on what only that one decides.
+// Other clients switch servers when a member does not respond. This client sends the same few requests to each member that does not stay
+// broken, and waits for each response. A member that knows a leader must also be able to forward the requests that only the leader handles.
 //
-//   round      at the end of the faults
+//   round      starts when the faults end
 #pragma once
 
 #include <cstddef>
@@ -21,16 +21,16 @@
 
 namespace sim::etcd {
 
-// Where such a client stands.
+// The progress of such a client.
 struct RoundProgress {
   bool is_finished = false;
-  std::string waits_for;  // while it is not
+  std::string waits_for;  // while it is unfinished
   std::uint64_t answers = 0;
 };
 
 class RoundClient final : private io::Timer {
  public:
-  // `progress` outlives it.
+  // `progress` must outlive the client.
   RoundClient(const io::World& world, ClientSetting setting, base::Duration faults_until, RoundProgress& progress);
   ~RoundClient() { world_.clock.disarm(*this); }
   void start() { world_.clock.arm(*this, base::Instant(faults_until_)); }
@@ -46,7 +46,7 @@ class RoundClient final : private io::Timer {
   std::uint32_t server_ = 0;
   std::size_t question_ = 0;
   bool is_repeated_ = false;
-  std::unique_ptr<Caller> caller_;  // of this server, once it was asked something
+  std::unique_ptr<Caller> caller_;  // for the current server; created by its first request
 };
 
 class RoundClients final : public ClientKind {
@@ -65,8 +65,8 @@ class RoundClients final : public ClientKind {
   RoundProgress progress_;
 };
 
-// Half of all seeds have one more client, which does this. Requires: the group does not change. Whose disk is spoilt may be right not to start,
-// so plans that spoil one have no such client.
+// Appends such a client in half of the seeds. Plans that corrupt a disk get none, because that member may rightly refuse to start.
+// Requires: the membership does not change.
 void draw_round(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Three members, one of which stays down, and a client that asks them all.
+// Three members, one of which stays down, and a client that queries them all.
 Plan small(Plan plan) {
   plan.members = 3;
   plan.learners = 0;
@@ -32,19 +32,19 @@ Plan small(Plan plan) {
 
 }  // namespace
 
-TEST_CASE("every member that is not broken answers when the faults have ended") {
+TEST_CASE("every member that is not broken responds in the recovery phase") {
   const base::Result<Outcome> outcome = sim::run(*make_cluster(), small(make_cluster()->draw_plan(1)));
   REQUIRE(outcome);
   CHECK_MESSAGE(outcome->verdict.kind == VerdictKind::pass, outcome->verdict.message);
   CHECK_EQ(outcome->counts.at("round_answers"), 18);
 }
 
-TEST_CASE("whoever is asked may not leave the group meanwhile") {
+TEST_CASE("a plan with a round must not change the membership") {
   Plan plan = small(make_membership()->draw_plan(1));
   plan.spares = 1;
   const base::Result<Outcome> outcome = sim::run(*make_membership(), plan);
   REQUIRE_FALSE(outcome);
-  CHECK_NE(outcome.error().detail.find("the group of this plan changes"), std::string::npos);
+  CHECK_NE(outcome.error().detail.find("a plan that changes the membership"), std::string::npos);
 }
 
 }  // namespace sim::etcd

@@ -15,7 +15,7 @@ std::string differing(std::string_view what, std::uint64_t told, std::uint64_t r
   return std::string(what) + " is " + std::to_string(told) + " instead of " + std::to_string(right);
 }
 
-// As etcd writes them (behaviour reference §8.1).
+// The alarms in etcd's format (behaviour reference §8.1).
 std::set<std::string> errors_of(const ModelAlarms& alarms) {
   std::set<std::string> out;
   for (const auto& [kind, member] : alarms) {
@@ -36,10 +36,10 @@ void StatusOracle::on_status(std::uint32_t machine, const etcdserverpb::StatusRe
 
 std::string StatusOracle::wrong_in(std::uint32_t machine, const etcdserverpb::StatusResponse& status) const {
   const base::MemberId member(status.header().member_id());
-  if (!roster_.is_started_for(machine, member)) return "it says that it comes from member id " + to_text(member);
-  if (status.dbsizeinuse() > status.dbsize()) return "more of the store is in use than there is";
+  if (!roster_.is_started_for(machine, member)) return "the header names member ID " + to_text(member);
+  if (status.dbsizeinuse() > status.dbsize()) return "dbSizeInUse exceeds dbSize";
   const base::LogIndex applied(status.raftappliedindex());
-  if (status.raftappliedindex() > status.raftindex()) return "only " + std::to_string(status.raftindex()) + " are committed";
+  if (status.raftappliedindex() > status.raftindex()) return "only " + std::to_string(status.raftindex()) + " entries are committed";
   if (status.raftindex() > terms_.size()) return differing("the committed index", status.raftindex(), terms_.size());
   const std::uint64_t term = applied == base::LogIndex() ? 0 : terms_[applied.value() - 1].value();
   if (status.raftterm() != term) return differing("the term", status.raftterm(), term);
@@ -55,7 +55,7 @@ std::string StatusOracle::wrong_in_errors(const etcdserverpb::StatusResponse& st
   const bool says_none = std::find(told.begin(), told.end(), kNoLeaderError) != told.end();
   if (says_none != (status.leader() == 0)) {
     return "its leader is member id " + to_text(base::MemberId(status.leader())) + ", and " + (says_none ? "an" : "no") +
-           " error says that there is none";
+           " error reports a missing leader";
   }
   std::set<std::string> alarms;
   std::string names;

@@ -1,6 +1,6 @@
-// sim/etcd/checks/status_oracle.h: what a member answers to Status is what the log says of the entry that it has applied last.
+// sim/etcd/checks/status_oracle.h: checks that a Status response matches the log at the member's applied index.
 //
-// What it says of a downgrade is judged beside (check_oracle.h).
+// check_oracle.h checks the downgrade information in the response.
 #pragma once
 
 #include <cstdint>
@@ -18,22 +18,22 @@ namespace sim::etcd {
 class StatusOracle {
  public:
   static constexpr std::string_view kName = "status";
-  // `log` has replayed each entry before this one hears of it. All references outlive it.
+  // `log` must replay each entry before this oracle sees it. All references must outlive the oracle.
   StatusOracle(const KvOracle& log, const Roster& roster, Findings& findings) : log_(log), roster_(roster), findings_(findings) {}
 
   void on_committed(const base::Entry& entry) { terms_.push_back(entry.id.term); }
-  // Of the member on that machine.
+  // Checks a response from the member on `machine`.
   void on_status(std::uint32_t machine, const etcdserverpb::StatusResponse& status);
 
  private:
-  // Empty: nothing is.
+  // Returns what is wrong, or an empty string.
   std::string wrong_in(std::uint32_t machine, const etcdserverpb::StatusResponse& status) const;
   std::string wrong_in_errors(const etcdserverpb::StatusResponse& status) const;
 
   const KvOracle& log_;
   const Roster& roster_;
   Findings& findings_;
-  std::vector<base::Term> terms_;  // of log index 1 and up
+  std::vector<base::Term> terms_;  // from log index 1
 };
 
 }  // namespace sim::etcd

@@ -1,4 +1,4 @@
-// Members' answers to Status, such that the log bears out and such that it does not.
+// Tests the status oracle with responses that match the log, and responses that do not.
 #include "sim/etcd/checks/status_oracle.h"
 
 #include <doctest/doctest.h>
@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kMember = 101;
 
-// Three entries: nothing, a put, and an alarm.
+// Three entries: an empty one, a put, and an alarm.
 struct JudgedStatus {
   JudgedStatus() {
     roster.on_identified(0, base::MemberId(kMember));
@@ -65,35 +65,35 @@ etcdserverpb::StatusResponse behind_the_put() {
 
 }  // namespace
 
-TEST_CASE("a status is that of the entry that was applied last") {
+TEST_CASE("a status must describe the last applied entry") {
   JudgedStatus judged;
   etcdserverpb::StatusResponse status = behind_the_put();
   CHECK_EQ(judged.say(status), "");
   status.set_raftappliedindex(3);
   status.add_errors("memberID:101 alarm:NOSPACE");
-  status.add_errors("somebody cannot be reached");
+  status.add_errors("a member cannot be reached");
   CHECK_EQ(judged.say(status), "");
   status.set_leader(0);
   status.add_errors("etcdserver: no leader");
   CHECK_EQ(judged.say(status), "");
 }
 
-TEST_CASE("a status that the log does not bear out is found") {
+TEST_CASE("a status that does not match the log is reported") {
   struct Case {
     std::string_view name;
     std::function<void(etcdserverpb::StatusResponse& status)> change;
     std::string_view fault;
   };
   const Case cases[] = {
-      {"another member", [](auto& status) { status.mutable_header()->set_member_id(5); }, "it comes from member id"},
-      {"applied before it was committed", [](auto& status) { status.set_raftindex(1); }, "only 1 are committed"},
-      {"committed by nobody", [](auto& status) { status.set_raftindex(9); }, "the committed index is 9 instead of 3"},
+      {"another member", [](auto& status) { status.mutable_header()->set_member_id(5); }, "the header names member ID"},
+      {"applied before it was committed", [](auto& status) { status.set_raftindex(1); }, "only 1 entries are committed"},
+      {"never committed", [](auto& status) { status.set_raftindex(9); }, "the committed index is 9 instead of 3"},
       {"another term", [](auto& status) { status.set_raftterm(2); }, "the term is 2 instead of 3"},
       {"an old revision", [](auto& status) { status.mutable_header()->set_revision(1); }, "the revision is 1 instead of 2"},
-      {"an alarm that is none yet", [](auto& status) { status.add_errors("memberID:101 alarm:NOSPACE"); }, "and the log has {}"},
-      {"an alarm that is not told", [](auto& status) { status.set_raftappliedindex(3); }, "its alarms are {}"},
-      {"no leader, and no word of it", [](auto& status) { status.set_leader(0); }, "and no error says"},
-      {"more in use than there is", [](auto& status) { status.set_dbsizeinuse(5); }, "more of the store"},
+      {"an alarm that is not active yet", [](auto& status) { status.add_errors("memberID:101 alarm:NOSPACE"); }, "and the log has {}"},
+      {"an omitted alarm", [](auto& status) { status.set_raftappliedindex(3); }, "its alarms are {}"},
+      {"no leader, and no error for it", [](auto& status) { status.set_leader(0); }, "and no error reports a missing leader"},
+      {"more in use than allocated", [](auto& status) { status.set_dbsizeinuse(5); }, "dbSizeInUse exceeds dbSize"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);

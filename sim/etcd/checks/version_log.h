@@ -1,5 +1,4 @@
-// sim/etcd/checks/version_log.h: the version of the cluster after each entry of the log, and whether it is on its way to the one before (behaviour
-// reference §7.4, §8.5).
+// sim/etcd/checks/version_log.h: the cluster version and the downgrade target after each log entry (behaviour reference §7.4, §8.5).
 #pragma once
 
 #include <cstdint>
@@ -13,29 +12,29 @@
 
 namespace sim::etcd {
 
-// All versions are 3.N: so many are N.
+// All versions are 3.N. The fields hold N.
 struct VersionState {
-  std::optional<int> cluster;  // nullopt: nobody has decided
-  std::optional<int> target;   // of a downgrade; nullopt: there is none
+  std::optional<int> cluster;  // nullopt: not decided yet
+  std::optional<int> target;   // the downgrade target; nullopt: no downgrade
   friend bool operator==(const VersionState&, const VersionState&) = default;
 };
 
-// What somebody is told who asks for a downgrade to 3.`target`.
+// Why a request to downgrade to 3.`target` is rejected.
 enum class DowngradeNo : std::uint8_t { undecided, wrong_target, under_way };
 std::optional<DowngradeNo> refusal_of(const VersionState& state, int target);
 
-// `3.6.0`; nullopt: something else.
+// The minor number of a version such as `3.6.0`; nullopt for any other text.
 std::optional<int> minor_of(const std::string& version);
 
 class VersionLog {
  public:
-  // False: the command cannot be read.
+  // Returns false if the command cannot be parsed.
   bool replay(const ::etcd::CommandView& command, base::LogIndex index);
 
-  // After this entry.
+  // The state after this entry.
   const VersionState& at(base::LogIndex index) const { return std::prev(states_.upper_bound(index))->second; }
   const VersionState& newest() const { return states_.rbegin()->second; }
-  // By where each begins.
+  // Keyed by the first index of each state.
   const std::map<base::LogIndex, VersionState>& states() const { return states_; }
   std::uint64_t downgrades() const { return downgrades_; }
 

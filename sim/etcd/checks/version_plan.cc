@@ -41,7 +41,7 @@ base::Result<std::optional<VersionLine>> parse_version_line(const std::string& t
     if (names_a_version(line.verb) ? has_number : words.size() == 2) return std::optional(line);
   }
   return base::fail(base::Code::invalid,
-                    "`" + text + "` is no `version validate N`, `version enable N`, `version cancel` or `version look`");
+                    "`" + text + "` is invalid: expected `version validate N`, `version enable N`, `version cancel` or `version look`");
 }
 
 void draw_version_client(io::sim::Decisions& decisions, Plan& plan) {
@@ -53,7 +53,7 @@ void draw_version_client(io::sim::Decisions& decisions, Plan& plan) {
                                                    VersionVerb::look,     VersionVerb::look,   VersionVerb::look,   VersionVerb::look};
     VersionLine line;
     line.verb = kVerbs[decisions.below("plan-version-verb", {i}, kVerbs.size())];
-    // Mostly the one before this version.
+    // Usually the minor version before the current one.
     line.minor =
         decisions.happens("plan-version-fits", {i}, 800'000) ? 6 : 4 + static_cast<int>(decisions.below("plan-version-minor", {i}, 5));
     const base::Duration at = decisions.between("plan-version-at", {i}, std::chrono::seconds(1), plan.faults_until);

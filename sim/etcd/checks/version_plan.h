@@ -1,9 +1,9 @@
-// sim/etcd/checks/version_plan.h: what clients ask about the version of the cluster, as lines of a trace.
+// sim/etcd/checks/version_plan.h: the plan lines of the client that sends cluster version requests.
 //
-//   version validate 6     could the cluster go back to 3.6?
-//   version enable 6       it shall
-//   version cancel         it shall not, after all
-//   version look           what does some member say of it?
+//   version validate 6     checks whether the cluster could downgrade to 3.6
+//   version enable 6       starts that downgrade
+//   version cancel         cancels the downgrade
+//   version look           reads the downgrade information from one member
 #pragma once
 
 #include <cstdint>
@@ -20,16 +20,16 @@ enum class VersionVerb : std::uint8_t { validate, enable, cancel, look };
 
 struct VersionLine {
   VersionVerb verb = VersionVerb::look;
-  int minor = 0;  // of the first two
+  int minor = 0;  // for validate and enable
 };
 
 std::string to_text(const VersionLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
 base::Result<std::optional<VersionLine>> parse_version_line(const std::string& text);
 
-// Adds such a client after those that there are.
+// Appends such a client to the plan.
 void draw_version_client(io::sim::Decisions& decisions, Plan& plan);
-// In half of the seeds adds one that only looks.
+// In half of the seeds, appends a client that only sends `version look`.
 void draw_looks(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

@@ -1,6 +1,6 @@
-// sim/etcd/client/client_kind.h: the clients of one kind in a run: what they do, who judges them, and what they still wait for.
+// sim/etcd/client/client_kind.h: the interface for one kind of client in a run: its plan lines, oracles and pending requests.
 //
-// Each client is of one kind. scenario/group.cc makes one ClientKind of each.
+// Each client belongs to one kind. scenario/group.cc creates one ClientKind for each kind.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +23,13 @@
 
 namespace sim::etcd {
 
-// What every client is told when its process starts.
+// The settings that every client receives when its process starts.
 struct ClientSetting {
   std::uint32_t client = 0;
   std::vector<io::Address> servers;
   base::Duration request_timeout{};
-  std::set<std::uint32_t> broken;         // servers that nobody has to go by when the faults have ended
-  OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
+  std::set<std::uint32_t> broken;         // servers that stay broken in the recovery phase
+  OperationListener* listener = nullptr;  // records the run's timeline; may be null
   Library library = Library::own;
   bool speaks_gzip = false;
 };
@@ -38,18 +38,17 @@ class ClientKind {
  public:
   virtual ~ClientKind() = default;
 
-  // Keeps a line of the plan that a client of this kind does. False: another kind does it. invalid: it looks like one of this kind's, and
-  // is none.
+  // Stores a plan line of this kind. Returns false for a line of another kind, and Code::invalid for a malformed line of this kind.
   virtual base::Result<bool> take(const Operation& line) = 0;
-  // Whether the client has done, or will do, anything of this kind.
+  // Whether the client has any line of this kind.
   virtual bool has(std::uint32_t client) const = 0;
-  // Requires: has(setting.client), or no kind has.
+  // Requires: has(setting.client), or no kind has that client.
   virtual std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) = 0;
 
-  // The model of keys and values has replayed the entry before. `now` is true time, which no member or client has.
+  // The KV model has already replayed the entry. `now` is true time, which no member or client can see.
   virtual void on_committed(const base::Entry& /*entry*/, base::Duration /*now*/) {}
   virtual void at_end(base::Duration /*now*/) {}
-  // As Tenant has them.
+  // See the methods of the same names in sim::Tenant.
   virtual std::optional<Tenant::Waiting> unanswered() const { return std::nullopt; }
   virtual std::optional<Tenant::Waiting> unchanged() const { return std::nullopt; }
   virtual void add_counts(std::map<std::string, std::uint64_t>& /*counts*/) const {}
@@ -68,7 +67,7 @@ class ClientProgram final : public io::sim::Program {
   Client client_;
 };
 
-// What each client of a kind does, by time. `Line` has a field `at`.
+// The lines of each client of one kind, ordered by time. `Line` has a field `at`.
 template <typename Line>
 class ClientLines {
  public:
@@ -82,10 +81,10 @@ class ClientLines {
     }
     return false;
   }
-  // The client's to set.
+  // The client sets this flag.
   bool& is_finished(std::uint32_t client) { return parts_[client].is_finished; }
 
-  // The first client that has lines since `from`, and has not finished.
+  // The first unfinished client that has lines at or after `from`.
   std::optional<std::uint32_t> unfinished(base::Duration from) const {
     for (std::uint32_t client = 0; client < parts_.size(); ++client) {
       const Part& part = parts_[client];

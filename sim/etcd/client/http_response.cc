@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 
-// With `end`. False: that has not come yet.
+// Moves the input up to and including `end` to `out`. Returns false if `end` has not arrived yet.
 bool take_up_to(std::string_view end, std::string& input, std::string& out) {
   const std::size_t at = input.find(end);
   if (at == std::string::npos) return false;
@@ -76,7 +76,7 @@ void HttpResponseReader::on_head() {
   const bool is_http = head_.starts_with(kBegin) || head_.starts_with("HTTP/1.0 ");
   const bool has_status = is_http && parse_decimal(std::string_view(head_).substr(kBegin.size(), kStatusDigits), status);
   if (status == 100) {
-    was_told_to_continue_ = true;
+    received_continue_ = true;
     return;
   }
   status_ = status;

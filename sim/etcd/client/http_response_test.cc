@@ -6,7 +6,7 @@ namespace sim::etcd {
 
 namespace {
 
-// Byte by byte. What is left of the input stands behind a bar.
+// Parses byte by byte. The result shows the unconsumed input after a `|`.
 std::string read_bytewise(std::string_view bytes) {
   HttpResponseReader answer;
   std::string input;
@@ -20,7 +20,7 @@ std::string read_bytewise(std::string_view bytes) {
 
 }  // namespace
 
-TEST_CASE("an answer of HTTP ends where its framing says") {
+TEST_CASE("an HTTP response ends where its framing ends") {
   const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
   CHECK_EQ(read_bytewise("HTTP/1.1 404 Not Found\r\nContent-Length: 2\r\n\r\nnonext"), "404 no|next");
   CHECK_EQ(read_bytewise("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n"), "200 |");

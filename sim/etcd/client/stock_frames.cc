@@ -20,7 +20,7 @@ constexpr char kHeaders = 1;
 constexpr char kSettings = 4;
 constexpr char kPing = 6;
 constexpr char kGoaway = 7;
-constexpr std::byte kUnknownType{0x7f};  // its receiver ignores such a frame
+constexpr std::byte kUnknownType{0x7f};  // the receiver must ignore such a frame
 constexpr char kEndStream = 1;
 constexpr char kAck = 1;
 constexpr std::uint32_t kInitialWindowSize = 4;
@@ -101,7 +101,8 @@ void StockFrames::from_server(std::span<std::byte> bytes, std::string& wire) {
   }
 }
 
-// The channel opens its window only when half of it is used. No stream starves before that: a ping follows all DATA, and widens the window.
+// The channel only updates its window when half of it is used. No stream starves before then, because a ping follows every DATA frame and
+// widens the window.
 void StockFrames::on_server_header(std::string& wire) {
   const char type = header_[h2::kTypeAt];
   const bool is_answer_to_ping = type == h2::kPing && header_[h2::kFlagsAt] == h2::kAck;

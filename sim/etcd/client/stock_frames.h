@@ -1,8 +1,8 @@
-// sim/etcd/client/stock_frames.h: turns the HTTP/2 frames of an rpc::Channel into those of a stock library, for one connection.
+// sim/etcd/client/stock_frames.h: rewrites the HTTP/2 frames of one rpc::Channel connection to imitate a standard gRPC library.
 //
-//   go     pings behind DATA, one ping at a time; begins with the default window and doubles it with each answer, up to the channel's;
-//          closes with a GOAWAY that names its own last stream
-//   node   ends a request with an empty DATA frame; closes with a GOAWAY that names no stream
+//   go     pings after DATA, one ping at a time. Starts with the default window and doubles it with each ping acknowledgement, up to the
+//          channel's window. Closes with a GOAWAY that names its own last stream.
+//   node   ends a request with an empty DATA frame. Closes with a GOAWAY that names no stream.
 #pragma once
 
 #include <cstddef>
@@ -15,13 +15,13 @@
 
 namespace sim::etcd {
 
-// Bytes may come in any pieces. Only whole frames are appended to `wire`, which is what the server gets.
+// Input may be split anywhere. Only complete frames are appended to `wire`, which goes to the server.
 class StockFrames {
  public:
   explicit StockFrames(Library library) : library_(library) {}
 
   void from_channel(std::string_view bytes, std::string& wire);
-  // Changes `bytes` in place: the channel must not see that settings are acknowledged which it never sent.
+  // Changes `bytes` in place, so that the channel sees no acknowledgement of settings that it never sent.
   void from_server(std::span<std::byte> bytes, std::string& wire);
   void say_goodbye(std::string& wire) const;
 
@@ -33,14 +33,14 @@ class StockFrames {
   const Library library_;
   std::string unsent_;  // the beginning of the channel's next frame
   bool has_preface_ = false;
-  std::uint32_t last_stream_ = INT32_MAX;  // as grpc-go has it before its first call
-  std::uint32_t window_bytes_ = 0;         // what the server was told; invariant: <= channel_window_bytes_
+  std::uint32_t last_stream_ = INT32_MAX;  // grpc-go's value before its first call
+  std::uint32_t window_bytes_ = 0;         // the window announced to the server; invariant: <= channel_window_bytes_
   std::uint32_t channel_window_bytes_ = 0;
   bool is_pinging_ = false;
 
   std::string header_;  // the beginning of the server's next frame
   std::size_t payload_left_ = 0;
-  std::uint32_t server_settings_ = 0;  // frames of that type so far
+  std::uint32_t server_settings_ = 0;  // SETTINGS frames received so far
 };
 
 }  // namespace sim::etcd

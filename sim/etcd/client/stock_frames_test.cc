@@ -47,7 +47,7 @@ struct FrameBench {
 
 }  // namespace
 
-TEST_CASE("a client like grpc-go pings behind data, and widens its window up to the channel's") {
+TEST_CASE("a client like grpc-go pings after data, and widens its window up to the channel's") {
   FrameBench bench(Library::go);
   CHECK_EQ(bench.send(window_setting("\2\0\0"s)), window_setting("\0\xff\xff"s));
   const std::string greeting = short_frame(4, 0, 0) + short_frame(4, 1, 0);
@@ -61,7 +61,7 @@ TEST_CASE("a client like grpc-go pings behind data, and widens its window up to 
   CHECK_EQ(bench.seen, short_frame(0x7f, 1, 0));
 }
 
-TEST_CASE("clients like grpc-go and grpc-js end requests and connections each in its own way") {
+TEST_CASE("clients like grpc-go and grpc-js each end requests and connections in their own way") {
   const std::string headers = short_frame(1, 4, 3, "h");
   const std::string request = headers + short_frame(0, 1, 3, "body");
   FrameBench go(Library::go);

@@ -1,4 +1,4 @@
-// sim/etcd/client/stock_library.h: which client library a simulated client behaves like (docs/simulator/oracles.md).
+// sim/etcd/client/stock_library.h: selects the client library that a simulated client imitates (docs/simulator/oracles.md).
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,14 @@
 namespace sim::etcd {
 
 enum class Library : std::uint8_t {
-  own,     // core/rpc as it is
+  own,     // unmodified core/rpc
   go,      // clientv3 on grpc-go
   python,  // python-etcd3
   node,    // etcd3 on grpc-js
 };
 
-// A size of the plan: client 0 has the library of this number, and the others have the next ones in turn. Without it all have `own`.
+// A size of the plan. Client 0 uses the library with this number, and later clients use the following ones in rotation. Without this size
+// all clients use `own`.
 inline constexpr std::string_view kFirstLibrary = "first_client_library";
 inline constexpr std::uint32_t kDefaultWindowBytes = 65'535;  // RFC 9113 §6.9.2
 

@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 namespace {
 
-// The handler may destroy the stream, so each call of it comes last.
+// The handler may destroy the stream, so every method calls the handler last.
 class StockStream final : public io::Stream, private io::StreamHandler {
  public:
   StockStream(io::Network& network, const io::Address& address, io::StreamHandler& handler, Library library)
@@ -56,7 +56,7 @@ class StockStream final : public io::Stream, private io::StreamHandler {
 
   io::StreamHandler* handler_;
   StockFrames frames_;
-  std::string wire_;  // what the inner stream has not taken yet
+  std::string wire_;  // bytes that the inner stream has not accepted yet
   bool is_open_ = false;
   const std::unique_ptr<io::Stream> inner_;
 };

@@ -1,4 +1,4 @@
-// sim/etcd/client/stock_network.h: the network of a client whose connections carry the frames of a stock library (stock_frames.h).
+// sim/etcd/client/stock_network.h: a client network whose connections imitate a standard gRPC library (stock_frames.h).
 #pragma once
 
 #include <memory>
@@ -26,7 +26,7 @@ class StockNetwork final : public io::Network {
   const Library library_;
 };
 
-// As ClientProgram (client_kind.h), on such a network.
+// Like ClientProgram (client_kind.h), but on a StockNetwork.
 template <typename Client>
 class StockProgram final : public io::sim::Program {
  public:

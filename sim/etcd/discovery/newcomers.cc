@@ -38,7 +38,7 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
   }
 
  private:
-  // What the operator does. Whoever comes does it again: it is always the same.
+  // Writes the cluster size, as an operator would. Every process repeats this write with the same value.
   void write_size() {
     kv_.put(put_request(::etcd::register_size_key(token()), std::to_string(job_.size)), [this](const auto& answer) {
       if (answer.is_done()) return find();
@@ -50,13 +50,13 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
     ::etcd::RegisterConfig config;
     config.token = token();
     config.endpoints = machine_.servers();
-    // Not all begin with the same one. In the calm they begin with whom the size was written to: the silence of one that stays broken would add
-    // up from token to token.
+    // Processes start with different endpoints. In the recovery phase they start with the server that accepted the size. Otherwise the
+    // timeouts at a server that stays broken would add up over the tokens.
     const std::uint64_t first = machine_.is_calm() ? kv_.server() : (machine_.number() + job_.token) % config.endpoints.size();
     std::rotate(config.endpoints.begin(), config.endpoints.begin() + static_cast<std::ptrdiff_t>(first), config.endpoints.end());
     config.request_timeout = machine_.patience();
     config.longest_rest = std::chrono::seconds(2);
-    // Some have a name and a password, which a register without users does not want.
+    // Some processes send a user name and password, which a discovery cluster without users does not need.
     if (job_.token % 2 == 1) config.user = config.password = self_.name;
     const std::string key = ::etcd::register_member_key(token(), ::etcd::member_id(self_.initial_advertise_peer_urls, token()));
     const std::string text = ::etcd::registered_text(self_.name, self_.initial_advertise_peer_urls);
@@ -72,7 +72,7 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
     } else if (found.error().detail.starts_with(kTurnedAway)) {
       judge(clusters_.on_turned_away(job_, self_.name));
     } else {
-      machine_.fail("it was refused without a reason (" + found.error().detail + ")");
+      machine_.fail("discovery failed with an unexpected error (" + found.error().detail + ")");
     }
     machine_.end_job();
   }
@@ -98,19 +98,19 @@ class Newcomers final : public Application {
   FoundClusters clusters_;
 };
 
-// All take the tokens in one order, so that nobody waits for somebody who waits for him.
+// All processes use the tokens in the same order, so that they cannot deadlock.
 void draw_newcomers(Draft& draft) {
   constexpr std::uint32_t kTokens = 20;
-  // At once, in the midst of what others ask, or later; never as late as the next token.
+  // A process arrives immediately, during the requests of the others, or later, but always before the next token.
   constexpr std::array<base::Duration, 3> kLateness = {milliseconds(0), milliseconds(20), milliseconds(2000)};
   const auto processes = 2 + static_cast<std::uint32_t>(draft.below("newcomers", {}, 6));
   draft.set_processes(processes);
   for (std::uint32_t token = 0; token < kTokens; ++token) {
     const auto size = 1 + draft.below("newcomer-size", {token}, std::min(processes, 5U));
-    // As many as there is room for, or some more.
+    // As many processes as the cluster size, or a few more.
     const auto count = std::min<std::uint64_t>(processes, size + draft.below("newcomer-more", {token}, 3));
     const auto first = draft.below("newcomer-first", {token}, processes);
-    // The last one in the calm, the others while things go wrong.
+    // The last token is used in the recovery phase, and the others during the faults.
     const base::Duration at = token + 1 < kTokens ? draft.faults_until() * token / kTokens : draft.faults_until() + milliseconds(500);
     for (std::uint64_t i = 0; i < count; ++i) {
       const auto process = static_cast<std::uint32_t>((first + i) % processes);
@@ -137,13 +137,13 @@ std::string FoundClusters::on_found(const JoinJob& job, const std::string& name,
   for (const ::etcd::InitialMember& one : members) texts.push_back(::etcd::registered_text(one.name, one.peer_urls));
   std::sort(texts.begin(), texts.end());
   Cluster& cluster = clusters_[job.token];
-  if (texts.size() != job.size) return "it was told of a cluster of another size";
+  if (texts.size() != job.size) return "discovery returned a cluster of the wrong size";
   const auto is_self = [&name](const ::etcd::InitialMember& one) { return one.name == name; };
-  if (std::none_of(members.begin(), members.end(), is_self)) return "it was told of a cluster without it";
+  if (std::none_of(members.begin(), members.end(), is_self)) return "discovery returned a cluster that lacks the new member";
   if (cluster.members.empty()) cluster.members = texts;
-  if (cluster.members != texts) return "two members of one cluster were told of different ones";
+  if (cluster.members != texts) return "two members of one cluster discovered different member lists";
   for (const ::etcd::InitialMember& one : members) {
-    if (cluster.turned_away.count(one.name) > 0) return "a member of the cluster has been turned away";
+    if (cluster.turned_away.count(one.name) > 0) return "the discovered cluster includes a member that was rejected";
   }
   return "";
 }
@@ -153,12 +153,12 @@ std::string FoundClusters::on_turned_away(const JoinJob& job, const std::string&
   cluster.turned_away.insert(name);
   const bool is_member = std::any_of(cluster.members.begin(), cluster.members.end(),
                                      [&name](const std::string& text) { return text.starts_with(name + "="); });
-  return is_member ? "it was turned away, and is a member of the cluster" : "";
+  return is_member ? "discovery rejected a member that belongs to the cluster" : "";
 }
 
 std::unique_ptr<Scenario> make_discovery() {
   return make_scenario({"discovery",
-                        "all members of a new cluster are told of the same ones, and nobody is let in for whom there is no room",
+                        "all members of a new cluster discover the same member list, and a full cluster admits no more members",
                         draw_newcomers, [](Run&) -> std::unique_ptr<Application> { return std::make_unique<Newcomers>(); }});
 }
 

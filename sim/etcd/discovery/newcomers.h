@@ -1,10 +1,11 @@
-// sim/etcd/discovery/newcomers.h: processes that find their cluster in the register of a simulated one, as new members do
-// (core/etcd/discovery/register_client.h), and what they must agree on.
+// sim/etcd/discovery/newcomers.h: processes that use a simulated cluster for discovery, and the oracle for their results.
 //
-//   join 3 2     the token t3, for a cluster of two
+// The processes run the same code as new members (core/etcd/discovery/register_client.h).
 //
-// More may come than there is room for. All that are let in have to be told of the same members, as many as the size says, and themselves
-// among them; who is turned away must not be one of those.
+//   join 3 2     joins with the token t3, for a cluster of two
+//
+// More processes may arrive than the cluster has places. All admitted processes must discover the same member list, which has the
+// configured size and includes them. A rejected process must not be on that list.
 #pragma once
 
 #include <cstddef>
@@ -28,16 +29,16 @@ struct JoinJob {
 };
 std::optional<JoinJob> parse_join(const std::string& text);
 
-// What came of each token.
+// The discovery results for each token.
 class FoundClusters {
  public:
-  // Each says what is wrong, or nothing.
+  // Each method returns what is wrong, or an empty string.
   std::string on_found(const JoinJob& job, const std::string& name, const std::vector<::etcd::InitialMember>& members);
   std::string on_turned_away(const JoinJob& job, const std::string& name);
 
  private:
   struct Cluster {
-    std::vector<std::string> members;  // as the first was told; empty: nobody was
+    std::vector<std::string> members;  // the first list that was discovered; empty until then
     std::set<std::string> turned_away = {};
   };
   std::map<std::uint32_t, Cluster> clusters_;  // by token

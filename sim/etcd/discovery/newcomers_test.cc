@@ -17,16 +17,16 @@ std::vector<::etcd::InitialMember> members_named(const std::vector<std::string>&
 
 }  // namespace
 
-TEST_CASE("members of one cluster have to be told the same") {
+TEST_CASE("members of one cluster must discover the same list") {
   const JoinJob job{1, 2};
   FoundClusters clusters;
   CHECK_EQ(clusters.on_found(job, "a", members_named({"a", "b"})), "");
   CHECK_EQ(clusters.on_found(job, "b", members_named({"b", "a"})), "");
   CHECK_EQ(clusters.on_turned_away(job, "c"), "");
-  CHECK_EQ(clusters.on_found(job, "c", members_named({"a", "b"})), "it was told of a cluster without it");
-  CHECK_EQ(clusters.on_found(job, "c", members_named({"a", "b", "c"})), "it was told of a cluster of another size");
-  CHECK_EQ(clusters.on_found(job, "b", members_named({"b", "c"})), "two members of one cluster were told of different ones");
-  CHECK_EQ(clusters.on_turned_away(job, "a"), "it was turned away, and is a member of the cluster");
+  CHECK_EQ(clusters.on_found(job, "c", members_named({"a", "b"})), "discovery returned a cluster that lacks the new member");
+  CHECK_EQ(clusters.on_found(job, "c", members_named({"a", "b", "c"})), "discovery returned a cluster of the wrong size");
+  CHECK_EQ(clusters.on_found(job, "b", members_named({"b", "c"})), "two members of one cluster discovered different member lists");
+  CHECK_EQ(clusters.on_turned_away(job, "a"), "discovery rejected a member that belongs to the cluster");
   CHECK_EQ(clusters.on_found({2, 1}, "a", members_named({"a"})), "");
 }
 
@@ -35,7 +35,7 @@ TEST_CASE("a job names a token and a size") {
   for (const std::string text : {"", "join 3", "join 3 0", "leave 3 2", "join 3 2 1"}) CHECK_FALSE(parse_join(text));
 }
 
-TEST_CASE("new members find each other while the register's cluster misbehaves") {
+TEST_CASE("new members discover each other while the discovery cluster has faults") {
   const std::unique_ptr<Scenario> discovery = make_discovery();
   for (const std::uint64_t seed : {1U, 2U}) {
     CAPTURE(seed);

@@ -13,10 +13,10 @@ namespace sim::etcd {
 
 namespace {
 
-constexpr std::string_view kTogetherWord = "together";
-constexpr std::uint32_t kTogetherRequestsMax = 1000;
-constexpr std::uint32_t kTogetherReadsMax = 128;  // that a transaction may have
-constexpr std::uint32_t kTogetherKeyBytesMax = 1000;
+constexpr std::string_view kBurstWord = "together";
+constexpr std::uint32_t kBurstRequestsMax = 1000;
+constexpr std::uint32_t kBurstReadsMax = 128;  // the limit for one transaction
+constexpr std::uint32_t kBurstKeyBytesMax = 1000;
 
 KvOperation reading(const BurstLine& line, std::uint32_t request) {
   KvOperation txn;
@@ -25,7 +25,7 @@ KvOperation reading(const BurstLine& line, std::uint32_t request) {
     KvOperation get;
     get.key = "k" + std::to_string((request + i) % line.reads);
     get.is_serializable = line.is_stale;
-    // One of them may be there.
+    // Only the first key may exist.
     if (i > 0) get.key.resize(std::max<std::size_t>(get.key.size(), line.key_bytes), '-');
     txn.success.push_back(std::move(get));
   }
@@ -35,27 +35,26 @@ KvOperation reading(const BurstLine& line, std::uint32_t request) {
 }  // namespace
 
 std::string to_text(const BurstLine& line) {
-  return std::string(kTogetherWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.reads) + " " +
+  return std::string(kBurstWord) + " " + std::to_string(line.requests) + " " + std::to_string(line.reads) + " " +
          std::to_string(line.key_bytes) + (line.is_stale ? " stale" : "");
 }
 
-base::Result<std::optional<BurstLine>> parse_together_line(const Operation& line) {
+base::Result<std::optional<BurstLine>> parse_burst_line(const Operation& line) {
   const std::vector<std::string_view> words = split_words(line.what);
-  if (words.empty() || words[0] != kTogetherWord) return std::optional<BurstLine>();
+  if (words.empty() || words[0] != kBurstWord) return std::optional<BurstLine>();
   BurstLine out{line.number, line.at, 0, 0, 0, words.back() == "stale"};
   const bool is_read = words.size() == (out.is_stale ? 5 : 4) && parse_decimal(words[1], out.requests) &&
                        parse_decimal(words[2], out.reads) && parse_decimal(words[3], out.key_bytes);
-  const bool is_fit = out.requests <= kTogetherRequestsMax && out.reads <= kTogetherReadsMax && out.key_bytes <= kTogetherKeyBytesMax;
+  const bool is_fit = out.requests <= kBurstRequestsMax && out.reads <= kBurstReadsMax && out.key_bytes <= kBurstKeyBytesMax;
   if (!is_read || !is_fit) {
     return base::fail(
         base::Code::invalid,
-        "`" + line.what +
-            "` is no `together REQUESTS READS BYTES [stale]` with up to 1000 requests, 128 reads in each and keys of 1000 bytes");
+        "`" + line.what + "` is invalid: expected `together REQUESTS READS BYTES [stale]`, with at most 1000, 128 and 1000 respectively");
   }
   return std::optional<BurstLine>(out);
 }
 
-void draw_together(io::sim::Decisions& decisions, Plan& plan) {
+void draw_bursts(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
   if (!decisions.happens("plan-together", {}, kHalfOfThem)) return;
   const std::uint64_t count = 1 + decisions.below("plan-together-lines", {}, 2);
@@ -64,9 +63,9 @@ void draw_together(io::sim::Decisions& decisions, Plan& plan) {
     BurstLine line;
     line.at = decisions.between("plan-together-at", {i}, std::chrono::milliseconds(500), plan.faults_until);
     line.requests = 30 + static_cast<std::uint32_t>(decisions.below("plan-together-requests", {i}, 50));
-    line.reads = 1 + static_cast<std::uint32_t>(decisions.below("plan-together-reads", {i}, kTogetherReadsMax));
+    line.reads = 1 + static_cast<std::uint32_t>(decisions.below("plan-together-reads", {i}, kBurstReadsMax));
     line.key_bytes = 20 + static_cast<std::uint32_t>(decisions.below("plan-together-key", {i}, 180));
-    // Calls are parked when many come in one read, and the first ones use up the turn.
+    // The server parks calls when many arrive in one read and the first ones use up the turn.
     if (i == 1 && plan.sizes.count("parked_calls") > 0) line = {0, line.at, 4 * line.requests, 1 + line.reads % 8, 1, true};
     lines.push_back({plan.clients, static_cast<std::uint32_t>(i), line.at, to_text(line)});
   }
@@ -105,7 +104,7 @@ void BurstClient::begin(const BurstLine& line) {
   options.is_packed = setting_.speaks_gzip;
   options.deadline = world_.clock.now() + setting_.request_timeout;
   for (std::uint32_t i = 0; i < line.requests; ++i) {
-    Request request = oracle_.send(setting_.client, line.number * kTogetherRequestsMax + i, reading(line, i));
+    Request request = oracle_.send(setting_.client, line.number * kBurstRequestsMax + i, reading(line, i));
     Call& call = batch.calls.emplace_back(*this, batch, std::move(request));
     ++batch.open;
     batch.channel->unary(call.request().wire.path, call.request().wire.bytes, options, call);
@@ -128,10 +127,10 @@ void BurstClient::on_end_of_turn() {
   batches_.remove_if([](const Batch& batch) { return batch.open == 0; });
 }
 
-// --- all of them --------------------------------------------------------------------------------------
+// --- all burst clients --------------------------------------------------------------------------------
 
 base::Result<bool> BurstClients::take(const Operation& line) {
-  base::Result<std::optional<BurstLine>> parsed = parse_together_line(line);
+  base::Result<std::optional<BurstLine>> parsed = parse_burst_line(line);
   if (!parsed) return base::fail(parsed.error());
   if (!*parsed) return false;
   requests_ += (*parsed)->requests;

@@ -1,9 +1,9 @@
-// sim/etcd/kv/bursts.h: clients that ask for much at once, over one connection, as lines of a trace.
+// sim/etcd/kv/bursts.h: clients that send a burst of requests over one connection, and their plan lines.
 //
-//   together 60 100 80            sends sixty transactions without waiting for an answer. Each reads a hundred keys, whose names have 80 bytes
-//   together 300 4 1 stale        likewise, but the reads are serializable, so the member serves each as it comes
+//   together 60 100 80        sends 60 transactions without waiting for responses. Each reads 100 keys of 80 bytes.
+//   together 300 4 1 stale    the reads are serializable, so the member serves each transaction as it arrives
 //
-// Programs with many threads and one client do that. Answers are judged like all others; who gets none asks for nothing again.
+// Multithreaded programs that share one client behave like this. The KV oracle checks the responses. The client never retries.
 #pragma once
 
 #include <cstdint>
@@ -26,20 +26,20 @@
 namespace sim::etcd {
 
 struct BurstLine {
-  std::uint32_t number = 0;  // of the line
+  std::uint32_t number = 0;  // the line's number
   base::Duration at{};
   std::uint32_t requests = 0;
-  std::uint32_t reads = 0;      // of each
-  std::uint32_t key_bytes = 0;  // of each key
+  std::uint32_t reads = 0;      // per request
+  std::uint32_t key_bytes = 0;  // per key
   bool is_stale = false;
 };
 
 std::string to_text(const BurstLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
-base::Result<std::optional<BurstLine>> parse_together_line(const Operation& line);
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
+base::Result<std::optional<BurstLine>> parse_burst_line(const Operation& line);
 
-// Adds one such client after those that there are, in half of the seeds.
-void draw_together(io::sim::Decisions& decisions, Plan& plan);
+// Appends one such client in half of the seeds.
+void draw_bursts(io::sim::Decisions& decisions, Plan& plan);
 
 class BurstClient final : private io::Timer, private io::EndOfTurn {
  public:
@@ -66,7 +66,7 @@ class BurstClient final : private io::Timer, private io::EndOfTurn {
   struct Batch {
     std::deque<Call> calls;
     std::size_t open = 0;
-    std::unique_ptr<rpc::Channel> channel;  // last: it goes before its calls
+    std::unique_ptr<rpc::Channel> channel;  // declared last, so that it is destroyed before its calls
   };
 
   void on_timer() override;

@@ -9,7 +9,7 @@ namespace sim::etcd {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a line of requests at once reads back, and one that asks for too much is refused") {
+TEST_CASE("a `together` line survives printing and parsing, and one above the limits is rejected") {
   struct Case {
     const char* text;
     bool is_one, is_good;
@@ -22,7 +22,7 @@ TEST_CASE("a line of requests at once reads back, and one that asks for too much
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);
-    const base::Result<std::optional<BurstLine>> parsed = parse_together_line({3, 7, 1s, c.text});
+    const base::Result<std::optional<BurstLine>> parsed = parse_burst_line({3, 7, 1s, c.text});
     REQUIRE_EQ(parsed.has_value(), c.is_good);
     if (!parsed) continue;
     CHECK_EQ(parsed->has_value(), c.is_one);
@@ -30,7 +30,7 @@ TEST_CASE("a line of requests at once reads back, and one that asks for too much
   }
 }
 
-TEST_CASE("all that one asks for at once is answered") {
+TEST_CASE("every request of a burst gets a response") {
   Plan plan = make_single()->draw_plan(1);
   plan.clients = 2;
   plan.actions.clear();

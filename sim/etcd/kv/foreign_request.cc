@@ -98,7 +98,7 @@ base::Result<ForeignRequest> read_foreign(std::string_view path, std::string_vie
       reads("/etcdserverpb.KV/Compact", etcdserverpb::CompactionRequest())) {
     return out;
   }
-  return base::fail(base::Code::invalid, "the simulator's model does not know what " + std::string(path) + " does with this request");
+  return base::fail(base::Code::invalid, "the simulator's model does not support this request to " + std::string(path));
 }
 
 }  // namespace sim::etcd

@@ -98,7 +98,7 @@ TEST_CASE("of two equal puts each may be the one in the log, and a put of somebo
 TEST_CASE("a write that nobody sent is noticed, and one that was refused") {
   ForeignFixture f;
   f.commit(::etcd::CommandKind::delete_range, erase_request("a"));
-  CHECK_EQ(f.findings.verdict().message, "the write of log index 1 was sent by no client");
+  CHECK_EQ(f.findings.verdict().message, "the write at log index 1 was sent by no client");
   ForeignFixture g;
   const Request request = g.send(kTxn, txn({}, {put("a", "1")}));
   g.refuse(request);

@@ -11,7 +11,7 @@ std::string ForeignWrites::on_committed(std::string_view bytes, std::int64_t rev
   Fates& fates = known->second;
   ++fates.committed;
   if (fates.committed > fates.sent) return "took effect more often than it was sent";
-  if (fates.committed + fates.refused > fates.sent) return "took effect after its client was told that it did not";
+  if (fates.committed + fates.refused > fates.sent) return "took effect after its client received an error that rules this out";
   return {};
 }
 
@@ -19,7 +19,7 @@ std::string ForeignWrites::on_refused(const std::string& bytes) {
   Fates& fates = writes_[bytes];
   ++fates.refused;
   ASSERT(fates.refused <= fates.sent);
-  return fates.committed + fates.refused > fates.sent ? "it was refused, but took effect" : "";
+  return fates.committed + fates.refused > fates.sent ? "the request was rejected, but took effect" : "";
 }
 
 bool ForeignWrites::is_put_at(std::int64_t revision, const std::string& bytes) const {

@@ -18,10 +18,10 @@ TEST_CASE("what was refused must not take effect, whichever comes first") {
   ForeignWrites writes;
   writes.on_sent("a");
   CHECK_EQ(writes.on_refused("a"), "");
-  CHECK_EQ(writes.on_committed("a", 2), "took effect after its client was told that it did not");
+  CHECK_EQ(writes.on_committed("a", 2), "took effect after its client received an error that rules this out");
   writes.on_sent("b");
   CHECK_EQ(writes.on_committed("b", 3), "");
-  CHECK_EQ(writes.on_refused("b"), "it was refused, but took effect");
+  CHECK_EQ(writes.on_refused("b"), "the request was rejected, but took effect");
 }
 
 TEST_CASE("a revision is that of one put") {

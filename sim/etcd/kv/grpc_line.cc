@@ -8,7 +8,7 @@ namespace sim::etcd {
 
 namespace {
 
-// Stock clients say which API they speak; metrics count them by that. Any text is one, if it is UTF-8: here with the last character that there is.
+// Standard clients send their API version, which labels a metric. Any UTF-8 text is valid; the last one ends with the highest code point.
 constexpr std::string_view kApiVersions[] = {"", "3.7", "3.7 \\ \"\xf4\x8f\xbf\xbf\""};
 
 class GrpcLine final : public RequestLine, private io::Timer {
@@ -51,7 +51,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
     world_.clock.arm(*this, now + std::chrono::microseconds(20) * (1 << doublings));
   }
 
-  // The server learns of it by a reset alone.
+  // The server only sees a stream reset.
   void on_timer() override {
     if (!call_->handle.is_open()) return;
     channel_.cancel(*call_);
@@ -63,7 +63,7 @@ class GrpcLine final : public RequestLine, private io::Timer {
   const CallHabits habits_;
   rpc::ClientCall* call_ = nullptr;  // the newest
   const std::string_view version_;
-  const bool is_later_;  // than the members
+  const bool is_later_;  // the client is newer than the members
   rpc::Channel channel_;
 };
 

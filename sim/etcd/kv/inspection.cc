@@ -16,8 +16,7 @@ void Inspection::on_store_read(base::Status status) {
 void Inspection::judge() {
   const base::LogIndex applied = store_.applied();
   if (!oracle_.position(applied)) {
-    return findings_.safety(StoredRows::kName,
-                            "the store says that it has applied index " + base::to_text(applied) + ", which nobody has committed");
+    return findings_.safety(StoredRows::kName, "the store's applied index is " + base::to_text(applied) + ", which was never committed");
   }
   const std::string wrong = oracle_.fault_in(store_.rows(), applied, removal_);
   if (!wrong.empty()) findings_.safety(StoredRows::kName, "at index " + base::to_text(applied) + " " + wrong);

@@ -1,4 +1,4 @@
-// sim/etcd/kv/inspection.h: opens the files of a member whose process has ended, and shows their rows to the store oracle.
+// sim/etcd/kv/inspection.h: opens the files of a stopped member, and passes their rows to the store oracle.
 #pragma once
 
 #include "io/sim/node.h"
@@ -9,10 +9,10 @@
 
 namespace sim::etcd {
 
-// Tells the host that it is ready when the oracle has spoken.
+// Reports ready to the host once the oracle has checked the rows.
 class Inspection final : public io::sim::Program, private LeftStoreListener {
  public:
-  // `removal`: whether what was compacted has to be gone.
+  // `removal`: whether compacted rows must already be removed.
   Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::Removal removal, Findings& findings, MemberHost& host);
 
  private:

@@ -51,7 +51,7 @@ std::string as_chunks(std::string_view body, std::size_t chunk_bytes) {
   return out + "0\r\n\r\n";
 }
 
-// What an HTTP status says where no JSON says more.
+// The status for an HTTP error whose body is not a JSON error.
 rpc::Status status_of(int http_status, const std::string& body) {
   const std::string text = "HTTP " + std::to_string(http_status) + ": " + body;
   if (http_status == 408 || http_status == 503 || http_status == 504) return {rpc::StatusCode::unavailable, text};
@@ -89,7 +89,7 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
         to_json_text(*method_->input_type(), request.bytes, static_cast<unsigned>(draw("json-spelling", kJsonSpellings)));
     const bool is_chunked = draw("json-chunked", 4) == 0;
     const bool asks_first = draw("json-asks-first", 8) == 0;
-    // The member is to give up a little before the client does, so that the client hears of it.
+    // The member's timeout is slightly shorter than the client's, so that the client receives the member's error.
     const auto patience = std::chrono::duration_cast<std::chrono::milliseconds>((deadline - world_.clock.now()) * 3 / 4);
     output_ = "POST " + std::string(json_path_of(request.path)) +
               " HTTP/1.1\r\nHost: member\r\nGrpc-Timeout: " + std::to_string(patience.count()) + "m\r\n" +
@@ -118,7 +118,7 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   }
   void on_closed(const base::Error& why) override { close(why.detail); }
   void on_timer() override {
-    // An answer that still came would be taken for that to the next request.
+    // A late response would be confused with the response to the next request.
     is_closed_ = true;
     std::exchange(call_, nullptr)->on_status({rpc::StatusCode::deadline_exceeded, "context deadline exceeded"});
   }
@@ -134,10 +134,10 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   void take_answer() {
     if (call_ == nullptr) return;
     answer_.take(input_);
-    if (answer_.was_told_to_continue()) output_ += std::exchange(held_body_, {});
+    if (answer_.received_continue()) output_ += std::exchange(held_body_, {});
     flush();
     if (!answer_.is_whole() && !answer_.is_malformed()) return;
-    // The member may take the next request for the body that it has not asked for.
+    // The member might read the next request as the body that the client withheld.
     is_closed_ = is_closed_ || !held_body_.empty();
     world_.clock.disarm(*this);
     tell_answer(*std::exchange(call_, nullptr));
@@ -145,11 +145,11 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
 
   void tell_answer(rpc::ClientCall& call) {
     const std::string body = std::move(answer_.body());
-    if (answer_.is_malformed()) return call.on_status({rpc::StatusCode::internal, "an answer that is no HTTP"});
+    if (answer_.is_malformed()) return call.on_status({rpc::StatusCode::internal, "the response is not valid HTTP"});
     if (answer_.status() != 200) return call.on_status(status_in(answer_.status(), body));
     const std::optional<std::string> message = from_json_text(*method_->output_type(), body);
     if (!message)
-      return call.on_status({rpc::StatusCode::internal, "an answer that is no " + method_->output_type()->name() + ": " + body});
+      return call.on_status({rpc::StatusCode::internal, "the response is not a valid " + method_->output_type()->name() + ": " + body});
     call.on_message(*message);
     call.on_status({});
   }
@@ -158,10 +158,10 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
   rpc::ChannelListener& listener_;
   bool is_connected_ = false;
   bool is_closed_ = false;
-  rpc::ClientCall* call_ = nullptr;                             // null: nothing is asked
-  const google::protobuf::MethodDescriptor* method_ = nullptr;  // that was asked last
+  rpc::ClientCall* call_ = nullptr;                             // null while no request is in flight
+  const google::protobuf::MethodDescriptor* method_ = nullptr;  // of the latest request
   std::string output_;
-  std::string held_body_;  // until the member says that it may come
+  std::string held_body_;  // held until the member sends 100 Continue
   std::string input_;
   HttpResponseReader answer_;
   const std::unique_ptr<io::Stream> stream_;

@@ -36,7 +36,7 @@ std::unique_ptr<io::sim::Program> KvClients::start(io::sim::Node& node, ClientSe
   options.library = setting.library;
   options.speaks_gzip = setting.speaks_gzip;
   std::vector<ClientOperation> operations = lines_.of(client);
-  // The gateway has no RangeStream. A Range reads the same.
+  // The gateway has no RangeStream. A Range returns the same data.
   for (ClientOperation& one : operations) {
     if (options.speaks_json && one.operation.kind == OperationKind::stream) one.operation.kind = OperationKind::get;
   }

@@ -1,4 +1,4 @@
-// sim/etcd/kv/kv_clients.h: the clients of a run that ask for keys and values (operation.h), and what they have not been answered.
+// sim/etcd/kv/kv_clients.h: a run's clients that send KV requests (operation.h), and their pending requests.
 #pragma once
 
 #include "sim/etcd/client/client_kind.h"
@@ -12,11 +12,11 @@ Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client
 
 class KvClients final : public ClientKind {
  public:
-  // `roams`: clients go to any member, and ask in the calm until they are answered. All references outlive it.
+  // `roams`: clients use any member, and retry in the recovery phase until they get a response. All references must outlive this object.
   KvClients(const Plan& plan, bool roams, const Removals& removals, KvOracle& oracle)
       : plan_(plan), roams_(roams), removals_(removals), oracle_(oracle), lines_(plan.clients) {}
 
-  // Every line that no other kind has taken is one of these.
+  // Receives every line that no other kind accepted.
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;

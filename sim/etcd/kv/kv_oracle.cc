@@ -34,10 +34,10 @@ bool may_be_programs_fault(rpc::StatusCode code) {
 }
 
 std::string_view words_of(ModelRefusal why) {
-  if (why == ModelRefusal::access) return "whoever wanted it may not do it";
-  if (why == ModelRefusal::alarm) return "an alarm was active that forbids it";
-  if (why == ModelRefusal::key) return "a key is not there whose value or lease it keeps";
-  return why == ModelRefusal::revision ? "a revision in it cannot be read" : "a lease in it is not there";
+  if (why == ModelRefusal::access) return "the user lacked permission";
+  if (why == ModelRefusal::alarm) return "an active alarm forbade it";
+  if (why == ModelRefusal::key) return "it uses ignore_value or ignore_lease on a missing key";
+  return why == ModelRefusal::revision ? "it reads a compacted or future revision" : "it names a lease that does not exist";
 }
 
 using ::etcd::parse;
@@ -68,16 +68,16 @@ std::string KvOracle::fault_in(const StoredRows& rows, base::LogIndex applied, S
 
 void KvOracle::on_command(const base::Entry& entry) {
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
-  if (!record) return findings_.safety(kName, "a committed entry is no command record: " + record.error().detail);
+  if (!record) return findings_.safety(kName, "a committed entry is not a command record: " + record.error().detail);
   const std::optional<::etcd::CommandView> command = ::etcd::decode_command(record->bytes);
-  if (!command) return findings_.safety(kName, "a committed command is of no known kind");
+  if (!command) return findings_.safety(kName, "a committed command has an unknown kind");
   if (!is_foreign() && command->message.ends_with(kFieldOfLaterClients)) {
     return findings_.safety(kName, "a committed command has a field that no member knows");
   }
   bool is_read = true;
   const ModelNo alarmed = alarms_.replay(*command, entry.id.index, is_read);
   newest_refusal_ = users_.replay({command->kind, command->message, ::etcd::author_of(record->requester)}, entry.id.index, model_, is_read);
-  if (!is_read) return findings_.safety(kName, "a committed command cannot be read");
+  if (!is_read) return findings_.safety(kName, "a committed command cannot be parsed");
   if (alarmed) newest_refusal_ = alarmed;  // they come first (behaviour reference §2.1, gate 7)
   const std::int64_t before = model_.revision();
   newest_refusal_ ? on_committed_in_vain(*command, alarmed ? ModelRefusal::alarm : ModelRefusal::access) : replay(*command);
@@ -93,14 +93,14 @@ void KvOracle::replay(const ::etcd::CommandView& command) {
     case ::etcd::CommandKind::txn: return on_committed_txn(command.message);
     case ::etcd::CommandKind::delete_range: {
       etcdserverpb::DeleteRangeRequest erase;
-      if (!parse(erase, command.message)) return findings_.safety(kName, "a committed delete cannot be read");
+      if (!parse(erase, command.message)) return findings_.safety(kName, "a committed delete cannot be parsed");
       const std::int64_t deleted = model_.erase(erase.key(), erase.range_end());
       if (deleted > 0) erased_count_[model_.revision()] = deleted;
       return;
     }
     case ::etcd::CommandKind::compact: {
       etcdserverpb::CompactionRequest compaction;
-      if (!parse(compaction, command.message)) return findings_.safety(kName, "a committed compaction cannot be read");
+      if (!parse(compaction, command.message)) return findings_.safety(kName, "a committed compaction cannot be parsed");
       model_.compact(compaction.revision());
       return;
     }
@@ -125,7 +125,7 @@ void KvOracle::replay(const ::etcd::CommandView& command) {
     case ::etcd::CommandKind::lease_revoke:
     case ::etcd::CommandKind::lease_checkpoint: {
       const base::LogIndex index(positions_.size() + 1);
-      if (!leases_.replay(command, index, model_)) findings_.safety(kName, "a committed command about leases cannot be read");
+      if (!leases_.replay(command, index, model_)) findings_.safety(kName, "a committed lease command cannot be parsed");
       return;
     }
   }
@@ -152,7 +152,7 @@ void KvOracle::on_foreign_command(const ::etcd::CommandView& command) {
     return;  // of the members themselves
   }
   const std::string wrong = foreign_writes_.on_committed(command.message, is_put ? model_.revision() : 0);
-  if (!wrong.empty()) findings_.safety(kName, "the write of log index " + std::to_string(positions_.size() + 1) + " " + wrong);
+  if (!wrong.empty()) findings_.safety(kName, "the write at log index " + std::to_string(positions_.size() + 1) + " " + wrong);
 }
 
 KvOracle::Write* KvOracle::commit(const std::string& value, std::string_view what, std::string_view message) {
@@ -165,8 +165,8 @@ KvOracle::Write* KvOracle::commit(const std::string& value, std::string_view wha
   };
   if (known == writes_.end()) return accuse_log(" in the log was sent by no client");
   Write& write = known->second;
-  if (write.sent != message) return accuse_log(" is not in the log as its client sent it");
-  if (write.fate == WriteFate::refused) return accuse_log(" took effect after its client was told that it did not");
+  if (write.sent != message) return accuse_log(" in the log differs from what its client sent");
+  if (write.fate == WriteFate::refused) return accuse_log(" took effect after its client received an error that rules this out");
   if (write.fate == WriteFate::committed) return accuse_log(" took effect twice");
   if (write.fate == WriteFate::unknown) ++counts_.resolved;
   write.fate = WriteFate::committed;
@@ -176,8 +176,8 @@ KvOracle::Write* KvOracle::commit(const std::string& value, std::string_view wha
 
 void KvOracle::on_committed_put(std::string_view message) {
   etcdserverpb::PutRequest put;
-  if (!parse(put, message)) return findings_.safety(kName, "a committed put cannot be read");
-  if (const Invalid wrong = invalid_in(put)) return findings_.safety(kName, "a committed put had to be refused: " + wrong->message);
+  if (!parse(put, message)) return findings_.safety(kName, "a committed put cannot be parsed");
+  if (const Invalid wrong = invalid_in(put)) return findings_.safety(kName, "an invalid put was committed: " + wrong->message);
   const std::optional<ModelRefusal> refused = run_put(model_, put);
   if (is_foreign()) return;
   Write* const write = commit(put.value(), "put", message);
@@ -189,8 +189,8 @@ void KvOracle::on_committed_put(std::string_view message) {
 
 void KvOracle::on_committed_txn(std::string_view message) {
   etcdserverpb::TxnRequest txn;
-  if (!parse(txn, message)) return findings_.safety(kName, "a committed transaction cannot be read");
-  if (const Invalid wrong = invalid_in(txn)) return findings_.safety(kName, "a committed transaction had to be refused: " + wrong->message);
+  if (!parse(txn, message)) return findings_.safety(kName, "a committed transaction cannot be parsed");
+  if (const Invalid wrong = invalid_in(txn)) return findings_.safety(kName, "an invalid transaction was committed: " + wrong->message);
   const std::int64_t before = model_.revision();
   TxnAnswer answer = run_txn(model_, txn);
   const std::string value = is_foreign() ? std::string() : first_value(txn);
@@ -297,13 +297,12 @@ std::int64_t KvOracle::compacted_for(const Request& request, std::int64_t revisi
 // Real time: what anybody had been told before this was sent must be in it.
 bool KvOracle::reveal(const Request& request, std::int64_t revision, bool has_changed) {
   if (revision > model_.revision()) {
-    accuse(request, "it was answered at revision " + std::to_string(revision) + ", but only " + std::to_string(model_.revision()) +
-                        " is committed");
+    accuse(request, "the response has revision " + std::to_string(revision) + ", but the latest committed revision is " + std::to_string(model_.revision()));
     return false;
   }
   if (!may_be_stale(request) && (revision < request.floor || (has_changed && revision == request.floor))) {
-    accuse(request, "it was answered at revision " + std::to_string(revision) + ", although revision " +
-                        std::to_string(request.floor) + " had been revealed before it was sent", request.floor_by);
+    accuse(request, "the response has revision " + std::to_string(revision) + ", although revision " +
+                        std::to_string(request.floor) + " was visible before the request was sent", request.floor_by);
     return false;
   }
   if (revision > revealed_) {
@@ -347,43 +346,43 @@ void KvOracle::on_end(const Request& request) {
     listener_->on_ended({request.client, request.number}, OperationEnd::answered, answer_words("/etcdserverpb.KV/Range", merged));
   }
   ++counts_.acknowledged;
-  if (!request.stream.is_whole()) return accuse(request, "its stream ends well without its last message");
+  if (!request.stream.is_whole()) return accuse(request, "the stream ended with OK before its last message");
   check_range(request, request.stream.merged());
 }
 
 void KvOracle::on_put(const Request& request, std::string_view response) {
   etcdserverpb::PutResponse put;
-  if (!parse(put, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(put, response)) return accuse(request, "the response cannot be parsed");
   const std::int64_t revision = put.header().revision();
   if (is_foreign()) {
     if (!foreign_writes_.is_put_at(revision, request.wire.bytes)) {
-      return accuse(request, "it was acknowledged at revision " + std::to_string(revision) + ", which the log gives to another write, or to none");
+      return accuse(request, "the put was acknowledged at revision " + std::to_string(revision) + ", but in the log that revision belongs to another write, or to none");
     }
   } else {
     const Write& write = writes_.at(request.wire.first_value);
     if (write.fate != WriteFate::committed) {
-      return accuse(request, "it was acknowledged at revision " + std::to_string(revision) + ", but the log does not hold it");
+      return accuse(request, "the put was acknowledged at revision " + std::to_string(revision) + ", but is not in the log");
     }
     if (!write.answer) {
-      return accuse(request, "it was acknowledged at revision " + std::to_string(revision) + ", but when it was applied " +
+      return accuse(request, "the put was acknowledged at revision " + std::to_string(revision) + ", but should have failed because " +
                                  std::string(words_of(write.answer.error())));
     }
     if (write.revision != revision) {
-      return accuse(request, "it was acknowledged at revision " + std::to_string(revision) + ", but took effect at " +
+      return accuse(request, "the put was acknowledged at revision " + std::to_string(revision) + ", but took effect at " +
                                  std::to_string(write.revision));
     }
   }
   if (!reveal(request, revision, true) || !request.operation.prev_kv) return;
   const ModelRange before = model_.range(request.operation.key, "", revision - 1, 0);
-  if (before.kvs.empty() == put.has_prev_kv()) return accuse(request, "its previous pair is there although none was, or missing");
+  if (before.kvs.empty() == put.has_prev_kv()) return accuse(request, "the response has prev_kv for a new key, or lacks prev_kv for an existing key");
   if (put.has_prev_kv() && !equal(put.prev_kv(), to_wire(before.kvs[0]))) {
-    accuse(request, "its previous pair is " + shown(put.prev_kv()) + " instead of " + shown(to_wire(before.kvs[0])));
+    accuse(request, "prev_kv is " + shown(put.prev_kv()) + " instead of " + shown(to_wire(before.kvs[0])));
   }
 }
 
 void KvOracle::on_range(const Request& request, std::string_view response) {
   etcdserverpb::RangeResponse range;
-  if (!parse(range, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(range, response)) return accuse(request, "the response cannot be parsed");
   check_range(request, range);
 }
 
@@ -398,16 +397,15 @@ void KvOracle::check_range(const Request& request, const etcdserverpb::RangeResp
   const std::int64_t revision = range.header().revision();
   if (!reveal(request, revision, false)) return;
   const std::int64_t at = request.wire.revision > 0 ? request.wire.revision : revision;
-  if (at > revision) return accuse(request, "it read revision " + std::to_string(at) + " of a store at " + std::to_string(revision));
+  if (at > revision) return accuse(request, "the member read revision " + std::to_string(at) + " from a store that was only at revision " + std::to_string(revision));
   const std::string where = " at revision " + std::to_string(at);
   if (at < compacted_for(request, revision)) {
-    return accuse(request, "it was answered" + where + ", although " + std::to_string(compacted_for(request, revision)) +
-                               " was compacted before");
+    return accuse(request, "the read succeeded" + where + ", although the store was already compacted at " + std::to_string(compacted_for(request, revision)));
   }
   etcdserverpb::RangeResponse expected;
   fill_range(model_, range_asked(request), revision, expected);
   const std::string wrong = difference(range, expected);
-  if (!wrong.empty()) accuse(request, "its answer" + where + " is not what was written: " + wrong);
+  if (!wrong.empty()) accuse(request, "the response" + where + " does not match what was written: " + wrong);
 }
 
 // What came of a stream before it broke off: keys as they were at the revision that it names, or at one that it may
@@ -427,39 +425,38 @@ void KvOracle::check_beginning(const Request& request) {
     if (fits(revision)) return;
     if (has_revision) break;  // the same at all of them
   }
-  accuse(request, "what came of its stream before it broke off, " + std::to_string(came.size()) + " keys from " + shown(came.Get(0)) +
-                      " on, is not what was written");
+  accuse(request, "the part of the stream that arrived before it broke, " + std::to_string(came.size()) + " keys starting at " + shown(came.Get(0)) +
+                      ", does not match what was written");
 }
 
 void KvOracle::on_hash(const Request& request, std::string_view response) {
   etcdserverpb::HashKVResponse hash;
-  if (!parse(hash, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(hash, response)) return accuse(request, "the response cannot be parsed");
   const std::int64_t revision = hash.header().revision();
   const std::int64_t at = hash.hash_revision();
   const std::int64_t compacted = hash.compact_revision();
   if (!reveal(request, revision, false)) return;
   const std::string what = "hash of revision " + std::to_string(at) + " in a store compacted at " + std::to_string(compacted);
   const bool is_asked_for = request.wire.revision > 0 ? at == request.wire.revision : at >= 1;
-  if (!is_asked_for || at > revision) return accuse(request, "it was answered at revision " + std::to_string(revision) + " with the " + what);
+  if (!is_asked_for || at > revision) return accuse(request, "the response at revision " + std::to_string(revision) + " has the " + what);
   if (compacted > at || (compacted != -1 && !model_.was_compacted_at(compacted))) {
-    return accuse(request, "it was answered with the " + what + ", which it never was");
+    return accuse(request, "the response has the " + what + ", but the store was never in that state");
   }
   // Of a compaction members remember the hash that they made when it came.
   const bool is_remembered = at > compacted && at <= model_.compacted() && model_.was_compacted_at(at);
   if (!is_remembered && compacted < compacted_for(request, revision)) {
-    return accuse(request, "it was answered with the " + what + ", although " + std::to_string(compacted_for(request, revision)) +
-                               " was compacted before");
+    return accuse(request, "the response has the " + what + ", although the store was already compacted at " + std::to_string(compacted_for(request, revision)));
   }
   const std::uint32_t expected = hash_kv(model_, at, compacted);
   if (hash.hash() != expected) {
     accuse(request, "the " + what + " is " + std::to_string(hash.hash()) + " instead of " + std::to_string(expected) +
-                        ": other rows are there than were written");
+                        ": the stored rows differ from what was written");
   }
 }
 
 void KvOracle::on_txn(const Request& request, std::string_view response) {
   etcdserverpb::TxnResponse txn;
-  if (!parse(txn, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(txn, response)) return accuse(request, "the response cannot be parsed");
   const std::int64_t revision = txn.header().revision();
   TxnAnswer expected;
   bool has_changed = false;
@@ -470,7 +467,7 @@ void KvOracle::on_txn(const Request& request, std::string_view response) {
     expected = read_txn(model_, asked, {revision, compacted_for(request, revision)});
   } else if (!request.wire.first_value.empty()) {
     const Write& write = writes_.at(request.wire.first_value);
-    if (write.fate != WriteFate::committed) return accuse(request, "it was acknowledged, but the log does not hold it");
+    if (write.fate != WriteFate::committed) return accuse(request, "the transaction was acknowledged, but is not in the log");
     expected = write.answer;
     has_changed = write.has_changed;
   }
@@ -480,57 +477,57 @@ void KvOracle::on_txn(const Request& request, std::string_view response) {
   if (request.wire.is_write && request.wire.first_value.empty()) {
     const auto same = answers_.find(request.wire.bytes);
     const std::string shown = txn.ShortDebugString().substr(0, kAnswerShownBytes);
-    if (same == answers_.end()) return accuse(request, "it was acknowledged, but the log does not hold it: { " + shown + " }");
+    if (same == answers_.end()) return accuse(request, "the transaction was acknowledged, but is not in the log: { " + shown + " }");
     const auto one = same->second.find(txn.SerializeAsString());
-    if (one == same->second.end()) return accuse(request, "no transaction like it in the log has the answer { " + shown + " }");
+    if (one == same->second.end()) return accuse(request, "no identical transaction in the log produces the response { " + shown + " }");
     reveal(request, revision, one->second);
     return;
   }
   if (request.wire.is_write && !reveal(request, revision, has_changed)) return;
-  if (!expected) return accuse(request, "it was answered although " + std::string(words_of(expected.error())));
+  if (!expected) return accuse(request, "the transaction succeeded, but should have failed because " + std::string(words_of(expected.error())));
   if (txn.SerializeAsString() == expected->SerializeAsString()) return;
   const std::string answered = answer_words(request.wire.path, txn.SerializeAsString());
   const std::string right = answer_words(request.wire.path, expected->SerializeAsString());
-  if (answered != right) return accuse(request, "it was told: " + answered + "; right is: " + right);
+  if (answered != right) return accuse(request, "the client received: " + answered + "; expected: " + right);
   // They differ in what those words leave out.
-  accuse(request, "its answer is { " + txn.ShortDebugString().substr(0, kAnswerShownBytes) + " } instead of { " +
+  accuse(request, "the response is { " + txn.ShortDebugString().substr(0, kAnswerShownBytes) + " } instead of { " +
                       expected->ShortDebugString().substr(0, kAnswerShownBytes) + " }");
 }
 
 void KvOracle::on_compact(const Request& request, std::string_view response) {
   etcdserverpb::CompactionResponse compaction;
-  if (!parse(compaction, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(compaction, response)) return accuse(request, "the response cannot be parsed");
   if (!reveal(request, compaction.header().revision(), false)) return;
-  if (!model_.was_compacted_at(request.wire.revision)) return accuse(request, "it was acknowledged, but the log does not hold it");
+  if (!model_.was_compacted_at(request.wire.revision)) return accuse(request, "the compaction was acknowledged, but is not in the log");
   compacted_ = std::max(compacted_, request.wire.revision);
 }
 
 // A member that does not know how far it is has another store since.
 void KvOracle::on_removed(const Request& request, std::int64_t cleared) {
   if (cleared == 0 || cleared >= request.wire.revision) return;
-  accuse(request, "it was answered when the member had removed what is superfluous at revision " + std::to_string(cleared) + " and no more");
+  accuse(request, "the physical compaction was acknowledged when the member had removed old rows only up to revision " + std::to_string(cleared));
 }
 
 void KvOracle::on_erase(const Request& request, std::string_view response) {
   etcdserverpb::DeleteRangeResponse erase;
-  if (!parse(erase, response)) return accuse(request, "its answer cannot be read");
+  if (!parse(erase, response)) return accuse(request, "the response cannot be parsed");
   const std::int64_t revision = erase.header().revision();
   if (!reveal(request, revision, erase.deleted() > 0)) return;
   if (erase.deleted() == 0) {
     const ModelRange there = model_.range(request.operation.key, request.operation.range_end, revision, 0);
-    if (there.count > 0) accuse(request, "it deleted nothing at revision " + std::to_string(revision) + ", where keys were");
+    if (there.count > 0) accuse(request, "the response reports no deletions at revision " + std::to_string(revision) + ", but the range held keys");
     return;
   }
   const auto erased = erased_count_.find(revision);
   if (erased == erased_count_.end() || erased->second != erase.deleted()) {
-    return accuse(request, "it says that revision " + std::to_string(revision) + " deleted " + std::to_string(erase.deleted()) +
-                               " keys, which the log does not say");
+    return accuse(request, "the response reports that revision " + std::to_string(revision) + " deleted " + std::to_string(erase.deleted()) +
+                               " keys, which does not match the log");
   }
   const ModelRange before = model_.range(request.operation.key, request.operation.range_end, revision - 1, 0);
-  if (before.count != erase.deleted()) return accuse(request, "it deleted another number of keys than there were");
+  if (before.count != erase.deleted()) return accuse(request, "the number of deleted keys differs from the number of keys in the range");
   if (!request.operation.prev_kv) return;
   const std::string wrong = difference(erase.prev_kvs(), to_wire(before.kvs));
-  if (!wrong.empty()) accuse(request, "its previous pairs are wrong: " + wrong);
+  if (!wrong.empty()) accuse(request, "prev_kvs is wrong: " + wrong);
 }
 
 // Of the revisions that anybody had been shown only a compacted one may be refused. But a member that lags does not know
@@ -541,7 +538,7 @@ void KvOracle::on_out_of_range(const Request& request, const std::string& text) 
   if (is_of_future && may_be_stale(request) && request.wire.revision > 1) return;
   if (is_of_future && request.wire.revision > request.floor) return;
   if (request.operation.kind == OperationKind::compact) {
-    if (request.wire.revision > model_.compacted()) accuse(request, "it was refused, but nothing so new is compacted: " + text);
+    if (request.wire.revision > model_.compacted()) accuse(request, "the request was rejected, but its revision is not compacted: " + text);
     return;
   }
   if (request.wire.is_write) return check_refused_write(request, ModelRefusal::revision, text);
@@ -549,32 +546,32 @@ void KvOracle::on_out_of_range(const Request& request, const std::string& text) 
   // A stream that has said something keeps to its revision, which may be overtaken; whatever else names none has no such excuse.
   const bool has_begun = !request.stream.merged().kvs().empty();
   const std::int64_t oldest = has_begun && request.wire.revision == 0 ? request.floor : request.wire.revision;
-  if (oldest == 0 || oldest >= model_.compacted()) accuse(request, "a revision that had been revealed was refused: " + text);
+  if (oldest == 0 || oldest >= model_.compacted()) accuse(request, "the member rejected a revision that was already visible: " + text);
 }
 
 // Leases and keys are looked at when the log is applied: there it is certain whether this one was there.
 void KvOracle::on_missing(const Request& request, ModelRefusal what, const std::string& text) {
   ++counts_.refused;
-  if (!request.wire.is_write) return accuse(request, "an answer that no such request may get: " + text);
+  if (!request.wire.is_write) return accuse(request, "the member returned an error that is impossible for this request: " + text);
   check_refused_write(request, what, text);
 }
 
 // `status` is what came in place of the refusal that it had to get.
 void KvOracle::on_invalid(const Request& request, const rpc::Status& status) {
-  const std::string came = status.code == rpc::StatusCode::ok ? "it was answered" : "it was told " + rpc::to_text(status);
-  accuse(request, came + ", but had to be refused with " + rpc::to_text(*request.wire.invalid));
+  const std::string came = status.code == rpc::StatusCode::ok ? "the request succeeded" : "the request failed with " + rpc::to_text(status);
+  accuse(request, came + ", but should have been rejected with " + rpc::to_text(*request.wire.invalid));
 }
 
 void KvOracle::check_refused_write(const Request& request, ModelRefusal why, const std::string& text) {
   if (request.wire.first_value.empty()) {
-    if (refusals_.count({request.wire.bytes, why}) == 0) accuse(request, "it was refused, but nothing like it in the log had to be: " + text);
+    if (refusals_.count({request.wire.bytes, why}) == 0) accuse(request, "the request was rejected, but no identical request in the log fails for that reason: " + text);
     return;
   }
   const Write& write = writes_.at(request.wire.first_value);
-  if (write.fate != WriteFate::committed) return accuse(request, "it was refused, but the log does not hold it: " + text);
-  if (write.answer) return accuse(request, "it was refused, but took effect: " + text);
+  if (write.fate != WriteFate::committed) return accuse(request, "the request was rejected, but is not in the log: " + text);
+  if (write.answer) return accuse(request, "the request was rejected, but took effect: " + text);
   const std::string right(words_of(write.answer.error()));
-  if (write.answer.error() != why) accuse(request, "it was refused, but not since " + right + ": " + text);
+  if (write.answer.error() != why) accuse(request, "the request should have failed because " + right + ", but failed with: " + text);
 }
 
 // Some member stood where the path that it takes reads what is compacted.
@@ -584,7 +581,7 @@ void KvOracle::on_read_txn_refused(const Request& request, const std::string& te
   const bool is_right = std::any_of(positions_.begin(), positions_.end(), [&](const ModelPosition& one) {
     return (one.revision >= request.floor || may_be_stale(request)) && !read_txn(model_, asked, one);
   });
-  if (!is_right) accuse(request, "it was refused, but reads nothing that was compacted: " + text);
+  if (!is_right) accuse(request, "the request was rejected, but reads no compacted revision: " + text);
 }
 
 void KvOracle::on_error(const Request& request, const rpc::Status& status) {
@@ -608,12 +605,12 @@ void KvOracle::tell_error(const Request& request, const rpc::Status& status, Err
 
 void KvOracle::judge_forbidden(const Request& request, const std::string& text) {
   ++counts_.refused;
-  if (!users_.was_enabled()) return accuse(request, "an answer that no such request may get: " + text);
+  if (!users_.was_enabled()) return accuse(request, "the member returned an error that is impossible for this request: " + text);
   const auto known = request.wire.is_write ? writes_.find(request.wire.first_value) : writes_.end();
   if (known == writes_.end()) return;
   Write& write = known->second;
   if (write.fate != WriteFate::committed) write.fate = WriteFate::refused;
-  else if (write.answer || write.answer.error() != ModelRefusal::access) accuse(request, "it was refused, but whoever asked may do it: " + text);
+  else if (write.answer || write.answer.error() != ModelRefusal::access) accuse(request, "the request was rejected, but the user has permission: " + text);
 }
 
 void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
@@ -653,11 +650,11 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
       const Write& write = known->second;
       const bool is_alarmed = write.fate == WriteFate::committed && !write.answer && write.answer.error() == ModelRefusal::alarm;
       if (write.fate != WriteFate::committed) known->second.fate = WriteFate::refused;
-      else if (!is_alarmed) accuse(request, "it was refused, but took effect: " + text);
+      else if (!is_alarmed) accuse(request, "the request was rejected, but took effect: " + text);
       return;
     }
     case ErrorMeaning::not_allowed: {
-      if (!is_foreign() || !may_be_programs_fault(status.code)) return accuse(request, "an answer that no such request may get: " + text);
+      if (!is_foreign() || !may_be_programs_fault(status.code)) return accuse(request, "the member returned an error that is impossible for this request: " + text);
       ++counts_.refused;
       return on_foreign_refused(request, text);
     }
@@ -666,7 +663,7 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
 
 void KvOracle::on_corrupt(const Request& request, const std::string& text) {
   ++counts_.refused;
-  if (!request.wire.is_write && request.operation.kind != OperationKind::compact) return accuse(request, "an answer that no such request may get: " + text);
+  if (!request.wire.is_write && request.operation.kind != OperationKind::compact) return accuse(request, "the member returned an error that is impossible for this request: " + text);
   if (!request.wire.first_value.empty()) check_refused_write(request, ModelRefusal::alarm, text);
 }
 

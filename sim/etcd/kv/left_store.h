@@ -1,4 +1,4 @@
-// sim/etcd/kv/left_store.h: the rows of the store that a member left on its disk.
+// sim/etcd/kv/left_store.h: reads the rows of the store that a stopped member left on its disk.
 #pragma once
 
 #include "core/base/ids.h"
@@ -11,23 +11,23 @@ namespace sim::etcd {
 
 class LeftStoreListener {
  public:
-  virtual void on_store_read(base::Status status) = 0;  // once, on a turn of its own
+  virtual void on_store_read(base::Status status) = 0;  // called once, in a later turn
 
  protected:
   ~LeftStoreListener() = default;
 };
 
-// Opens it as the next incarnation would.
+// Opens the store as a restarting member would.
 class LeftStore final : private io::Completion, private sqlite::BackendListener, private LeftLogListener {
  public:
   LeftStore(const io::World& world, LeftStoreListener& listener);
 
-  const StoredRows& rows() const { return rows_; }               // requires: it was read
-  base::LogIndex applied() const { return backend_.applied(); }  // likewise
+  const StoredRows& rows() const { return rows_; }               // requires: the store was read
+  base::LogIndex applied() const { return backend_.applied(); }  // requires: the store was read
 
  private:
   void on_log_read(base::Result<wal::State> state) override;
-  void complete(base::Status status) override { listener_.on_store_read(std::move(status)); }  // of opening
+  void complete(base::Status status) override { listener_.on_store_read(std::move(status)); }  // reports the result of opening
   void on_durable(const base::StoreMark&) override {}
   void on_room() override {}
   void on_failed(const base::Error&) override {}

@@ -1,4 +1,4 @@
-// sim/etcd/kv/removals.h: how far members have removed what was compacted, for clients who asked them to wait for that.
+// sim/etcd/kv/removals.h: reports how far each member has removed compacted rows, so that physical compactions can be checked.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,10 @@ namespace sim::etcd {
 class Removals {
  public:
   struct State {
-    std::uint64_t life = 0;    // which process of that machine says so
-    std::int64_t cleared = 0;  // of compactions up to this revision nothing is left in its files; 0: it does not know
+    std::uint64_t life = 0;    // identifies the reporting process on that machine
+    std::int64_t cleared = 0;  // rows compacted up to this revision are gone from its files; 0: unknown
   };
-  // nullopt: nobody runs there.
+  // Returns nullopt if no member runs on that machine.
   virtual std::optional<State> removal_on(std::uint32_t machine) const = 0;
 
  protected:

@@ -1,4 +1,4 @@
-// sim/etcd/kv/request_line.h: how what a client asks reaches a member, and the answer comes back: by gRPC, or in JSON over HTTP/1.1.
+// sim/etcd/kv/request_line.h: a simulated client's connection to a member, over gRPC or as JSON over HTTP/1.1.
 #pragma once
 
 #include <memory>
@@ -14,22 +14,23 @@ namespace sim::etcd {
 
 class RequestLine {
  public:
-  virtual ~RequestLine() = default;  // what is asked gets no answer then
-  // Nothing more can be asked on it: it would end as UNAVAILABLE.
+  virtual ~RequestLine() = default;  // a pending request gets no response
+  // Whether the connection is closed. A further request would fail with UNAVAILABLE.
   virtual bool is_closed() const = 0;
-  // `call` is told what an rpc::Channel would tell it. Requires: nothing else is being asked, and with habits `call` outlives the line.
+  // `call` receives the same callbacks as from an rpc::Channel. Requires: no other request is in flight. With CallHabits, `call` must
+  // outlive the line.
   virtual void ask(const WireRequest& request, base::Instant deadline, rpc::ClientCall& call) = 0;
 };
 
-// How a line of gRPC treats its calls.
+// How a gRPC line treats its calls.
 struct CallHabits {
   Library library = Library::own;
-  base::Duration cancels_until{};  // until then a client like Go's cancels some calls at once.
+  base::Duration cancels_until{};  // until this time, a client like Go's cancels some calls right after sending them
   bool speaks_gzip = false;
 };
-inline constexpr std::string_view kCancelledByCaller = "the caller has cancelled it";  // the message of their status
+inline constexpr std::string_view kCancelledByCaller = "the caller has cancelled it";  // the status message of those calls
 
-// Both reach out at once. All references outlive the line.
+// Both functions connect immediately. All references must outlive the line.
 std::unique_ptr<RequestLine> make_grpc_line(const io::World& world, const io::Address& address, rpc::ChannelListener& listener,
                                             const CallHabits& habits = {});
 std::unique_ptr<RequestLine> make_json_line(const io::World& world, const io::Address& address, rpc::ChannelListener& listener);

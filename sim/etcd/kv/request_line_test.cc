@@ -1,4 +1,4 @@
-// A request gets the same answer by gRPC and in JSON, well or not, and a line that breaks is told as a channel tells it.
+// Tests that gRPC and JSON requests get the same responses and errors, and that a broken line fails like an rpc::Channel.
 #include "sim/etcd/kv/request_line.h"
 
 #include <doctest/doctest.h>
@@ -56,7 +56,7 @@ struct Lines final : ::etcd::ServerListener {
   void on_ready() override { is_ready = true; }
   void on_failed(const base::Error& error) override { FAIL(error.detail); }
 
-  // What came of it: its message, or its error.
+  // The result of the request: its response, or its error.
   template <typename Message>
   std::string ask(RequestLine& line, std::string_view path, const Message& message, base::Duration patience = 10s) {
     WireRequest request;
@@ -81,7 +81,7 @@ struct Lines final : ::etcd::ServerListener {
 
 }  // namespace
 
-TEST_CASE("by gRPC and in JSON the answers are the same") {
+TEST_CASE("gRPC and JSON requests get the same responses") {
   Lines lines;
   etcdserverpb::PutRequest put;
   put.set_key(std::string("k\0\xFF", 3));
@@ -111,7 +111,7 @@ TEST_CASE("by gRPC and in JSON the answers are the same") {
   CHECK_EQ(lines.broken.connected, 2);
 }
 
-TEST_CASE("a line in JSON ends as a channel does") {
+TEST_CASE("a JSON line fails like a channel") {
   Lines lines;
   CHECK_EQ(lines.ask(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest(), 0s).substr(0, 18), "!DEADLINE_EXCEEDED");
   CHECK(lines.json->is_closed());
@@ -123,7 +123,7 @@ TEST_CASE("a line in JSON ends as a channel does") {
   CHECK_EQ(lines.ask(*lines.json, "/etcdserverpb.KV/Put", etcdserverpb::PutRequest()).substr(0, 12), "!UNAVAILABLE");
 }
 
-TEST_CASE("a line like Go's cancels some calls and goes on, and cancels none in the calm") {
+TEST_CASE("a line like Go's cancels some calls and stays usable, but cancels none in the recovery phase") {
   Lines lines;
   etcdserverpb::PutRequest put;
   put.set_key("k");
@@ -146,7 +146,7 @@ TEST_CASE("a line like Go's cancels some calls and goes on, and cancels none in 
   CHECK_EQ(lines.broken.disconnected, 0);
 }
 
-TEST_CASE("clients that speak JSON are served through crashes and cut connections, and judged") {
+TEST_CASE("JSON clients are served and checked through crashes and broken connections") {
   Plan plan = make_cluster()->draw_plan(3);
   plan.sizes["first_json_client"] = 0;
   const base::Result<Outcome> outcome = sim::run(*make_cluster(), plan);

@@ -50,11 +50,11 @@ void StoredRows::on_row(const sqlite::RowView& row) {
 void StoredRows::on_lease_row(const sqlite::RowView& row) {
   leasepb::Lease lease;
   if (!::etcd::parse(lease, row.value)) {
-    malformed_ = "row " + std::to_string(row.id) + " of the bucket `lease` is no lease";
+    malformed_ = "row " + std::to_string(row.id) + " of the bucket `lease` is not a valid lease";
     return;
   }
   const bool is_new = leases_.emplace(lease.id(), StoredLease{lease.ttl(), lease.remainingttl()}).second;
-  if (!is_new) malformed_ = "two rows are of lease " + std::to_string(lease.id());
+  if (!is_new) malformed_ = "two rows describe lease " + std::to_string(lease.id());
 }
 
 // A role and each of its permissions have rows of their own, in any order.
@@ -62,12 +62,12 @@ void StoredRows::on_user_row(const sqlite::RowView& row) {
   using Record = lockstep::records::AuthRecord;
   Record record;
   if (!::etcd::parse(record, row.value) || record.record_case() == Record::RECORD_NOT_SET) {
-    malformed_ = "row " + std::to_string(row.id) + " of the bucket `auth` is no user, role or permission";
+    malformed_ = "row " + std::to_string(row.id) + " of the bucket `auth` is not a valid user, role or permission";
   } else if (record.has_settings()) {
     users_.is_enabled = record.settings().enabled();
     users_.revision = record.settings().revision();
   } else if (record.has_user()) {
-    if (!users_.add(record.user())) malformed_ = "two rows are of user " + record.user().name();
+    if (!users_.add(record.user())) malformed_ = "two rows describe user " + record.user().name();
   } else if (record.has_permission()) {
     users_.permit(record.permission().role(), record.permission().permission());
   } else {
@@ -78,7 +78,7 @@ void StoredRows::on_user_row(const sqlite::RowView& row) {
 void StoredRows::on_alarm_row(const sqlite::RowView& row) {
   etcdserverpb::AlarmMember alarm;
   const bool is_alarm = ::etcd::parse(alarm, row.value) && alarms_.emplace(alarm.alarm(), alarm.memberid()).second;
-  if (!is_alarm) malformed_ = "row " + std::to_string(row.id) + " of the bucket `alarm` is no alarm, or one that another row has";
+  if (!is_alarm) malformed_ = "row " + std::to_string(row.id) + " of the bucket `alarm` is not a valid alarm, or is a duplicate";
 }
 
 std::string StoredRows::difference(const ModelAlarms& alarms) const {
@@ -89,21 +89,21 @@ std::string StoredRows::difference(const ModelAlarms& alarms) const {
 std::string StoredRows::difference(const Model& model, ModelPosition position, Removal removal) const {
   if (!malformed_.empty()) return malformed_;
   if (compacted_.value_or(-1) != position.compacted) {
-    return "the store says that it is compacted at " + std::to_string(compacted_.value_or(-1)) + " instead of " +
+    return "the store's compacted revision is " + std::to_string(compacted_.value_or(-1)) + " instead of " +
            std::to_string(position.compacted);
   }
   const std::map<Place, ModelRow> left = by_place(model.rows(position.compacted, position.revision));
   for (const auto& [place, row] : left) {
-    if (keys_.find(place) == keys_.end()) return "the store lacks " + text_of(row) + ", which compaction at " + std::to_string(position.compacted) + " leaves";
+    if (keys_.find(place) == keys_.end()) return "the store lacks " + text_of(row) + ", which the compaction at " + std::to_string(position.compacted) + " must keep";
   }
   const std::map<Place, ModelRow> known = by_place(model.rows(-1, position.revision));
   for (const auto& [place, stored] : keys_) {
     const auto row = known.find(place);
     if (row == known.end()) {
-      return "the store holds a row of revision " + std::to_string(place.first) + "." + std::to_string(place.second) + ", which nobody wrote";
+      return "the store holds a row of revision " + std::to_string(place.first) + "." + std::to_string(place.second) + ", which no write in the log produced";
     }
     if (stored.is_tombstone != row->second.is_tombstone || stored.record != record_of(row->second)) {
-      return "the row of " + text_of(row->second) + " is not what was written";
+      return "the row of " + text_of(row->second) + " does not match what was written";
     }
     const bool is_superfluous = place.first < position.compacted && left.find(place) == left.end();
     if (is_superfluous && removal == Removal::over) {
@@ -124,7 +124,7 @@ std::string StoredRows::difference(const LeaseLog& log, base::LogIndex applied) 
     const LeaseLife* const life = log.find(id, applied);
     const auto stored = leases_.find(id);
     const std::string lease = "lease " + std::to_string(id);
-    if (life == nullptr && stored != leases_.end()) return "the store holds " + lease + ", which does not stand then";
+    if (life == nullptr && stored != leases_.end()) return "the store holds " + lease + ", which does not exist at that index";
     if (life == nullptr) continue;
     if (stored == leases_.end()) return "the store lacks " + lease + ", granted at index " + base::to_text(life->granted_at);
     const std::string right = time_of(StoredLease{life->granted_ttl, life->remaining_ttl(applied)});

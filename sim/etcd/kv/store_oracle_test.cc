@@ -212,8 +212,8 @@ TEST_CASE("the users, roles and alarms of a store are those of the log") {
     return store;
   };
   CHECK_EQ(rows(users.revision(), true, false).difference(users), "");
-  CHECK_EQ(rows(users.revision(), false, false).difference(users), "the roles are not those that there were");
-  CHECK_EQ(rows(9, true, false).difference(users), "the revision of users is 9 instead of " + std::to_string(users.revision()));
+  CHECK_EQ(rows(users.revision(), false, false).difference(users), "the roles differ from those in the log");
+  CHECK_EQ(rows(9, true, false).difference(users), "the auth revision is 9 instead of " + std::to_string(users.revision()));
   CHECK_EQ(rows(1, true, true).difference(ModelAlarms{{etcdserverpb::NOSPACE, 5}}), "");
   CHECK_EQ(rows(1, true, true).difference(ModelAlarms()), "the store holds the alarms {NOSPACE of 5} instead of {}");
 }

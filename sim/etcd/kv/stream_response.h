@@ -1,7 +1,8 @@
-// sim/etcd/kv/stream_response.h: the messages of one RangeStream, put together (behaviour reference §2.2).
+// sim/etcd/kv/stream_response.h: checks and merges the messages of one RangeStream (behaviour reference §2.2).
 //
-// Every message holds keys. The last one, and no other, also has header, `more` and `count`; it may be without keys only if it is the only
-// one: stock clients assert that no message is empty, and take what they have for the whole answer. Merged they are the answer of a Range.
+// Every message holds keys. Only the last one has the header, `more` and `count`, and it may lack keys only if it is the only message.
+// Standard clients assert that no message is empty, and treat what they received as the whole response. The merged messages equal a Range
+// response.
 #pragma once
 
 #include <string>
@@ -13,11 +14,11 @@ namespace sim::etcd {
 
 class StreamResponse {
  public:
-  // What is wrong with it, or empty.
+  // Returns what is wrong with the message, or an empty string.
   std::string add(std::string_view message);
   bool is_whole() const { return merged_.has_header(); }
   const etcdserverpb::RangeResponse& merged() const { return merged_; }
-  // Only the keys of such a stream are sorted by a target. Those of several messages come in their own order.
+  // Only a stream of one message is sorted by the sort target. A stream of several messages arrives in key order.
   bool is_one_message() const { return is_whole() && count_ == 1; }
 
  private:

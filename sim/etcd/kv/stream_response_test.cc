@@ -6,8 +6,8 @@
 
 namespace sim::etcd {
 
-TEST_CASE("the last keys of a stream travel with its totals") {  // behaviour reference §2.2
-  // A message by its number of keys, `+` for one that has header, `more` and `count`.
+TEST_CASE("the last keys of a stream arrive in the same message as its totals") {  // behaviour reference §2.2
+  // Each message is written as its number of keys. `+` marks one that has the header, `more` and `count`.
   struct Case {
     std::vector<std::string_view> messages;
     bool is_right;

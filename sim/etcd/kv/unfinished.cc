@@ -15,7 +15,7 @@ namespace sim::etcd {
 namespace {
 
 constexpr std::string_view kUnfinishedWord = "unfinished";
-// What one line may ask for: a simulated member has the memory of the simulator.
+// Limits for one line, because a simulated member uses the simulator's memory.
 constexpr std::uint32_t kUnfinishedRequestsMax = 1000;
 constexpr std::uint32_t kUnfinishedBytesMax = 1U << 20U;
 constexpr std::int64_t kUnfinishedMillisecondsMax = 1'000'000;
@@ -47,7 +47,8 @@ base::Result<std::optional<UnfinishedLine>> parse_unfinished_line(const Operatio
   if (!is_read || !is_fit) {
     return base::fail(
         base::Code::invalid,
-        "`" + line.what + "` is no `unfinished REQUESTS BYTES MILLISECONDS [http]` with up to 1000 requests of up to a megabyte");
+        "`" + line.what +
+            "` is invalid: expected `unfinished REQUESTS BYTES MILLISECONDS [http]`, with up to 1000 requests of up to a megabyte");
   }
   out.lasting = std::chrono::milliseconds(milliseconds);
   return std::optional<UnfinishedLine>(out);
@@ -65,7 +66,7 @@ void draw_unfinished(io::sim::Decisions& decisions, Plan& plan) {
     line.requests = 1 + static_cast<std::uint32_t>(decisions.below("plan-unfinished-requests", {i}, 30));
     line.bytes = 1U << decisions.below("plan-unfinished-bytes", {i}, 18);
     line.is_http = decisions.below("plan-unfinished-http", {i}, 3) == 0;
-    // One in three stays.
+    // One connection in three stays open until the end of the run.
     if (decisions.below("plan-unfinished-stays", {i}, 3) > 0) {
       line.lasting = std::chrono::milliseconds(1 + decisions.below("plan-unfinished-lasting", {i}, 15'000));
     }
@@ -124,7 +125,7 @@ void Unfinished::begin(const UnfinishedLine& line) {
   }
 }
 
-// --- all of them --------------------------------------------------------------------------------------
+// --- all such clients ---------------------------------------------------------------------------------
 
 base::Result<bool> UnfinishedClients::take(const Operation& line) {
   base::Result<std::optional<UnfinishedLine>> parsed = parse_unfinished_line(line);

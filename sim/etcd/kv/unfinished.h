@@ -1,10 +1,10 @@
-// sim/etcd/kv/unfinished.h: clients that begin requests and do not end them, as lines of a trace.
+// sim/etcd/kv/unfinished.h: clients that start requests and never finish them, and their plan lines.
 //
-//   unfinished 12 100000 5000     connects to some member, begins twelve puts with so many bytes each, and says nothing more. After so many
-//                                 milliseconds the connection goes; 0: it stays to the end
-//   unfinished 12 100000 0 http   the same with bodies of HTTP/1.1, each on a connection of its own
+//   unfinished 12 100000 5000     connects to some member, starts 12 puts of 100000 bytes each, and then stalls. It closes the
+//                                 connection after 5000 milliseconds; 0 keeps it open until the end of the run.
+//   unfinished 12 100000 0 http   the same with HTTP/1.1 bodies, each on its own connection
 //
-// Nobody answers them, and nobody judges that. All others have to be served as if these were not there.
+// No oracle checks these requests. The member must serve all other clients as if they did not exist.
 #pragma once
 
 #include <cstdint>
@@ -26,19 +26,19 @@
 namespace sim::etcd {
 
 struct UnfinishedLine {
-  std::uint32_t number = 0;  // of the line
+  std::uint32_t number = 0;  // the line's number
   base::Duration at{};
   std::uint32_t requests = 0;
-  std::uint32_t bytes = 0;   // of each
-  base::Duration lasting{};  // of the connection; zero: to the end
+  std::uint32_t bytes = 0;   // per request
+  base::Duration lasting{};  // how long the connection stays open; zero: until the end
   bool is_http = false;
 };
 
 std::string to_text(const UnfinishedLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
 base::Result<std::optional<UnfinishedLine>> parse_unfinished_line(const Operation& line);
 
-// Adds one such client after those that there are, in half of the seeds that have the younger faults (draw_more_faults()).
+// Appends one such client in half of the seeds that have the additional faults (draw_more_faults()).
 void draw_unfinished(io::sim::Decisions& decisions, Plan& plan);
 
 class Unfinished final : private io::Timer {
@@ -50,9 +50,9 @@ class Unfinished final : private io::Timer {
  private:
   struct Call final : rpc::ClientCall {
     void on_message(std::string_view) override {}
-    void on_status(const rpc::Status&) override {}  // the member had enough of it
+    void on_status(const rpc::Status&) override {}  // the member ended the call
   };
-  // Writes a request but for its last byte, and reads nothing.
+  // Writes all of a request except its last byte, and reads nothing.
   struct HttpRequest final : io::StreamHandler {
     void on_readable() override { stream->pause_reading(true); }
     void on_writable() override;
@@ -64,7 +64,7 @@ class Unfinished final : private io::Timer {
     base::Instant until;
     std::deque<HttpRequest> http_requests;
     std::deque<Call> calls;
-    std::unique_ptr<rpc::Channel> channel;  // last: it goes before its calls
+    std::unique_ptr<rpc::Channel> channel;  // declared last, so that it is destroyed before its calls
   };
   void on_timer() override;
   void begin(const UnfinishedLine& line);

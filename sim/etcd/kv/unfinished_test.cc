@@ -10,7 +10,7 @@ namespace sim::etcd {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a line of unfinished requests reads back, and one that asks for too much is refused") {
+TEST_CASE("an `unfinished` line survives printing and parsing, and one above the limits is rejected") {
   struct Case {
     const char* text;
     bool is_one, is_good;
@@ -31,7 +31,7 @@ TEST_CASE("a line of unfinished requests reads back, and one that asks for too m
   }
 }
 
-TEST_CASE("who leaves requests unfinished keeps nobody else from being served") {
+TEST_CASE("unfinished requests do not keep other clients from being served") {
   Plan plan = make_cluster()->draw_plan(1);
   plan.members = 3;
   plan.learners = 0;
@@ -54,8 +54,8 @@ TEST_CASE("who leaves requests unfinished keeps nobody else from being served") 
   CHECK_GE(outcome->counts.at("acknowledged"), 35);
 }
 
-// They end while nobody asks for anything, and sooner than else (sim: single, seed 120745).
-TEST_CASE("a member is not to blame for memory that unfinished requests hold") {
+// The member ends these requests while the cluster is idle, and earlier than usual (scenario single, seed 120745).
+TEST_CASE("memory that unfinished requests hold is not reported as a leak") {
   Plan plan;
   plan.scenario = "single";
   plan.faults_until = 10s;

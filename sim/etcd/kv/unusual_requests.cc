@@ -12,7 +12,7 @@ namespace sim::etcd {
 namespace {
 
 constexpr std::array<std::uint64_t, 3> kOddPerThousand = {0, 50, 250};
-constexpr std::uint64_t kFlawOneIn = 16;  // a flaw hides all else in its request, so each is rare
+constexpr std::uint64_t kFlawOneIn = 16;  // a flaw hides everything else in its request, so each is rare
 constexpr std::uint64_t kCrowdedKeys = 6;
 
 }  // namespace
@@ -86,7 +86,7 @@ void UnusualRequests::vary_compare(KvCompare& compare) {
   compare.relation = static_cast<CompareRelation>(below(4));
 }
 
-// To the most operations that it may have, or to one more. A nested transaction has what its parent leaves.
+// Fills the transaction to the operation limit, or one above it. A nested transaction gets what its parent leaves of the limit.
 void UnusualRequests::fill_up(KvOperation& txn) {
   KvOperation read;
   read.key = any_key();
@@ -105,7 +105,7 @@ void UnusualRequests::fill_up(KvOperation& txn) {
   if (one_in(2)) std::swap(txn.success, txn.failure);
 }
 
-// Puts and deletes of so few keys that about half of these transactions have a collision.
+// Puts and deletes on so few keys that about half of these transactions have a collision.
 KvOperation UnusualRequests::crowded_txn(int depth) {
   const auto key = [this] { return "k" + std::to_string(below(kCrowdedKeys)); };
   KvOperation txn;

@@ -1,6 +1,6 @@
-// sim/etcd/kv/unusual_requests.h: makes some operations of a workload unusual: rare options, and requests that a member has to refuse.
+// sim/etcd/kv/unusual_requests.h: gives some operations of a workload rare options, or flaws that a member must reject.
 //
-// Nothing here knows which of them are valid. model/validation_model.h decides that when they are sent.
+// This class does not know which requests are valid. model/validation_model.h decides that when they are sent.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +13,10 @@ namespace sim::etcd {
 
 class UnusualRequests {
  public:
-  // Draws how odd this seed is: a third of them is not at all. The workload has the keys k0 up to k`keys - 1`.
+  // Draws how unusual this seed's requests are; a third of the seeds have none. The workload uses the keys k0 to k`keys - 1`.
   UnusualRequests(io::sim::Decisions& decisions, std::uint64_t keys);
 
-  // Leaves most operations as they are, and the kind of each.
+  // Leaves most operations unchanged, and never changes an operation's kind.
   void vary(std::uint32_t client, std::uint32_t number, KvOperation& operation);
 
  private:
@@ -34,7 +34,7 @@ class UnusualRequests {
   io::sim::Decisions& decisions_;
   const std::uint64_t keys_;
   const std::uint64_t per_thousand_;
-  // Of the draws for one operation.
+  // The key of the draws for the current operation.
   std::uint32_t client_ = 0;
   std::uint32_t number_ = 0;
   std::uint32_t count_ = 0;

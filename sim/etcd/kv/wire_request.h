@@ -1,4 +1,4 @@
-// sim/etcd/kv/wire_request.h: an operation of the workload as the request that a client sends.
+// sim/etcd/kv/wire_request.h: converts a workload operation to the request that a client sends.
 #pragma once
 
 #include <cstdint>
@@ -12,24 +12,24 @@
 
 namespace sim::etcd {
 
-// A field 1000 that no version of the contract has yet. Later clients append it to their requests. It must never reach the log: members of a later
-// version would apply that entry in another way than the others.
+// Field 1000, which no version of the API defines yet. Simulated newer clients append it to their requests. It must never reach the log,
+// because newer members would apply that entry differently from the others.
 inline constexpr std::string_view kFieldOfLaterClients = "\xc2\x3e\x05later";
 
 struct WireRequest {
   std::string_view path;
-  bool is_stream = false;  // the answer comes in many messages
+  bool is_stream = false;  // the response consists of several messages
   std::string bytes;
-  std::int64_t revision = 0;  // the lowest that is named in it; 0: none
-  std::string first_value;    // of the first put that has one, in order of writing; empty: it has none
-  bool is_write = false;      // goes through the log if it arrives
-  Invalid invalid;            // unless every member has to refuse it like this
+  std::int64_t revision = 0;  // the lowest revision that the request names; 0: none
+  std::string first_value;    // of the first put with a value, in message order; empty: none
+  bool is_write = false;      // goes through the log if a member receives it
+  Invalid invalid;            // if set, the error with which every member must reject it
 };
 
-// `shown`: the newest revision that anybody has been shown, to which `back=` and `seen` refer.
+// `shown` is the newest revision that any client has seen. `back=` and `seen` refer to it.
 WireRequest make_request(std::uint32_t client, std::uint32_t number, const KvOperation& operation, const Model& model, std::int64_t shown);
 
-// The value of the first put that has one in a committed transaction; empty when it has none.
+// The value of the first put with a value in a committed transaction; empty if there is none.
 std::string first_value(const etcdserverpb::TxnRequest& txn);
 
 }  // namespace sim::etcd

@@ -11,24 +11,24 @@ namespace sim::etcd {
 
 namespace {
 
-// That stand at one time. Other kinds of clients are granted a few, too.
+// An upper limit for the leases that exist at the same time. Other kinds of clients also grant a few.
 std::uint64_t leases_at_most(const Plan& plan) {
   constexpr std::uint64_t kOfOthers = 30;
   const auto grants = [](const Operation& line) { return line.what.starts_with("lease grant") || line.what.starts_with("lease lock"); };
   return kOfOthers + static_cast<std::uint64_t>(std::ranges::count_if(plan.operations, grants));
 }
 
-// By how much a new leader puts off the last of all leases, where few may end in a second. In a daemon that is nothing.
+// How long a new leader postpones the last lease when few leases may expire per second. With a daemon's limits this is negligible.
 base::Duration spread_of(const ::etcd::Limits& limits, std::uint64_t leases) {
   return std::chrono::seconds(leases / limits.lease_expiries_per_second);
 }
 
-// Likewise, how late the last one ends when all end at once, and a member finds and revokes few at a time.
+// How late the last lease ends when all expire together, and a member finds and revokes only a few at a time.
 base::Duration pace_of(const ::etcd::Limits& limits, std::uint64_t leases) {
   return std::chrono::milliseconds(500 * (leases / limits.lease_revokes_per_scan)) + spread_of(limits, leases);
 }
 
-// Whoever has to start again does so soon, and whoever leads then gives every lease its time again.
+// A member that has to restart does so soon, and the new leader then resets the TTL of every lease.
 LeaseRules lease_rules(const Plan& plan, const ::etcd::ServerConfig& config) {
   const std::uint64_t leases = leases_at_most(plan);
   return {ClockErrors(plan),

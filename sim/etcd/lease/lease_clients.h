@@ -1,4 +1,4 @@
-// sim/etcd/lease/lease_clients.h: the clients of a run that use leases and locks (lease_plan.h), and the oracle that judges them.
+// sim/etcd/lease/lease_clients.h: a run's clients that use leases and locks (lease_plan.h), and their oracle.
 #pragma once
 
 #include "core/etcd/config.h"
@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 class LeaseClients final : public ClientKind {
  public:
-  // `config` is what all members have in common. All references but that one outlive it.
+  // `config` holds the settings that all members share. All other references must outlive this object.
   LeaseClients(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, Findings& findings);
 
   base::Result<bool> take(const Operation& line) override;

@@ -54,12 +54,12 @@ std::string_view name_of(LeaseGuarantee guarantee) {
 
 void LeaseOracle::accuse(const LeaseQuestion& question, LeaseGuarantee guarantee, const std::string& what) {
   findings_.safety(kName, "client " + std::to_string(question.by.client) + ", line " + std::to_string(question.by.number) + " (" + asked_words(question) +
-                              "), not " + std::string(name_of(guarantee)) + ": " + what,
+                              "), violation of `" + std::string(name_of(guarantee)) + "`: " + what,
                    Subject{question.by, {}, {}, {}});
 }
 
 void LeaseOracle::accuse_log(LeaseGuarantee guarantee, std::int64_t lease, const std::string& what, VerdictKind kind) {
-  findings_.report(kind, kName, lease_text(lease) + ", not " + std::string(name_of(guarantee)) + ": " + what, Subject{{}, {}, last(), {}});
+  findings_.report(kind, kName, lease_text(lease) + ", violation of `" + std::string(name_of(guarantee)) + "`: " + what, Subject{{}, {}, last(), {}});
 }
 
 base::Duration LeaseOracle::good_until(base::Duration asked_at, std::int64_t ttl) const { return rules_.clocks.earliest(asked_at, time_of(ttl)); }
@@ -87,11 +87,11 @@ void LeaseOracle::on_ended(std::int64_t lease, const LeaseLife& life) {
   ++counts_.ran_out;
   if (now >= rules_.calm_from) ++counts_.ran_out_in_calm;
   if (now < told.good_until) {
-    return accuse_log(LeaseGuarantee::lasting, lease, "it ran out at " + seconds_text(now) + ", but was to last until " + seconds_text(told.good_until));
+    return accuse_log(LeaseGuarantee::lasting, lease, "the lease expired at " + seconds_text(now) + ", but had to last until " + seconds_text(told.good_until));
   }
   if (const std::string wrong = not_handed_on(life, now); !wrong.empty()) return accuse_log(LeaseGuarantee::handed_on, lease, wrong);
   if (now > due(life)) {
-    accuse_log(LeaseGuarantee::ending, lease, "it ran out at " + seconds_text(now) + ", but nobody had renewed it and it was due at " + seconds_text(due(life)),
+    accuse_log(LeaseGuarantee::ending, lease, "the lease expired late, at " + seconds_text(now) + "; no client renewed it, and it was due at " + seconds_text(due(life)),
                VerdictKind::liveness);
   }
 }
@@ -114,8 +114,8 @@ std::string LeaseOracle::not_handed_on(const LeaseLife& life, base::Duration now
   const base::Duration left = time_left(life, begin->second);
   const base::Duration since = committed(begin->second).at;
   if (now >= rules_.clocks.earliest(since, left + rules_.election_timeout)) return {};
-  return "it ran out at " + seconds_text(now) + ", but whoever led since " + seconds_text(since) + " had to give it " + seconds_text(left) +
-         " and an election timeout";
+  return "the lease expired at " + seconds_text(now) + ", but the leader since " + seconds_text(since) + " had to reset its TTL to " + seconds_text(left) +
+         " plus an election timeout";
 }
 
 // When the leader has applied what was committed then: a disk that hangs holds that back, until the calm.
@@ -143,7 +143,7 @@ base::Duration LeaseOracle::due(const LeaseLife& life) const {
 void LeaseOracle::at_end(base::Duration now) {
   for (const auto& [lease, lives] : log_.leases().all()) {
     if (lives.back().end || now <= due(lives.back())) continue;
-    return accuse_log(LeaseGuarantee::ending, lease, "it stands, but nobody has renewed it and it was due at " + seconds_text(due(lives.back())), VerdictKind::liveness);
+    return accuse_log(LeaseGuarantee::ending, lease, "the lease still exists, but no client renewed it and it was due at " + seconds_text(due(lives.back())), VerdictKind::liveness);
   }
 }
 
@@ -189,20 +189,20 @@ void LeaseOracle::tell(const LeaseQuestion& question, const LeaseLife& life, std
   const base::Duration until = good_until(question.at, ttl);
   told.good_until = std::max(told.good_until, until);
   if (!life.end || told.was_unwanted || committed(life.end->at).at >= until) return;
-  accuse(question, LeaseGuarantee::lasting, "it is to last until " + seconds_text(until) + " at least, but ran out at " + seconds_text(committed(life.end->at).at));
+  accuse(question, LeaseGuarantee::lasting, "the response promises the lease until " + seconds_text(until) + " at least, but it expired at " + seconds_text(committed(life.end->at).at));
 }
 
 void LeaseOracle::on_granted(const LeaseQuestion& question, std::int64_t ttl, const etcdserverpb::LeaseGrantResponse& response) {
   ++counts_.granted;
   const std::string what = lease_text(response.id()) + " of " + std::to_string(response.ttl()) + " s";
-  if (question.lease != 0 && question.lease != response.id()) return accuse(question, LeaseGuarantee::granted, "it was granted " + what);
+  if (question.lease != 0 && question.lease != response.id()) return accuse(question, LeaseGuarantee::granted, "the member granted " + what);
   if (response.ttl() != std::max(ttl, rules_.ttl_min)) {
-    return accuse(question, LeaseGuarantee::granted, "it was granted " + what + " instead of " + std::to_string(std::max(ttl, rules_.ttl_min)) + " s");
+    return accuse(question, LeaseGuarantee::granted, "the member granted " + what + " instead of " + std::to_string(std::max(ttl, rules_.ttl_min)) + " s");
   }
   // Somebody else may have had one of this id since.
   const std::vector<LeaseLife>& lives = log_.leases().lives(response.id());
   const auto life = std::find_if(lives.rbegin(), lives.rend(), [&](const LeaseLife& one) { return one.granted_at > question.committed && one.granted_ttl == response.ttl(); });
-  if (life == lives.rend()) return accuse(question, LeaseGuarantee::answered, "it was granted " + what + ", but the log does not say so");
+  if (life == lives.rend()) return accuse(question, LeaseGuarantee::answered, "the member granted " + what + ", but the log has no such grant");
   tell(question, *life, response.ttl());
 }
 
@@ -212,29 +212,29 @@ bool LeaseOracle::may_be_renewed(const LeaseLife& life, const LeaseQuestion& que
 }
 
 void LeaseOracle::on_renewed(const LeaseQuestion& question, const etcdserverpb::LeaseKeepAliveResponse& response, base::Duration now) {
-  if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the answer is about " + lease_text(response.id()));
+  if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the response is about " + lease_text(response.id()));
   if (response.ttl() <= 0) {
     ++counts_.lost;
-    if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "it is said to have ended, but stands");
+    if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "the member reported the lease as gone, but it exists");
     return reveal_end(question);
   }
   ++counts_.renewed;
   const std::vector<LeaseLife>& lives = log_.leases().lives(question.lease);
   const auto life = std::find_if(lives.rbegin(), lives.rend(), [&](const LeaseLife& one) { return one.granted_ttl == response.ttl() && may_be_renewed(one, question); });
-  const std::string what = "it was renewed for " + std::to_string(response.ttl()) + " s at " + seconds_text(now);
-  if (lives.empty()) return accuse(question, LeaseGuarantee::standing, what + ", but never granted");
+  const std::string what = "the member renewed the lease for " + std::to_string(response.ttl()) + " s at " + seconds_text(now);
+  if (lives.empty()) return accuse(question, LeaseGuarantee::standing, what + ", but it was never granted");
   if (life == lives.rend() && may_be_renewed(lives.back(), question)) {
     return accuse(question, LeaseGuarantee::answered, what + " instead of " + std::to_string(lives.back().granted_ttl));
   }
-  if (life == lives.rend()) return accuse(question, LeaseGuarantee::over, what + ", but had ended at " + seconds_text(committed(lives.back().end->at).at));
+  if (life == lives.rend()) return accuse(question, LeaseGuarantee::over, what + ", but it had ended at " + seconds_text(committed(lives.back().end->at).at));
   tell(question, *life, response.ttl());
 }
 
 void LeaseOracle::on_sampled(const LeaseQuestion& question, bool has_asked_for_keys, const etcdserverpb::LeaseTimeToLiveResponse& response, base::Duration now) {
   ++counts_.looked;
-  if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the answer is about " + lease_text(response.id()));
+  if (response.id() != question.lease) return accuse(question, LeaseGuarantee::answered, "the response is about " + lease_text(response.id()));
   if (response.ttl() == -1 && response.grantedttl() == 0) {
-    if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "it is said to have ended, but stands");
+    if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "the member reported the lease as gone, but it exists");
     return reveal_end(question);
   }
   const std::vector<LeaseLife>& lives = log_.leases().lives(question.lease);
@@ -242,18 +242,18 @@ void LeaseOracle::on_sampled(const LeaseQuestion& question, bool has_asked_for_k
   const auto life = std::find_if(lives.rbegin(), lives.rend(), [&](const LeaseLife& one) { return one.granted_ttl == response.grantedttl() && may_stand(one); });
   const std::string remaining = std::to_string(response.ttl()) + " s of " + std::to_string(response.grantedttl());
   if (std::none_of(lives.begin(), lives.end(), may_stand)) {
-    return accuse(question, LeaseGuarantee::standing, "it is said to stand, but somebody had been told that it has ended");
+    return accuse(question, LeaseGuarantee::standing, "the member reported the lease as alive, but an earlier response had reported it as gone");
   }
-  if (life == lives.rend()) return accuse(question, LeaseGuarantee::shown, "it is said to have " + remaining + ", but was granted another time");
+  if (life == lives.rend()) return accuse(question, LeaseGuarantee::shown, "the response reports a remaining TTL of " + remaining + ", but the lease was granted with a different TTL");
   const base::Duration most = time_of(life->granted_ttl) + rules_.election_timeout + rules_.spread;
-  if (time_of(response.ttl()) > most) return accuse(question, LeaseGuarantee::shown, "it is said to have " + remaining);
+  if (time_of(response.ttl()) > most) return accuse(question, LeaseGuarantee::shown, "the response reports too long a remaining TTL: " + remaining);
   if (response.ttl() < 0 && life->granted_at <= question.committed && now < told_[life->granted_at].good_until) {
-    return accuse(question, LeaseGuarantee::shown, "it is said to have " + remaining + ", but was to last until " + seconds_text(told_[life->granted_at].good_until));
+    return accuse(question, LeaseGuarantee::shown, "the response reports a remaining TTL of " + remaining + ", but the lease had to last until " + seconds_text(told_[life->granted_at].good_until));
   }
   const std::set<std::string> keys(response.keys().begin(), response.keys().end());
-  if (!has_asked_for_keys && !keys.empty()) return accuse(question, LeaseGuarantee::shown, "keys are named that nobody had asked for");
+  if (!has_asked_for_keys && !keys.empty()) return accuse(question, LeaseGuarantee::shown, "the response lists keys that the client did not request");
   if (has_asked_for_keys && !hung_together(question, keys)) {
-    accuse(question, LeaseGuarantee::shown, std::to_string(keys.size()) + " keys are said to hang on it, and never did together since it was asked");
+    accuse(question, LeaseGuarantee::shown, std::to_string(keys.size()) + " keys are listed as attached to the lease, but that set was never attached during the request");
   }
 }
 
@@ -279,7 +279,7 @@ void LeaseOracle::on_listed(const LeaseQuestion& question, const etcdserverpb::L
   }
   const std::int64_t revision = response.header().revision();
   if (stood_together(leases, revision)) return;
-  accuse(question, LeaseGuarantee::listed, std::to_string(leases.size()) + " leases are listed at revision " + std::to_string(revision) + ", which never stood together there");
+  accuse(question, LeaseGuarantee::listed, std::to_string(leases.size()) + " leases are listed at revision " + std::to_string(revision) + ", but that set of leases never existed at that revision");
 }
 
 // At some entry that leaves the store at this revision: a member answers from where it stands.
@@ -298,7 +298,7 @@ bool LeaseOracle::stood_together(const std::set<std::int64_t>& leases, std::int6
 
 void LeaseOracle::on_revoked(const LeaseQuestion& question) {
   if (--unwanted_[question.lease] == 0) unwanted_.erase(question.lease);
-  if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::answered, "it is said to have been revoked, but stands");
+  if (!was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::answered, "the member acknowledged the revocation, but the lease still exists");
   reveal_end(question);
 }
 
@@ -314,12 +314,12 @@ void LeaseOracle::on_error(const LeaseQuestion& question, const rpc::Status& sta
   if (meaning == ErrorMeaning::refused || meaning == ErrorMeaning::forbidden) return;
   const bool is_gone = question.what == LeaseAsked::revoke && status.code == rpc::StatusCode::not_found;
   const bool is_taken = question.what == LeaseAsked::grant && question.lease != 0 && status.code == rpc::StatusCode::failed_precondition;
-  if (!is_gone && !is_taken) return accuse(question, LeaseGuarantee::answered, "an answer that no such request may get: " + rpc::to_text(status));
-  if (is_gone && !was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "it is said not to be there, but stands");
+  if (!is_gone && !is_taken) return accuse(question, LeaseGuarantee::answered, "the member returned an error that is impossible for this request: " + rpc::to_text(status));
+  if (is_gone && !was_absent(question.lease, question.committed)) return accuse(question, LeaseGuarantee::standing, "the member reported that the lease was not found, but it exists");
   if (is_gone) return reveal_end(question);
   const std::vector<LeaseLife>& lives = log_.leases().lives(question.lease);
   const bool was_there = !lives.empty() && (!lives.back().end || lives.back().end->at > question.committed);
-  if (is_taken && !was_there) accuse(question, LeaseGuarantee::standing, "another is said to have its id, but none had");
+  if (is_taken && !was_there) accuse(question, LeaseGuarantee::standing, "the member reported that the lease ID is taken, but it was free");
 }
 
 }  // namespace sim::etcd

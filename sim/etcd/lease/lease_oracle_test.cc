@@ -100,7 +100,7 @@ struct LeaseOracleFixture {
   bool is_clean() const { return findings.is_clean(); }
   // What was broken, in its own word; empty: nothing.
   bool is_accused_of(LeaseGuarantee guarantee) const {
-    return findings.verdict().message.find("not " + std::string(name_of(guarantee)) + ":") != std::string::npos;
+    return findings.verdict().message.find("violation of `" + std::string(name_of(guarantee)) + "`:") != std::string::npos;
   }
 
   Findings findings;

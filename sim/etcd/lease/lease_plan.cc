@@ -475,7 +475,7 @@ base::Result<std::optional<LeaseLine>> parse_lease_line(std::string_view text) {
     words.erase(words.begin(), words.begin() + 2);
     if (parse_lease_rest(words, line)) return std::optional<LeaseLine>(std::move(line));
   }
-  return base::fail(base::Code::invalid, "`" + std::string(text) + "` is nothing that a client does with leases");
+  return base::fail(base::Code::invalid, "`" + std::string(text) + "` is not a valid lease operation");
 }
 
 void draw_lessees(Decisions& decisions, base::Duration last, Plan& plan) {

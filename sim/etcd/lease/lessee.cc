@@ -72,11 +72,11 @@ void Lessee::do_line(const ScheduledLeaseLine& scheduled) {
     case LeaseLineKind::list: return list(scheduled);
     case LeaseLineKind::stall:
       renewer_.stall(line.lasting);
-      return finish(scheduled.number, OperationEnd::answered, "renews nothing for a while");
+      return finish(scheduled.number, OperationEnd::answered, "stops renewing for a while");
     case LeaseLineKind::move:
       caller_.go_elsewhere();
       renewer_.go_elsewhere();
-      return finish(scheduled.number, OperationEnd::answered, "is with another member");
+      return finish(scheduled.number, OperationEnd::answered, "switched to another member");
     case LeaseLineKind::keep:
     case LeaseLineKind::drop:
     case LeaseLineKind::put:
@@ -99,10 +99,10 @@ void Lessee::do_with(const ScheduledLeaseLine& scheduled, const GrantedLease& le
     case LeaseLineKind::drop:
       renewer_.drop(line.lease);
       if (const auto kept = keeping_.find(line.lease); kept != keeping_.end()) {
-        finish(kept->second.number, OperationEnd::unknown, "dropped before anybody had renewed it");
+        finish(kept->second.number, OperationEnd::unknown, "dropped before the first renewal");
         keeping_.erase(kept);
       }
-      return finish(scheduled.number, OperationEnd::answered, "renewed no more");
+      return finish(scheduled.number, OperationEnd::answered, "stopped renewing");
     case LeaseLineKind::put: return put(scheduled, lease);
     case LeaseLineKind::look: return look(scheduled, lease);
     case LeaseLineKind::revoke: return revoke(scheduled, lease);
@@ -144,7 +144,7 @@ void Lessee::ask(const ScheduledLeaseLine& scheduled, LeaseAsked what, std::int6
       return on_error(scheduled, status);
     }
     Response response;
-    if (!::etcd::parse(response, answer)) return oracle_.accuse(question, LeaseGuarantee::answered, "its answer cannot be read");
+    if (!::etcd::parse(response, answer)) return oracle_.accuse(question, LeaseGuarantee::answered, "the response cannot be parsed");
     judge(question, response);
     if (scheduled.line.kind != LeaseLineKind::lock) finish(scheduled.number, OperationEnd::answered, answer_words(path, answer));
   });
@@ -239,14 +239,14 @@ void Lessee::on_lost(const OperationName& lease) {
   const ScheduledLeaseLine line = kept->second;
   keeping_.erase(kept);
   const auto wish = wishes_.find(lease);
-  if (!is_of_calm(line) || wish == wishes_.end()) return finish(line.number, OperationEnd::refused, "there is no such lease any more");
+  if (!is_of_calm(line) || wish == wishes_.end()) return finish(line.number, OperationEnd::refused, "the lease is gone");
   grant(wish->second);
   do_soon(line);
 }
 
 void Lessee::on_lock_over(const OperationName& lease, bool had) {
   renewer_.drop(lease);
-  finish(lease.number, had ? OperationEnd::answered : OperationEnd::refused, had ? "had it for a while" : "did not get it");
+  finish(lease.number, had ? OperationEnd::answered : OperationEnd::refused, had ? "held the lock for a while" : "did not acquire the lock");
 }
 
 }  // namespace sim::etcd

@@ -20,11 +20,11 @@ KvOperation all_in_line(const std::string& name) {
   KvOperation get;
   get.kind = OperationKind::get;
   get.key = name + "/";
-  get.range_end = name + "0";  // which follows the slash
+  get.range_end = name + "0";  // `0` is the character after `/`
   return get;
 }
 
-// Nothing: it is an error.
+// Returns nullopt for an error.
 template <typename Response>
 std::optional<Response> good_answer(const rpc::Status& status, std::string_view answer) {
   Response response;
@@ -33,10 +33,16 @@ std::optional<Response> good_answer(const rpc::Status& status, std::string_view 
 
 }  // namespace
 
-LockAttempt::LockAttempt(const io::World& world, LeaseLine line, const OperationName& lease, const GrantedLease& granted, LockClient& client,
-                         LockOracle& oracle, QueueOracle& lines)
-    : world_(world), line_(std::move(line)), lease_(lease), id_(granted.id), key_(line_.key + "/" + base::hex(static_cast<std::uint64_t>(granted.id))), client_(client),
-      oracle_(oracle), lines_(lines) {}
+LockAttempt::LockAttempt(const io::World& world, LeaseLine line, const OperationName& lease, const GrantedLease& granted,
+                         LockClient& client, LockOracle& oracle, QueueOracle& lines)
+    : world_(world),
+      line_(std::move(line)),
+      lease_(lease),
+      id_(granted.id),
+      key_(line_.key + "/" + base::hex(static_cast<std::uint64_t>(granted.id))),
+      client_(client),
+      oracle_(oracle),
+      lines_(lines) {}
 
 LockAttempt::~LockAttempt() { world_.clock.disarm(*this); }
 
@@ -63,12 +69,12 @@ void LockAttempt::on_timer() {
     case Stage::asking:
     case Stage::over: break;
   }
-  ASSERT(false && "nobody waits");
+  ASSERT(false && "no timer is armed in this stage");
 }
 
-// --- in line ------------------------------------------------------------------------------------------
+// --- queueing -----------------------------------------------------------------------------------------
 
-// Who is in line already finds its own key, and may ask as often as it likes.
+// The transaction is idempotent: a client that is already in the queue finds its own key.
 void LockAttempt::queue() {
   stage_ = Stage::queueing;
   KvOperation put;
@@ -85,8 +91,9 @@ void LockAttempt::queue() {
   txn.failure = {get, all_in_line(line_.key)};
   client_.ask_kv(txn, [this](const rpc::Status& status, std::string_view answer) {
     etcdserverpb::TxnResponse response;
-    if (status.code == rpc::StatusCode::not_found) return end();  // the lease has gone
-    if (status.code != rpc::StatusCode::ok || !::etcd::parse(response, answer) || response.responses_size() != 2) return look_soon(Stage::queueing);
+    if (status.code == rpc::StatusCode::not_found) return end();  // the lease has ended
+    if (status.code != rpc::StatusCode::ok || !::etcd::parse(response, answer) || response.responses_size() != 2)
+      return look_soon(Stage::queueing);
     on_line(response.responses(1).response_range());
   });
 }
@@ -108,8 +115,9 @@ void LockAttempt::look_soon(Stage stage) {
 void LockAttempt::on_line(const etcdserverpb::RangeResponse& line) {
   const auto& kvs = line.kvs();
   const auto own = std::find_if(kvs.begin(), kvs.end(), [this](const mvccpb::KeyValue& kv) { return kv.key() == key_; });
-  if (own == kvs.end()) return end();  // its lease has run out while it waited
-  const bool is_first = std::all_of(kvs.begin(), kvs.end(), [&](const mvccpb::KeyValue& kv) { return kv.create_revision() >= own->create_revision(); });
+  if (own == kvs.end()) return end();  // its lease expired while it waited
+  const bool is_first =
+      std::all_of(kvs.begin(), kvs.end(), [&](const mvccpb::KeyValue& kv) { return kv.create_revision() >= own->create_revision(); });
   is_first ? hold() : look_soon(Stage::waiting);
 }
 
@@ -122,7 +130,7 @@ void LockAttempt::ask_service() {
     v3lockpb::LockResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
     if (!::etcd::parse(response, answer) || response.key() != key_) {
-      oracle_.accuse(lease_, "it was given the lock by the key " + base::escaped(response.key()) + " instead of " + key_);
+      oracle_.accuse(lease_, "the client acquired the lock with the key " + base::escaped(response.key()) + " instead of " + key_);
       return end();
     }
     lines_.on_locked(question, line_.key, id_, response);
@@ -144,7 +152,7 @@ void LockAttempt::campaign() {
     v3electionpb::CampaignResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
     if (!::etcd::parse(response, answer) || response.leader().key() != key_) {
-      oracle_.accuse(lease_, "it was elected by the key " + base::escaped(response.leader().key()) + " instead of " + key_);
+      oracle_.accuse(lease_, "the client was elected with the key " + base::escaped(response.leader().key()) + " instead of " + key_);
       return end();
     }
     lines_.on_elected(question, line_.key, id_, response);
@@ -166,18 +174,20 @@ void LockAttempt::proclaim() {
   client_.caller().ask("/v3electionpb.Election/Proclaim", request.SerializeAsString(),
                        [&lines = lines_, question = lines_.ask(lease_), request](const rpc::Status& status, std::string_view answer) {
                          if (status.message == kNotLeaderText) return lines.on_not_leader(question, request.leader());
-                         if (const auto said = good_answer<v3electionpb::ProclaimResponse>(status, answer)) lines.on_proclaimed(question, request, *said);
+                         if (const auto said = good_answer<v3electionpb::ProclaimResponse>(status, answer))
+                           lines.on_proclaimed(question, request, *said);
                        });
 }
 
 void LockAttempt::ask_who_leads() {
   v3electionpb::LeaderRequest request;
   request.set_name(line_.key);
-  client_.caller().ask("/v3electionpb.Election/Leader", request.SerializeAsString(),
-                       [&lines = lines_, question = lines_.ask(lease_), name = line_.key](const rpc::Status& status, std::string_view answer) {
-                         if (status.message == kNoLeaderText) return lines.on_no_leader(question, name);
-                         if (const auto led = good_answer<v3electionpb::LeaderResponse>(status, answer)) lines.on_led(question, name, *led);
-                       });
+  client_.caller().ask(
+      "/v3electionpb.Election/Leader", request.SerializeAsString(),
+      [&lines = lines_, question = lines_.ask(lease_), name = line_.key](const rpc::Status& status, std::string_view answer) {
+        if (status.message == kNoLeaderText) return lines.on_no_leader(question, name);
+        if (const auto led = good_answer<v3electionpb::LeaderResponse>(status, answer)) lines.on_led(question, name, *led);
+      });
 }
 
 void LockAttempt::observe() {
@@ -199,7 +209,8 @@ void LockAttempt::resign(Caller::Then then) {
   *request.mutable_leader() = leader_;
   client_.caller().ask("/v3electionpb.Election/Resign", request.SerializeAsString(),
                        [this, question = lines_.ask(lease_), then = std::move(then)](const rpc::Status& status, std::string_view answer) {
-                         if (const auto gone = good_answer<v3electionpb::ResignResponse>(status, answer)) lines_.on_resigned(question, leader_, *gone);
+                         if (const auto gone = good_answer<v3electionpb::ResignResponse>(status, answer))
+                           lines_.on_resigned(question, leader_, *gone);
                          then(status, answer);
                        });
 }
@@ -223,10 +234,10 @@ void LockAttempt::on_renewed(base::Duration asked) {
 
 void LockAttempt::hold_on() { world_.clock.arm(*this, std::min(held_until_, *client_.good_until(lease_))); }
 
-// Also without the lock. What is deleted late is nobody else's: each attempt has a lease of its own.
+// Also called without the lock. A late delete cannot hit another attempt's key, because each attempt has its own lease.
 void LockAttempt::leave() {
   if (std::exchange(stage_, Stage::leaving) == Stage::holding) oracle_.on_left(line_.key, lease_);
-  if (!has_lease()) return end();  // and the key goes with it
+  if (!has_lease()) return end();  // the key is deleted with the lease
   const auto then = [this](const rpc::Status& status, std::string_view) {
     if (status.code == rpc::StatusCode::ok) return end();
     world_.clock.arm(*this, world_.clock.now() + kLookInterval);
@@ -237,7 +248,8 @@ void LockAttempt::leave() {
     request.set_key(key_);
     return client_.caller().ask("/v3lockpb.Lock/Unlock", request.SerializeAsString(),
                                 [this, then, question = lines_.ask(lease_)](const rpc::Status& status, std::string_view answer) {
-                                  if (const auto gone = good_answer<v3lockpb::UnlockResponse>(status, answer)) lines_.on_unlocked(question, key_, *gone);
+                                  if (const auto gone = good_answer<v3lockpb::UnlockResponse>(status, answer))
+                                    lines_.on_unlocked(question, key_, *gone);
                                   then(status, answer);
                                 });
   }

@@ -15,14 +15,14 @@ std::string at_revision(std::int64_t revision) { return " at revision " + std::t
 bool QueueOracle::is_revision(const Question& question, std::int64_t revision, std::string_view what) {
   ++count_;
   if (revision >= question.floor && revision <= log_.model().revision()) return true;
-  accuse(question, std::string(what) + at_revision(revision) + ", and revision " + std::to_string(question.floor) +
-                       " had been shown before the question; the newest is " + std::to_string(log_.model().revision()));
+  accuse(question, std::string(what) + at_revision(revision) + ", but revision " + std::to_string(question.floor) +
+                       " was visible before the request; the newest is " + std::to_string(log_.model().revision()));
   return false;
 }
 
 const ModelKeyValue* QueueOracle::oldest(std::string_view name, std::int64_t revision) const {
   const std::string from = std::string(name) + "/";
-  const std::string to = std::string(name) + "0";  // which follows the slash
+  const std::string to = std::string(name) + "0";  // `0` is the character after `/`
   const ModelKeyValue* out = nullptr;
   log_.model().for_each(from, to, revision, [&out](const ModelKeyValue& kv) {
     if (out == nullptr || kv.create_revision < out->create_revision) out = &kv;
@@ -39,94 +39,95 @@ bool QueueOracle::was_so(const Question& question, const std::function<bool(std:
 
 void QueueOracle::on_locked(const Question& question, std::string_view name, std::int64_t lease, const v3lockpb::LockResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was given the lock")) return;
+  if (!is_revision(question, revision, "the client acquired the lock")) return;
   const ModelKeyValue* const first = oldest(name, revision);
   if (first != nullptr && first->key == response.key() && first->lease == lease) return;
-  accuse(question, "it was given the lock" + at_revision(revision) + " by the key " + base::escaped(response.key()) + ", where " +
-                       (first == nullptr ? "nobody stands in line" : "the first in line is " + base::escaped(first->key)));
+  accuse(question, "the client acquired the lock" + at_revision(revision) + " with the key " + base::escaped(response.key()) + ", but " +
+                       (first == nullptr ? "the queue is empty" : "the first key in the queue is " + base::escaped(first->key)));
 }
 
 void QueueOracle::on_unlocked(const Question& question, const std::string& key, const v3lockpb::UnlockResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was told that it has given the lock back")) return;
+  if (!is_revision(question, revision, "Unlock succeeded")) return;
   if (log_.model().find(key, revision) == nullptr) return;
-  accuse(question, "it was told that it has given the lock back, but its key " + base::escaped(key) + " is there" + at_revision(revision));
+  accuse(question, "Unlock succeeded, but the key " + base::escaped(key) + " still exists" + at_revision(revision));
 }
 
-// The revision is that of its first step. Whoever is older never comes back.
+// The revision is that of the campaign's first step. An older key can never reappear.
 void QueueOracle::on_elected(const Question& question, std::string_view name, std::int64_t lease,
                              const v3electionpb::CampaignResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was elected")) return;
+  if (!is_revision(question, revision, "the client was elected")) return;
   const v3electionpb::LeaderKey& leader = response.leader();
   const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
   const bool is_own = own != nullptr && own->create_revision == leader.rev() && own->lease == lease && leader.lease() == lease;
   if (!is_own || leader.name() != name) {
-    return accuse(question, "it was elected by the key " + base::escaped(leader.key()) + " of revision " + std::to_string(leader.rev()) +
-                                ", which is not its own" + at_revision(revision));
+    return accuse(question, "the client was elected with the key " + base::escaped(leader.key()) + " of revision " +
+                                std::to_string(leader.rev()) + ", which is not its own" + at_revision(revision));
   }
   const ModelKeyValue* const first = oldest(name, log_.model().revision());
   if (first == nullptr || first->create_revision >= leader.rev()) return;
-  accuse(question,
-         "it was elected, but " + base::escaped(first->key) + " stands before it since revision " + std::to_string(first->create_revision));
+  accuse(question, "the client was elected, but " + base::escaped(first->key) + " has been ahead of it in the queue since revision " +
+                       std::to_string(first->create_revision));
 }
 
 void QueueOracle::on_led(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was told who leads")) return;
+  if (!is_revision(question, revision, "the member reported a leader")) return;
   const ModelKeyValue* const first = oldest(name, revision);
   const mvccpb::KeyValue& told = response.kv();
   const bool is_same = first != nullptr && first->key == told.key() && first->value == told.value() &&
                        first->create_revision == told.create_revision() && first->mod_revision == told.mod_revision() &&
                        first->lease == told.lease();
   if (is_same) return;
-  accuse(question, "it was told that " + base::escaped(told.key()) + " leads" + at_revision(revision) + " and says " +
-                       base::escaped(told.value()) + ", where " +
-                       (first == nullptr ? "nobody leads" : base::escaped(first->key) + " does and says " + base::escaped(first->value)));
+  accuse(question, "the member reported " + base::escaped(told.key()) + " as leader" + at_revision(revision) + " with the value " +
+                       base::escaped(told.value()) + ", but " +
+                       (first == nullptr ? "there is no leader"
+                                         : base::escaped(first->key) + " leads with the value " + base::escaped(first->value)));
 }
 
 void QueueOracle::on_led_next(const Question& question, std::string_view name, const v3electionpb::LeaderResponse& before,
                               const v3electionpb::LeaderResponse& response) {
-  if (!is_revision(question, response.header().revision(), "it was told who leads")) return;
+  if (!is_revision(question, response.header().revision(), "the member reported a leader")) return;
   const mvccpb::KeyValue& told = response.kv();
-  const std::string what = "it observed that " + base::escaped(told.key()) + " leads and says " + base::escaped(told.value());
+  const std::string what = "Observe reported " + base::escaped(told.key()) + " as leader with the value " + base::escaped(told.value());
   const auto is_so = [&](std::int64_t revision) {
     const ModelKeyValue* const first = revision <= response.header().revision() ? oldest(name, revision) : nullptr;
     return first != nullptr && first->key == told.key() && first->value == told.value() && first->mod_revision == told.mod_revision();
   };
-  if (!was_so(question, is_so)) return accuse(question, what + ", which was never so since it asked");
+  if (!was_so(question, is_so)) return accuse(question, what + ", which was never true since the request");
   const std::pair place(told.create_revision(), told.mod_revision());
   const std::pair place_before(before.kv().create_revision(), before.kv().mod_revision());
-  if (place < place_before) return accuse(question, what + ", which is older than what it had observed before");
-  // An observer that a compaction overtakes begins anew with the leader of then.
+  if (place < place_before) return accuse(question, what + ", which is older than the previous notification");
+  // An observer that a compaction overtakes restarts with the current leader.
   if (place == place_before && log_.model().compacted() <= told.mod_revision()) accuse(question, what + " twice");
 }
 
 void QueueOracle::on_proclaimed(const Question& question, const v3electionpb::ProclaimRequest& request,
                                 const v3electionpb::ProclaimResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was told that it has proclaimed")) return;
+  if (!is_revision(question, revision, "Proclaim succeeded")) return;
   const ModelKeyValue* const own = log_.model().find(request.leader().key(), revision);
   const bool is_so =
       own != nullptr && own->value == request.value() && own->mod_revision == revision && own->create_revision == request.leader().rev();
   if (is_so) return;
-  accuse(question, "it was told that it has proclaimed " + base::escaped(request.value()) + at_revision(revision) +
-                       ", and its key does not say so there");
+  accuse(question, "Proclaim succeeded with the value " + base::escaped(request.value()) + at_revision(revision) +
+                       ", but the key does not have that value at that revision");
 }
 
 void QueueOracle::on_resigned(const Question& question, const v3electionpb::LeaderKey& leader,
                               const v3electionpb::ResignResponse& response) {
   const std::int64_t revision = response.header().revision();
-  if (!is_revision(question, revision, "it was told that it has resigned")) return;
+  if (!is_revision(question, revision, "Resign succeeded")) return;
   const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
   if (own == nullptr || own->create_revision != leader.rev()) return;
-  accuse(question, "it was told that it has resigned, but its key " + base::escaped(leader.key()) + " is there" + at_revision(revision));
+  accuse(question, "Resign succeeded, but the key " + base::escaped(leader.key()) + " still exists" + at_revision(revision));
 }
 
 void QueueOracle::on_no_leader(const Question& question, std::string_view name) {
   ++count_;
   if (was_so(question, [&](std::int64_t revision) { return oldest(name, revision) == nullptr; })) return;
-  accuse(question, "it was told that nobody leads, and somebody did ever since it asked");
+  accuse(question, "the member reported no leader, but the election had a leader throughout the request");
 }
 
 void QueueOracle::on_not_leader(const Question& question, const v3electionpb::LeaderKey& leader) {
@@ -135,7 +136,8 @@ void QueueOracle::on_not_leader(const Question& question, const v3electionpb::Le
     const ModelKeyValue* const own = log_.model().find(leader.key(), revision);
     return own == nullptr || own->create_revision != leader.rev();
   };
-  if (!was_so(question, is_gone)) accuse(question, "it was told that it is not the leader, but its key was there all the time");
+  if (!was_so(question, is_gone))
+    accuse(question, "the member reported that the client is not the leader, but its key existed throughout the request");
 }
 
 void QueueOracle::accuse(const Question& question, const std::string& what) {

@@ -1,4 +1,4 @@
-// Answers of the services Lock and Election that the log bears out, and such that it does not.
+// Tests the queue oracle with Lock and Election responses that match the log, and responses that do not.
 #include "sim/etcd/lease/queue_oracle.h"
 
 #include <doctest/doctest.h>
@@ -15,7 +15,7 @@ namespace {
 
 using ::etcd::CommandKind;
 
-// Two stand in line for `a`: first a/7 (revision 2), then a/8 (revision 3), which says `hello` from revision 4 on.
+// Two keys queue for `a`: first a/7 (revision 2), then a/8 (revision 3), whose value is `hello` from revision 4 on.
 struct WaitingLine {
   WaitingLine() {
     for (const std::int64_t id : {7, 8}) {
@@ -80,7 +80,7 @@ v3electionpb::ProclaimRequest proclamation_of(const std::string& value) {
 
 }  // namespace
 
-TEST_CASE("whoever is first in line has the lock, and nobody else") {
+TEST_CASE("only the first key in the queue holds the lock") {
   WaitingLine line;
   auto locked = line.at<v3lockpb::LockResponse>(4);
   locked.set_key("a/7");
@@ -88,10 +88,10 @@ TEST_CASE("whoever is first in line has the lock, and nobody else") {
   CHECK_EQ(line.found(), "");
   locked.set_key("a/8");
   line.oracle.on_locked(line.question, "a", 8, locked);
-  CHECK_NE(line.found().find("the first in line is"), std::string::npos);
+  CHECK_NE(line.found().find("the first key in the queue is"), std::string::npos);
 }
 
-TEST_CASE("an answer names no revision that is over, and none that is not there yet") {
+TEST_CASE("a response must name neither an outdated nor a future revision") {
   for (const std::int64_t revision : {3, 5}) {
     CAPTURE(revision);
     WaitingLine line;
@@ -102,22 +102,22 @@ TEST_CASE("an answer names no revision that is over, and none that is not there 
   }
 }
 
-TEST_CASE("who has given a lock back has no key there") {
+TEST_CASE("after Unlock the client's key is gone") {
   WaitingLine line;
   line.leave("a/7");
   line.oracle.on_unlocked(line.question, "a/7", line.at<v3lockpb::UnlockResponse>(5));
   CHECK_EQ(line.found(), "");
   line.oracle.on_unlocked(line.question, "a/8", line.at<v3lockpb::UnlockResponse>(5));
-  CHECK_NE(line.found().find("its key"), std::string::npos);
+  CHECK_NE(line.found().find("Unlock succeeded, but the key"), std::string::npos);
 }
 
-TEST_CASE("who is elected has nobody before him") {
+TEST_CASE("an elected client has no key ahead of it") {
   WaitingLine line;
   line.question.floor = 0;
   auto elected = line.at<v3electionpb::CampaignResponse>(3);
   *elected.mutable_leader() = leader_key("a/8", 3, 8);
   line.oracle.on_elected(line.question, "a", 8, elected);
-  CHECK_NE(line.found().find("stands before it since revision 2"), std::string::npos);
+  CHECK_NE(line.found().find("has been ahead of it in the queue since revision 2"), std::string::npos);
 
   WaitingLine later;
   later.question.floor = 0;
@@ -129,7 +129,7 @@ TEST_CASE("who is elected has nobody before him") {
   CHECK_NE(later.found().find("which is not its own"), std::string::npos);
 }
 
-TEST_CASE("who leads is the first in line, with what he says") {
+TEST_CASE("the leader is the first key in the queue, with that key's value") {
   WaitingLine line;
   auto led = line.at<v3electionpb::LeaderResponse>(4);
   led.mutable_kv()->set_key("a/7");
@@ -140,36 +140,36 @@ TEST_CASE("who leads is the first in line, with what he says") {
   CHECK_EQ(line.found(), "");
   led.mutable_kv()->set_value("I do");
   line.oracle.on_led(line.question, "a", led);
-  CHECK_NE(line.found().find("does and says"), std::string::npos);
+  CHECK_NE(line.found().find("leads with the value"), std::string::npos);
 }
 
-TEST_CASE("who proclaims or resigns has done so at that revision") {
+TEST_CASE("Proclaim and Resign take effect at the revision of their response") {
   WaitingLine line;
   line.oracle.on_proclaimed(line.question, proclamation_of("hello"), line.at<v3electionpb::ProclaimResponse>(4));
   CHECK_EQ(line.found(), "");
   line.oracle.on_resigned(line.question, leader_key("a/8", 3, 8), line.at<v3electionpb::ResignResponse>(4));
-  CHECK_NE(line.found().find("has resigned, but"), std::string::npos);
+  CHECK_NE(line.found().find("Resign succeeded, but"), std::string::npos);
 
   WaitingLine other;
   other.oracle.on_proclaimed(other.question, proclamation_of("good bye"), other.at<v3electionpb::ProclaimResponse>(4));
-  CHECK_NE(other.found().find("does not say so"), std::string::npos);
+  CHECK_NE(other.found().find("does not have that value"), std::string::npos);
 }
 
-TEST_CASE("nobody is told that there is no leader while there is one, nor that he is none while he is") {
+TEST_CASE("the errors `no leader` and `not leader` must match the log") {
   WaitingLine line;
   line.oracle.on_no_leader(line.question, "b");
   line.oracle.on_not_leader(line.question, leader_key("a/8", 2, 8));
   CHECK_EQ(line.found(), "");
   line.oracle.on_not_leader(line.question, leader_key("a/7", 2, 7));
-  CHECK_NE(line.found().find("was there all the time"), std::string::npos);
+  CHECK_NE(line.found().find("existed throughout the request"), std::string::npos);
 
   WaitingLine other;
   other.oracle.on_no_leader(other.question, "a");
-  CHECK_NE(other.found().find("somebody did ever since"), std::string::npos);
+  CHECK_NE(other.found().find("had a leader throughout the request"), std::string::npos);
   CHECK_EQ(other.oracle.count(), 1);
 }
 
-TEST_CASE("an observer is told leaders in their order, each once") {
+TEST_CASE("an observer receives each leader once, in order") {
   struct Told {
     std::string key, value;
     std::int64_t created, changed;
@@ -180,8 +180,8 @@ TEST_CASE("an observer is told leaders in their order, each once") {
   };
   const Told seven{"a/7", "", 2, 2};
   const Told eight{"a/8", "hello", 3, 4};
-  for (const Case& c :
-       {Case{seven, eight, ""}, Case{seven, seven, "twice"}, Case{eight, seven, "is older"}, Case{seven, {"a/8", "", 3, 3}, "never so"}}) {
+  for (const Case& c : {Case{seven, eight, ""}, Case{seven, seven, "twice"}, Case{eight, seven, "is older"},
+                        Case{seven, {"a/8", "", 3, 3}, "never true"}}) {
     WaitingLine line;
     line.leave("a/7");
     const auto message = [&line](const Told& told) {

@@ -102,17 +102,17 @@ void Renewer::on_calm() {
 
 void Renewer::on_status(const rpc::Status& status) {
   if (status.code != rpc::StatusCode::ok) return go_elsewhere();
-  if (!sent_.empty()) return oracle_.accuse(sent_.front().question, LeaseGuarantee::answered, "its stream ended with OK and without an answer");
+  if (!sent_.empty()) return oracle_.accuse(sent_.front().question, LeaseGuarantee::answered, "the keep-alive stream ended with OK before the response");
   world_.clock.arm(*this, world_.clock.now());
 }
 
 void Renewer::on_message(std::string_view message) {
-  if (sent_.empty()) return oracle_.accuse({{client_, 0}, LeaseAsked::renew, 0, {}, {}}, LeaseGuarantee::answered, "nobody has asked for it");
+  if (sent_.empty()) return oracle_.accuse({{client_, 0}, LeaseAsked::renew, 0, {}, {}}, LeaseGuarantee::answered, "the member sent a keep-alive response without a request");
   const Sent sent = sent_.front();
   sent_.pop_front();
   server_.on_heard();
   etcdserverpb::LeaseKeepAliveResponse response;
-  if (!::etcd::parse(response, message)) return oracle_.accuse(sent.question, LeaseGuarantee::answered, "its answer cannot be read");
+  if (!::etcd::parse(response, message)) return oracle_.accuse(sent.question, LeaseGuarantee::answered, "the response cannot be parsed");
   const auto kept = kept_.find(sent.lease);
   const bool is_kept = kept != kept_.end();
   if (is_kept && response.ttl() > 0) {

@@ -18,10 +18,11 @@ MemberOracle::MemberOracle(const raft::Configuration& founded, Findings& finding
 void MemberOracle::on_committed(const base::Entry& entry) {
   if (entry.kind != base::EntryKind::configuration) return;
   const base::Result<raft::Configuration> configuration = raft::decode_configuration(entry.bytes());
-  if (!configuration) return;  // one that nobody can read is the configurations' to find
+  if (!configuration) return;  // another oracle reports this
   groups_.push_back(group_of(*configuration));
   if (promised_ && *promised_ != groups_.back()) {
-    findings_.safety(kName, "a list said that the group is " + to_text(*promised_) + ", and what came of it is " + to_text(groups_.back()));
+    findings_.safety(kName, "a member list announced the configuration " + to_text(*promised_) +
+                                ", but the next committed configuration is " + to_text(groups_.back()));
   }
   promised_.reset();
   for (const Refused& refused : std::exchange(refused_, {})) {
@@ -31,10 +32,12 @@ void MemberOracle::on_committed(const base::Entry& entry) {
 
 void MemberOracle::at_end() {
   for (const Refused& refused : refused_) accuse(refused);
-  if (promised_) findings_.safety(kName, "a list said that the group is " + to_text(*promised_) + ", and nobody ever committed it");
+  if (promised_)
+    findings_.safety(kName, "a member list announced the configuration " + to_text(*promised_) + ", which was never committed");
 }
 
-// One member came or changed. Whoever is no longer listed may lose its disk, so that is never said ahead.
+// Whether the list adds or changes exactly one member. A removal must never be announced before it is committed, because the operator
+// may then wipe that member's disk.
 bool MemberOracle::is_next(const Group& told) const {
   const Group& last = groups_.back();
   if (std::any_of(last.begin(), last.end(), [&](const auto& one) { return told.count(one.first) == 0; })) return false;
@@ -48,7 +51,7 @@ bool MemberOracle::is_next(const Group& told) const {
 }
 
 void MemberOracle::on_linearizable(const etcdserverpb::MemberListResponse& list, std::size_t asked_at) {
-  on_list(list, asked_at, "a linearizable list");
+  on_list(list, asked_at, "a linearizable member list");
 }
 
 void MemberOracle::on_list(const etcdserverpb::MemberListResponse& list, std::size_t first, std::string_view what) {
@@ -59,9 +62,9 @@ void MemberOracle::on_list(const etcdserverpb::MemberListResponse& list, std::si
     return;
   }
   const bool was_once = std::find(groups_.begin(), groups_.end(), told) != groups_.end();
-  findings_.safety(kName, std::string(what) + " says that the group is " + to_text(told) +
-                              (was_once ? ", which was over before it was asked for: it was " + to_text(groups_[first])
-                                        : ", which nobody has committed; the last one is " + to_text(groups_.back())));
+  findings_.safety(kName, std::string(what) + " reports the configuration " + to_text(told) +
+                              (was_once ? ", which was outdated before the request; the configuration then was " + to_text(groups_[first])
+                                        : ", which was never committed; the latest is " + to_text(groups_.back())));
 }
 
 bool MemberOracle::is_done(const ::etcd::MemberChange& change, const Group& group) {
@@ -80,8 +83,9 @@ bool MemberOracle::is_done(const ::etcd::MemberChange& change, const Group& grou
 
 void MemberOracle::on_changed(const ::etcd::MemberChange& change, const etcdserverpb::MemberListResponse& list, std::size_t asked_at) {
   const Group told = group_of(list);
-  if (is_done(change, told)) return on_list(list, asked_at, "the answer to a change");
-  findings_.safety(kName, "the answer to a change says that it is done, and that the group is " + to_text(told));
+  if (is_done(change, told)) return on_list(list, asked_at, "the response to a membership change");
+  findings_.safety(kName,
+                   "the response to a membership change reports success, but the change is missing from its member list " + to_text(told));
 }
 
 bool MemberOracle::is_reason(const Refused& refused, const Group& group) {
@@ -103,8 +107,8 @@ void MemberOracle::on_refused(const ::etcd::MemberChange& change, const rpc::Sta
 }
 
 void MemberOracle::accuse(const Refused& refused) {
-  findings_.safety(kName, "a change is refused with `" + refused.why.message + "`, and the group gave no reason for that up to " +
-                              to_text(groups_.back()));
+  findings_.safety(kName, "a membership change was rejected with `" + refused.why.message +
+                              "`, but no configuration justifies that error; the latest is " + to_text(groups_.back()));
 }
 
 MemberOracle::Group MemberOracle::group_of(const etcdserverpb::MemberListResponse& list) {
@@ -119,7 +123,7 @@ MemberOracle::Group MemberOracle::group_of(const etcdserverpb::MemberListRespons
 
 MemberOracle::Group MemberOracle::group_of(const raft::Configuration& configuration) {
   Group group;
-  // Who leaves a joint one is listed until it is over.
+  // A leaving member is listed until the joint configuration ends.
   for (const raft::Member& member : configuration.members) {
     Listed& listed = group[member.id];
     listed.is_learner = member.is_learner;
@@ -135,7 +139,7 @@ std::string MemberOracle::to_text(const Group& group) {
   for (const auto& [id, listed] : group) {
     out += (out.empty() ? "{" : ", ") + base::to_text(id);
     for (const std::string& url : listed.peer_urls) out += " " + url;
-    if (listed.is_learner) out += " learns";
+    if (listed.is_learner) out += " learner";
   }
   return out + "}";
 }

@@ -38,7 +38,7 @@ class MemberOracle final : public CommittedListener {
   // The group as it is. What the question for a list remembers until the answer comes.
   std::size_t now() const { return groups_.size() - 1; }
   void on_linearizable(const etcdserverpb::MemberListResponse& list, std::size_t asked_at);
-  void on_stale(const etcdserverpb::MemberListResponse& list) { on_list(list, 0, "a list"); }
+  void on_stale(const etcdserverpb::MemberListResponse& list) { on_list(list, 0, "a member list"); }
   // Of a change that was asked for then: the members that its answer names, or why there is none.
   void on_changed(const ::etcd::MemberChange& change, const etcdserverpb::MemberListResponse& list, std::size_t asked_at);
   void on_refused(const ::etcd::MemberChange& change, const rpc::Status& status, std::size_t asked_at);

@@ -78,7 +78,7 @@ TEST_CASE("a list is one of the groups that there were, whole") {
     f.commit(group_of({{1, "b"}, {2, "c"}}, true));
     f.oracle.on_stale(c.list);
     CHECK_EQ(f.findings.is_clean(), c.is_good);
-    CHECK_EQ(f.verdict().find("which nobody has committed") != std::string::npos, !c.is_good);
+    CHECK_EQ(f.verdict().find("which was never committed") != std::string::npos, !c.is_good);
   }
 }
 
@@ -94,7 +94,7 @@ TEST_CASE("a list may be one step ahead, and that step is the next one") {
   MemberOracleFixture broken;
   broken.oracle.on_stale(two);
   broken.commit(group_of({{1, "b"}}));
-  CHECK_EQ(broken.verdict(), "a list said that the group is {1 a, 2 b}, and what came of it is {1 b}");
+  CHECK_EQ(broken.verdict(), "a member list announced the configuration {1 a, 2 b}, but the next committed configuration is {1 b}");
 
   MemberOracleFixture contradicted;
   contradicted.oracle.on_stale(two);
@@ -119,7 +119,7 @@ TEST_CASE("a linearizable list is not of a time before the question, but may be 
   f.oracle.at_end();
   CHECK_MESSAGE(f.findings.is_clean(), f.verdict());
   f.oracle.on_linearizable(members_of({{1, "a"}}), asked_at);
-  CHECK_EQ(f.verdict(), "a linearizable list says that the group is {1 a}, which was over before it was asked for: it was {1 b}");
+  CHECK_EQ(f.verdict(), "a linearizable member list reports the configuration {1 a}, which was outdated before the request; the configuration then was {1 b}");
   // It could be what comes next; but it is not.
   MemberOracleFixture back;
   back.commit(group_of({{1, "b"}}));
@@ -170,7 +170,7 @@ TEST_CASE("who changes the group is told of one in which that is done") {
   CHECK_NE(judge({ChangeKind::add, base::MemberId(3), {"c"}, false}, both), "");
   CHECK_NE(judge({ChangeKind::add, base::MemberId(2), {"c"}, true}, both), "");
   CHECK_NE(judge({ChangeKind::update, base::MemberId(2), {"d"}, false}, both), "");
-  CHECK_NE(judge(add, members_of({{1, "b"}, {2, "c"}, {3, "d"}})).find("the answer to a change says"), std::string::npos);
+  CHECK_NE(judge(add, members_of({{1, "b"}, {2, "c"}, {3, "d"}})).find("the response to a membership change reports"), std::string::npos);
 }
 
 TEST_CASE("a change is refused only for what the group was since it was asked for") {

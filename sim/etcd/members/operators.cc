@@ -34,7 +34,8 @@ void Operators::on_committed(const base::Entry& entry, base::Duration /*now*/) {
 base::Result<bool> Operators::take(const Operation& line) {
   const std::optional<GroupChange> change = parse_change(line.what);
   if (!change) return false;
-  if (plan_.spares == 0) return base::fail(base::Code::invalid, "`" + line.what + "` changes a group that has no machine to spare");
+  if (plan_.spares == 0)
+    return base::fail(base::Code::invalid, "`" + line.what + "` changes the membership, but the plan has no spare machine");
   lines_.add(line.client, {line.number, line.at, *change});
   return true;
 }
@@ -55,7 +56,7 @@ std::unique_ptr<io::sim::Program> Operators::start(io::sim::Node& node, ClientSe
 std::optional<Tenant::Waiting> Operators::unchanged() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(base::Duration::zero());
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not come to an end, or somebody whom it has started never served"};
+  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not finished, or a member that it started never became ready"};
 }
 
 void Operators::add_counts(std::map<std::string, std::uint64_t>& counts) const {

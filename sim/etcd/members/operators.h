@@ -1,4 +1,4 @@
-// sim/etcd/members/operators.h: the clients of a run that change its group (change.h), and the oracle that judges what members list.
+// sim/etcd/members/operators.h: a run's clients that change the membership (change.h), and the oracle for member lists.
 #pragma once
 
 #include "core/raft/configuration.h"
@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 class Operators final : public ClientKind {
  public:
-  // `founded` is the group that the run begins with. All other references outlive it.
+  // `founded` is the run's initial configuration. All other references must outlive this object.
   Operators(const Plan& plan, const raft::Configuration& founded, Roster& roster, Findings& findings)
       : plan_(plan), roster_(roster), oracle_(founded, findings), lines_(plan.clients) {}
 

@@ -13,7 +13,7 @@ namespace sim::etcd {
 namespace {
 
 base::Result<io::Address> address_of(const etcdserverpb::Member& member) {
-  if (member.peerurls_size() != 1) return base::fail(base::Code::invalid, "nobody here has several");
+  if (member.peerurls_size() != 1) return base::fail(base::Code::invalid, "a simulated member must have exactly one peer URL");
   return ::etcd::peer_address(member.peerurls(0));
 }
 

@@ -1,9 +1,9 @@
-// sim/etcd/metrics/endpoint_oracle.h: whether the pages of a member, but for its metrics, say what can be true.
+// sim/etcd/metrics/endpoint_oracle.h: checks the responses of a member's HTTP endpoints, except /metrics.
 //
-//   /version        the cluster has no younger version than its members
-//   /health …       the status and the text agree, and an alarm is one that the log had
-//   /debug/vars     the member is the one on that machine, and knows no more than is committed
-//   /ui/…           every figure is there, and none contradicts another; a slow request says what was asked
+//   /version        the cluster version is not newer than the members' version
+//   /health …       the status agrees with the body, and a reported alarm appears in the log
+//   /debug/vars     the member ID belongs to that machine, and its commit index does not exceed the cluster's
+//   /ui/…           all values are present and consistent, and a slow request is described correctly
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace sim::etcd {
 class EndpointOracle {
  public:
   static constexpr std::string_view kName = "pages";
-  // All references outlive it.
+  // All references must outlive this object.
   EndpointOracle(const KvOracle& log, const Roster& roster, Findings& findings) : log_(log), roster_(roster), findings_(findings) {}
 
   void on_committed(base::LogIndex index) { committed_ = index; }

@@ -1,4 +1,4 @@
-// Pages that a member may show, and such that cannot be true.
+// Tests the endpoint oracle with valid and impossible responses.
 #include "sim/etcd/metrics/endpoint_oracle.h"
 
 #include <doctest/doctest.h>
@@ -34,7 +34,7 @@ struct ShownPage {
   std::string_view path;
   int status;
   std::string body;
-  std::string_view fault;  // empty: it can be true
+  std::string_view fault;  // empty: the response is valid
 };
 
 std::string vars(std::string_view status) { return R"({"file_descriptor_limit":9,"raft.status":{)" + std::string(status) + "}}"; }
@@ -50,7 +50,7 @@ std::string figures(std::string_view watchers) {
 
 }  // namespace
 
-TEST_CASE("a line of a trace names a page and a machine") {
+TEST_CASE("a plan line names an endpoint and a machine") {
   const auto parsed = [](const std::string& what) { return parse_metrics_line({0, 3, std::chrono::seconds(1), what}); };
   for (const std::string what : {"metrics 2", "page /ui/figures 2", "page /health?serializable=true 0"}) {
     REQUIRE(parsed(what).has_value());
@@ -60,16 +60,16 @@ TEST_CASE("a line of a trace names a page and a machine") {
   for (const std::string what : {"metrics", "metrics x", "page 2", "page figures 2", "page /health"}) CHECK_FALSE(parsed(what).has_value());
 }
 
-TEST_CASE("pages are told apart by whether they can be true") {
+TEST_CASE("valid responses pass, and impossible ones are reported") {
   const ShownPage cases[] = {
       {"/version", 200, R"({"etcdserver":"3.7.1","etcdcluster":"not_decided"})", ""},
       {"/version", 200, R"({"etcdserver":"3.7.1","etcdcluster":"3.6.0"})", ""},
-      {"/version", 200, R"({"etcdserver":"3.7.1","etcdcluster":"3.8.0"})", "the version of the cluster is 3.8.0"},
+      {"/version", 200, R"({"etcdserver":"3.7.1","etcdcluster":"3.8.0"})", "the cluster version is 3.8.0"},
       {"/version", 404, "404 page not found\n", "its status is 404"},
       {"/health", 200, R"({"health":"true","reason":""})", ""},
       {"/health", 503, "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n", ""},
       {"/health", 200, R"({"health":"false","reason":"RAFT NO LEADER"})", "its status is 200"},
-      {"/health", 503, "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n", "has never had the alarm"},
+      {"/health", 503, "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n", "an alarm that was never active"},
       {"/health", 503, "503 Service Unavailable: there is no memory for it\n", ""},
       {"/livez?verbose", 200, "[+]serializable_read ok\nok\n", ""},
       {"/livez?verbose", 503, "[-]serializable_read failed: etcdserver: server stopped\n\n", ""},
@@ -81,13 +81,13 @@ TEST_CASE("pages are told apart by whether they can be true") {
        vars(R"("id":"a","commit":7,"applied":6,"lead":"a","raftState":"StateLeader","progress":{"a":{"match":7,"next":8}})"), ""},
       {"/debug/vars", 200, vars(R"("id":"a","commit":7,"applied":6,"lead":"b","raftState":"StateFollower","progress":{})"), ""},
       {"/debug/vars", 200, vars(R"("id":"b","commit":7,"applied":6,"lead":"a","raftState":"StateFollower","progress":{})"),
-       "it is member b"},
+       "the wrong member ID b"},
       {"/debug/vars", 200, vars(R"("id":"a","commit":8,"applied":6,"lead":"b","raftState":"StateFollower","progress":{})"),
-       "entry 8 is committed"},
+       "it reports commit index 8"},
       {"/debug/vars", 200, vars(R"("id":"a","commit":7,"applied":8,"lead":"b","raftState":"StateFollower","progress":{})"),
-       "more is applied"},
+       "its applied index exceeds"},
       {"/debug/vars", 200, vars(R"("id":"a","commit":7,"applied":7,"lead":"a","raftState":"StateFollower","progress":{})"),
-       "says that a leads"},
+       "but names the leader a"},
       {"/ui/figures", 200, figures(R"("watchers":[0,1],)"), ""},
       {"/ui/figures", 200, figures(R"("watchers":[0,0],)"), "more slow watchers than watchers"},
       {"/ui/figures", 200, figures(""), "its history lacks watchers"},
@@ -95,12 +95,12 @@ TEST_CASE("pages are told apart by whether they can be true") {
        load(R"({"method":"Txn","content":"compare:<> success:<> failure:<>","microseconds":2000},)"
             R"({"method":"Put","content":"key:\"a\" ","microseconds":1500})"),
        ""},
-      {"/ui/load", 200, load(R"({"method":"Txn","content":"","microseconds":2000})"), "a slow Txn is said to be"},
+      {"/ui/load", 200, load(R"({"method":"Txn","content":"","microseconds":2000})"), "a slow Txn is described as"},
       {"/ui/load", 200, load(R"({"method":"Status","microseconds":1500},{"method":"Status","microseconds":2000})"), "not in order"},
       {"/ui/sizes", 503, R"({"code":14,"message":"etcdserver: server stopped"})", ""},
       {"/ui/load", 400, "{}", "its status is 400"},  // there are no users
       {"/ui/sizes", 200, R"({"keys":2,"bytes":10,"groups":[{"keys":2,"bytes":10}]})", ""},
-      {"/ui/sizes", 200, R"({"keys":2,"bytes":10,"groups":[{"keys":3,"bytes":10}]})", "a group is larger"},
+      {"/ui/sizes", 200, R"({"keys":2,"bytes":10,"groups":[{"keys":3,"bytes":10}]})", "a key group is larger"},
       {"/ui/sizes", 200, R"({"keys":2,"bytes":10,"groups":[{"keys":2,"bytes":0}]})", "keys without bytes"},
   };
   for (const ShownPage& c : cases) {

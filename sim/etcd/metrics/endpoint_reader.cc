@@ -13,7 +13,7 @@ namespace sim::etcd {
 
 namespace {
 
-constexpr base::Duration kPagePatience = std::chrono::seconds(5);
+constexpr base::Duration kEndpointTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -26,7 +26,7 @@ EndpointReader::~EndpointReader() {
 }
 
 void EndpointReader::on_timer() {
-  if (stream_ != nullptr) return end(OperationEnd::unknown, "nothing more came");
+  if (stream_ != nullptr) return end(OperationEnd::unknown, "timed out");
   if (lines_.empty()) return;
   const base::Instant due(lines_.front().at);
   if (world_.clock.now() < due) return world_.clock.arm(*this, due);
@@ -42,7 +42,7 @@ void EndpointReader::ask() {
   sent_ = 0;
   received_.clear();
   stream_ = world_.network.connect(setting_.servers[machine_], *this);
-  world_.clock.arm(*this, world_.clock.now() + kPagePatience);
+  world_.clock.arm(*this, world_.clock.now() + kEndpointTimeout);
 }
 
 void EndpointReader::on_writable() {
@@ -58,14 +58,14 @@ void EndpointReader::on_readable() {
   if (!result.finished) return;
   HttpResponseReader page;
   page.take(received_);
-  if (!page.is_whole() || !received_.empty()) return end(OperationEnd::refused, "no whole page");
+  if (!page.is_whole() || !received_.empty()) return end(OperationEnd::refused, "incomplete response");
   const MetricsLine& line = lines_.front();
   judge_.on_page({machine_, life_, line.path, page.status(), page.body()},
                  Subject{OperationName{setting_.client, line.number}, {}, {}, {}});
   end(OperationEnd::answered, "status " + std::to_string(page.status()) + ", " + std::to_string(page.body().size()) + " bytes");
 }
 
-// The stream goes with a turn of its own: it may have called.
+// The stream may be the caller, so it is destroyed in a later turn.
 void EndpointReader::end(OperationEnd how, const std::string& what) {
   if (std::exchange(is_over_, true)) return;
   if (setting_.listener != nullptr) setting_.listener->on_ended({setting_.client, lines_.front().number}, how, what);

@@ -1,8 +1,8 @@
-// sim/etcd/metrics/endpoint_reader.h: a client that reads pages of members, one after the other, by plain HTTP.
+// sim/etcd/metrics/endpoint_reader.h: a client that reads the members' endpoints over plain HTTP, one at a time.
 //
-//   waiting for its time -> connecting -> reading -> waiting …
+//   waiting for the next line -> connecting -> reading -> waiting …
 //
-// What does not come in time, or not whole, it goes without: the next page tells more.
+// It drops a late or incomplete response without a retry, because the next one has newer data.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@
 
 namespace sim::etcd {
 
-// A whole answer.
+// A complete response.
 struct EndpointResponse {
   std::uint32_t machine = 0;
-  std::uint64_t life = 0;  // of the machine, when it was asked
+  std::uint64_t life = 0;  // the machine's incarnation when the request was sent
   std::string_view path;   // with its query
   int status = 0;
   std::string_view body;
@@ -31,7 +31,7 @@ struct EndpointResponse {
 
 class EndpointChecker {
  public:
-  // Which process of the machine runs now.
+  // The machine's current incarnation.
   virtual std::uint64_t life(std::uint32_t machine) const = 0;
   virtual void on_page(const EndpointResponse& answer, const Subject& subject) = 0;
 
@@ -57,13 +57,13 @@ class EndpointReader final : private io::Timer, private io::EndOfTurn, private i
   const io::World& world_;
   const ClientSetting setting_;
   EndpointChecker& judge_;
-  std::deque<MetricsLine> lines_;       // the first is the one under way
+  std::deque<MetricsLine> lines_;       // the first is in progress
   std::unique_ptr<io::Stream> stream_;  // null: waiting
-  bool is_over_ = false;                // the stream goes when this turn ends
+  bool is_over_ = false;                // the stream is destroyed at the end of this turn
   std::uint32_t machine_ = 0;
-  std::uint64_t life_ = 0;  // of the machine, when it was asked
+  std::uint64_t life_ = 0;  // the machine's incarnation when the request was sent
   std::string question_;
-  std::size_t sent_ = 0;  // bytes of it
+  std::size_t sent_ = 0;  // request bytes sent so far
   std::string received_;
 };
 

@@ -5,7 +5,7 @@
 
 namespace sim::etcd {
 
-// The first one that this page lacks; empty: it has all.
+// Returns the first such family that `page` lacks, or an empty string.
 std::string_view missing_family(std::string_view page);
 
 }  // namespace sim::etcd

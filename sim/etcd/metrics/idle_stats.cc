@@ -28,7 +28,7 @@ constexpr std::string_view kTrouble[] = {
     "lockstep_client_memory_waits_total",
 };
 
-// Read transactions are not among them: a snapshot for another member that goes on slowly has one.
+// Read transactions are not listed, because a slow snapshot transfer to another member holds one.
 constexpr std::string_view kHeld[] = {
     "etcd_debugging_mvcc_pending_events_total",
     "etcd_debugging_mvcc_slow_watcher_total",
@@ -68,7 +68,7 @@ MemberStats idle_stats(std::string_view page) {
       constexpr std::string_view kMethod = "grpc_method=";
       const std::string_view labels = line.substr(0, space).substr(std::min(line.find(kMethod), space));
       const std::string_view method = labels.substr(0, labels.find(",grpc_type"));
-      out.held["calls that are open, of " + std::string(method)] += name == kStartedCalls ? value : -value;
+      out.held["open calls of " + std::string(method)] += name == kStartedCalls ? value : -value;
     }
   }
   return out;

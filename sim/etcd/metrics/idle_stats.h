@@ -1,4 +1,4 @@
-// sim/etcd/metrics/idle_stats.h: of a member's metrics, those that tell of trouble, and of what it holds for others.
+// sim/etcd/metrics/idle_stats.h: extracts the error counters and the resources held for clients from a member's metrics.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 
 namespace sim::etcd {
 
-// `page`: as /metrics has it.
+// `page` is the body of /metrics.
 MemberStats idle_stats(std::string_view page);
 
 }  // namespace sim::etcd

@@ -4,7 +4,7 @@
 
 namespace sim::etcd {
 
-TEST_CASE("of a page of metrics trouble is taken, and what is held for others") {
+TEST_CASE("error counters and held resources are extracted from the metrics") {
   const MemberStats figures = idle_stats(
       "# TYPE etcd_mvcc_put_total counter\netcd_mvcc_put_total 5\n"
       "etcd_server_slow_apply_total 3\n"
@@ -15,9 +15,8 @@ TEST_CASE("of a page of metrics trouble is taken, and what is held for others") 
       "grpc_server_handled_total{grpc_code=\"Canceled\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 6\n");
   CHECK(figures.trouble == std::map<std::string, double>{{"etcd_server_slow_apply_total", 3},
                                                          {"etcd_network_snapshot_send_success{To=\"8e9e05c52164694d\"}", 2}});
-  CHECK(figures.held ==
-        std::map<std::string, double>{{"lockstep_client_memory_bytes{purpose=\"streams\"}", 1.5e6},
-                                      {"calls that are open, of grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\"", 1}});
+  CHECK(figures.held == std::map<std::string, double>{{"lockstep_client_memory_bytes{purpose=\"streams\"}", 1.5e6},
+                                                      {"open calls of grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\"", 1}});
 }
 
 }  // namespace sim::etcd

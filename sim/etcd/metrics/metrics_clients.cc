@@ -26,7 +26,7 @@ void MetricsClients::on_page(const EndpointResponse& answer, const Subject& subj
     if (const std::string_view missing = missing_family(answer.body); !missing.empty()) {
       findings_.safety(MetricsOracle::kName, "the metrics of " + member_name(answer.machine) + " lack " + std::string(missing), subject);
     }
-  } else if (answer.life == life(answer.machine)) {  // else another member may run there now
+  } else if (answer.life == life(answer.machine)) {  // otherwise another member may run there by now
     others_.on_page(answer, subject);
   }
 }

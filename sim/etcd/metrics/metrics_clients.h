@@ -1,4 +1,4 @@
-// sim/etcd/metrics/metrics_clients.h: the clients of a run that read pages of members (metrics_plan.h), and the oracles that judge these.
+// sim/etcd/metrics/metrics_clients.h: a run's clients that read the members' HTTP endpoints (metrics_plan.h), and their oracles.
 #pragma once
 
 #include "sim/etcd/client/client_kind.h"
@@ -12,7 +12,7 @@ namespace sim::etcd {
 
 class MetricsClients final : public ClientKind, private EndpointChecker {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   MetricsClients(const Plan& plan, const KvOracle& log, const Roster& roster, Findings& findings)
       : findings_(findings), oracle_(log, findings), others_(log, roster, findings), lines_(plan.clients) {}
 
@@ -25,7 +25,7 @@ class MetricsClients final : public ClientKind, private EndpointChecker {
   }
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
-  // A member's process begins on that machine.
+  // A member's process has started on that machine.
   void on_started(std::uint32_t machine) { oracle_.on_started(machine); }
 
  private:

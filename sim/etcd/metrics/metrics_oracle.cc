@@ -28,7 +28,7 @@ std::optional<double> figure_in(std::string_view text) {
   return value;
 }
 
-// `name{label="value",…}`: a value may have anything, with a backslash before `"`, a backslash and the end of a line. False: it has another form.
+// Whether the sample has the form `name{label="value",…}`. In a value, a backslash escapes `"`, a backslash and a newline.
 bool are_labels_right(std::string_view sample) {
   const std::size_t begin = sample.find('{');
   if (begin == std::string_view::npos) return true;
@@ -65,28 +65,28 @@ MetricsOracle::Page MetricsOracle::parse(std::string_view text) {
       const std::string_view rest = line.substr(kTypeMark.size());
       family = rest.substr(0, rest.find(' '));
       kind = rest.substr(std::min(family.size() + 1, rest.size()));
-      if (!families.try_emplace(family, true).second) page.fault = "the family " + std::string(family) + " comes twice";
+      if (!families.try_emplace(family, true).second) page.fault = "the metric family " + std::string(family) + " appears twice";
       continue;
     }
     if (line.starts_with('#')) continue;
     const std::size_t space = line.rfind(' ');
     const std::optional<double> value = space == std::string_view::npos ? std::nullopt : figure_in(line.substr(space + 1));
     if (!value || family.empty() || !line.starts_with(family)) {
-      page.fault = "a line is no sample of " + std::string(family) + ": " + std::string(line);
+      page.fault = "a line is not a sample of " + std::string(family) + ": " + std::string(line);
       return page;
     }
     const std::string key(line.substr(0, space));
-    if (!are_labels_right(key)) page.fault = "the labels of a sample cannot be read: " + key;
-    if (!page.all.try_emplace(key, *value).second) page.fault = "the sample " + key + " comes twice";
+    if (!are_labels_right(key)) page.fault = "the labels of a sample cannot be parsed: " + key;
+    if (!page.all.try_emplace(key, *value).second) page.fault = "the sample " + key + " appears twice";
     if (kind == "counter" || kind == "histogram") page.growing.push_back(key);
   }
   return page;
 }
 
-// In the order in which they stand: from the smallest bound to the infinite one, then the sum and the count.
+// Checks the samples in order: the buckets from the smallest to +Inf, then the sum and the count.
 std::string MetricsOracle::fault_in_buckets(std::string_view text) {
   std::string_view series;
-  std::string_view due;  // how the next name has to end
+  std::string_view due;  // the suffix that the next name must have
   double below = 0;
   while (!text.empty()) {
     const std::string_view line = take_line(text);
@@ -101,10 +101,10 @@ std::string MetricsOracle::fault_in_buckets(std::string_view text) {
     if (bound != std::string_view::npos) {
       if (line.substr(0, bound) != series) below = 0;
       series = line.substr(0, bound);
-      if (value < below) return "a bucket has less than those below it: " + std::string(line);
+      if (value < below) return "a histogram bucket is smaller than the one before it: " + std::string(line);
       below = *value;
     } else if (!series.empty() && name.ends_with("_count")) {
-      if (value != below) return "a count is not that of the last bucket: " + std::string(line);
+      if (value != below) return "a histogram's count differs from its last bucket: " + std::string(line);
       series = {};
     }
   }
@@ -112,7 +112,7 @@ std::string MetricsOracle::fault_in_buckets(std::string_view text) {
 }
 
 std::string MetricsOracle::fault_in_parts(const Page& page) {
-  // Of each pair the first is a part of the second.
+  // In each pair, the first metric cannot exceed the second.
   constexpr std::pair<std::string_view, std::string_view> kParts[] = {
       {"etcd_server_is_leader", "etcd_server_has_leader"},
       {"etcd_server_has_leader", "etcd_server_leader_changes_seen_total"},
@@ -135,8 +135,8 @@ std::string MetricsOracle::fault_in_growth(std::uint32_t machine, const Page& pa
   if (seen == seen_.end()) return {};
   for (const auto& [key, before] : seen->second) {
     const auto now = page.all.find(key);
-    if (now == page.all.end()) return key + " has vanished";
-    if (now->second < before) return key + " went back from " + std::to_string(before) + " to " + std::to_string(now->second);
+    if (now == page.all.end()) return key + " has disappeared";
+    if (now->second < before) return key + " decreased from " + std::to_string(before) + " to " + std::to_string(now->second);
   }
   return {};
 }
@@ -149,26 +149,27 @@ std::string MetricsOracle::fault_in_log(const Page& page) const {
   const std::int64_t committed = value("etcd_server_proposals_committed_total");
   const std::int64_t applied = value("etcd_server_proposals_applied_total");
   if (applied > committed)
-    return "entry " + std::to_string(applied) + " is applied, and only " + std::to_string(committed) + " are committed";
+    return "the applied index is " + std::to_string(applied) + ", but the commit index is only " + std::to_string(committed);
   if (committed > static_cast<std::int64_t>(committed_.value())) {
-    return "entry " + std::to_string(committed) + " is committed, and nobody has committed more than " + std::to_string(committed_.value());
+    return "the commit index is " + std::to_string(committed) + ", but the cluster has only committed index " +
+           std::to_string(committed_.value());
   }
-  // While another store takes the place of the old one either may be meant.
+  // While a snapshot replaces the store, the metrics may describe either store.
   const std::optional<ModelPosition> made = log_.position(base::LogIndex(static_cast<std::uint64_t>(std::max<std::int64_t>(applied, 0))));
   if (!made || value("etcd_server_snapshot_apply_in_progress_total") != 0) return {};
   const std::int64_t revision = value("etcd_debugging_mvcc_current_revision");
   if (revision != made->revision) {
-    return "the revision is " + std::to_string(revision) + ", and the log has made " + std::to_string(made->revision) + " at entry " +
+    return "the revision is " + std::to_string(revision) + ", but the log produces " + std::to_string(made->revision) + " at entry " +
            std::to_string(applied);
   }
   std::int64_t keys = 0;
   log_.model().for_each(std::string_view("\0", 1), std::string_view("\0", 1), made->revision, [&keys](const ModelKeyValue&) { ++keys; });
   if (page.all.contains("etcd_debugging_mvcc_keys_total") && value("etcd_debugging_mvcc_keys_total") != keys) {
-    return "it does not count the " + std::to_string(keys) + " keys that the log has made at entry " + std::to_string(applied);
+    return "the key count misses some of the " + std::to_string(keys) + " keys that the log produces at entry " + std::to_string(applied);
   }
   const std::int64_t compacted = value("etcd_debugging_mvcc_compact_revision");
   if (compacted == made->compacted) return {};
-  return "the last compaction is " + std::to_string(compacted) + ", and the log has made " + std::to_string(made->compacted) +
+  return "the compacted revision is " + std::to_string(compacted) + ", but the log produces " + std::to_string(made->compacted) +
          " at entry " + std::to_string(applied);
 }
 
@@ -179,10 +180,10 @@ void MetricsOracle::on_page(std::uint32_t machine, std::uint64_t life, std::stri
   if (fault.empty()) fault = fault_in_buckets(page);
   if (fault.empty()) fault = fault_in_log(parsed);
   if (fault.empty()) fault = fault_in_parts(parsed);
-  // A page that was on its way when the process ended says nothing of the next one.
+  // A response that was in flight when the process ended does not describe the next process.
   const bool is_of_this_life = life == this->life(machine);
   if (fault.empty() && is_of_this_life) fault = fault_in_growth(machine, parsed);
-  if (!fault.empty()) return findings_.safety(kName, "the metrics of m" + std::to_string(machine) + " cannot be true: " + fault, subject);
+  if (!fault.empty()) return findings_.safety(kName, "the metrics of m" + std::to_string(machine) + " are wrong: " + fault, subject);
   if (!is_of_this_life) return;
   Samples& seen = seen_[machine];
   seen.clear();

@@ -1,10 +1,10 @@
-// sim/etcd/metrics/metrics_oracle.h: whether what members say of themselves can be true.
+// sim/etcd/metrics/metrics_oracle.h: checks that the members' metrics are well formed and consistent with the log.
 //
-//   - a page has the form that Prometheus reads, and buckets of a histogram hold those below them;
-//   - what only grows never goes back, and never vanishes, in the life of one process;
-//   - nothing is applied that is not committed, and nothing is committed that the log does not have by then;
-//   - no part is more than its whole;
-//   - the revisions are those that the log had made at the applied entry, and none of its keys is missing.
+//   - The text has the Prometheus format, and histogram buckets are cumulative.
+//   - A counter never decreases or disappears during the lifetime of a process.
+//   - The applied index does not exceed the member's commit index, which does not exceed the cluster's.
+//   - No part is larger than its total.
+//   - The revisions match the log at the applied index, and the key count includes all keys at that index.
 #pragma once
 
 #include <cstdint>
@@ -24,16 +24,16 @@ class MetricsOracle {
   static constexpr std::string_view kName = "metrics";
   MetricsOracle(const KvOracle& log, Findings& findings) : log_(log), findings_(findings) {}
 
-  // A process of that machine has begun.
+  // A process has started on that machine.
   void on_started(std::uint32_t machine) {
     ++lives_[machine];
     seen_.erase(machine);
   }
-  // Which one it is: for a client who asks now.
+  // The machine's current incarnation. A client records it when it sends a request.
   std::uint64_t life(std::uint32_t machine) const;
   void on_committed(base::LogIndex index) { committed_ = index; }
 
-  // Asked for in that life. One reader at a time asks a machine.
+  // `life` is the incarnation at the time of the request. Only one reader queries a machine at a time.
   void on_page(std::uint32_t machine, std::uint64_t life, std::string_view page, const Subject& subject);
 
   std::uint64_t count() const { return count_; }
@@ -42,8 +42,8 @@ class MetricsOracle {
   using Samples = std::map<std::string, double, std::less<>>;  // by name and labels
   struct Page {
     Samples all;
-    std::vector<std::string> growing;  // names of those
-    std::string fault;                 // empty: it has the right form
+    std::vector<std::string> growing;  // the samples that must never decrease
+    std::string fault;                 // empty: the text is well formed
   };
 
   static Page parse(std::string_view text);
@@ -56,7 +56,7 @@ class MetricsOracle {
   Findings& findings_;
   base::LogIndex committed_;
   std::map<std::uint32_t, std::uint64_t> lives_;  // by machine
-  std::map<std::uint32_t, Samples> seen_;         // what grows, of the last page of this life
+  std::map<std::uint32_t, Samples> seen_;         // the counters in the current incarnation's latest response
   std::uint64_t count_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Pages of metrics that can be true, and such that cannot.
+// Tests the metrics oracle with valid and impossible metrics.
 #include "sim/etcd/metrics/metrics_oracle.h"
 
 #include <doctest/doctest.h>
@@ -40,34 +40,34 @@ struct Judge {
 
 }  // namespace
 
-TEST_CASE("pages that can be true are let pass") {
+TEST_CASE("valid metrics pass") {
   Judge judge;
   judge.oracle.on_started(0);
   CHECK_EQ(judge.say(page_of("5") + std::string(kTimes)), "");
   CHECK_EQ(judge.say(page_of("5") + std::string(kTimes)), "");
   CHECK_EQ(judge.say(page_of("7") + std::string(kTimes)), "");
   CHECK_EQ(judge.say(page_of("7") + std::string(kTimes) + "# TYPE b gauge\nb{v=\"3 \\\\ \\\"7\\\"\",w=\"\"} 1\n"), "");
-  judge.oracle.on_started(0);  // a process counts anew
+  judge.oracle.on_started(0);  // a new process counts from zero
   CHECK_EQ(judge.say(page_of("1"), 2), "");
-  CHECK_EQ(judge.say(page_of("7"), 1), "");  // and a page of the one before may come late
+  CHECK_EQ(judge.say(page_of("7"), 1), "");  // a response from the previous process may arrive late
   CHECK_EQ(judge.oracle.count(), 6);
 }
 
-TEST_CASE("revisions are those of the log at the applied entry") {
+TEST_CASE("revisions must match the log at the applied index") {
   Judge judge;
   judge.log.on_committed({{base::Term(1), base::LogIndex(1)}, base::EntryKind::empty, nullptr});
   judge.oracle.on_committed(base::LogIndex(1));
   CHECK_EQ(judge.say(page_of("0", "1", "1", "1")), "");
-  CHECK_NE(judge.say(page_of("0", "1", "1", "2")).find("the revision is 2, and the log has made 1 at entry 1"), std::string::npos);
+  CHECK_NE(judge.say(page_of("0", "1", "1", "2")).find("the revision is 2, but the log produces 1 at entry 1"), std::string::npos);
 }
 
-TEST_CASE("a family of etcd's that a page lacks is named") {
+TEST_CASE("a missing etcd metric family is named") {
   CHECK_EQ(missing_family(""), "etcd_debugging_auth_revision");
   CHECK_EQ(missing_family("# TYPE etcd_debugging_auth_revision_2 gauge\n"), "etcd_debugging_auth_revision");
   CHECK_NE(missing_family("# TYPE etcd_debugging_auth_revision gauge\n"), "etcd_debugging_auth_revision");
 }
 
-TEST_CASE("pages that cannot be true are found") {
+TEST_CASE("impossible metrics are reported") {
   struct Case {
     std::string_view name;
     std::string first, second;
@@ -79,21 +79,21 @@ TEST_CASE("pages that cannot be true are found") {
     return page.replace(page.find(old), old.size(), other);
   };
   const Case cases[] = {
-      {"a counter goes back", good, with("put_total 5", "put_total 4"), "etcd_mvcc_put_total went back"},
-      {"a counter vanishes", good, with("etcd_mvcc_put_total 5\n", ""), "etcd_mvcc_put_total has vanished"},
-      {"buckets do not add up", good, with("+Inf\"} 3", "+Inf\"} 1"), "less than those below it"},
-      {"a count is another one", good, with("_count 3", "_count 4"), "not that of the last bucket"},
+      {"a counter goes back", good, with("put_total 5", "put_total 4"), "etcd_mvcc_put_total decreased"},
+      {"a counter vanishes", good, with("etcd_mvcc_put_total 5\n", ""), "etcd_mvcc_put_total has disappeared"},
+      {"buckets do not add up", good, with("+Inf\"} 3", "+Inf\"} 1"), "smaller than the one before it"},
+      {"a wrong count", good, with("_count 3", "_count 4"), "differs from its last bucket"},
       {"a histogram has no sum", good, with("a_seconds_sum 9.5\n", ""), "lacks its _sum"},
       {"a histogram has no last bucket", good, with("a_seconds_bucket{le=\"+Inf\"} 3\n", ""), "lacks its _bucket"},
-      {"a leader knows of none", good,
+      {"a leader reports no leader", good,
        good +
            "# TYPE etcd_server_has_leader gauge\netcd_server_has_leader 0\n# TYPE etcd_server_is_leader gauge\netcd_server_is_leader 1\n",
        "etcd_server_is_leader is more than"},
-      {"a family comes twice", good, good + std::string(kTimes), "comes twice"},
-      {"a line is no sample", good, good + "b 1\n", "no sample"},
-      {"a label ends in its midst", good, good + "# TYPE b gauge\nb{v=\"3\"7\"} 1\n", "labels of a sample cannot be read"},
-      {"applied before it was committed", good, page_of("5", "0", "1"), "is applied"},
-      {"committed by nobody", good, page_of("5", "1", "0"), "nobody has committed"},
+      {"a family comes twice", good, good + std::string(kTimes), "appears twice"},
+      {"a line is no sample", good, good + "b 1\n", "not a sample"},
+      {"an unescaped quote in a label", good, good + "# TYPE b gauge\nb{v=\"3\"7\"} 1\n", "labels of a sample cannot be parsed"},
+      {"applied before it was committed", good, page_of("5", "0", "1"), "but the commit index is only"},
+      {"never committed", good, page_of("5", "1", "0"), "the cluster has only committed"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);

@@ -31,7 +31,8 @@ base::Result<std::optional<MetricsLine>> parse_metrics_line(const Operation& lin
   std::uint32_t machine = 0;
   const bool is_one = words.size() == (is_page ? 3 : 2) && (!is_page || words[1].starts_with('/'));
   if (!is_one || !parse_decimal(words.back(), machine) || machine > kMachineMax) {
-    return base::fail(base::Code::invalid, "`" + line.what + "` is no `metrics MACHINE` or `page /PATH MACHINE`, with its number");
+    return base::fail(base::Code::invalid,
+                      "`" + line.what + "` is invalid: expected `metrics MACHINE` or `page /PATH MACHINE`, where MACHINE is a number");
   }
   return std::optional(MetricsLine{line.number, line.at, machine, std::string(is_page ? words[1] : kMetricsPath)});
 }
@@ -48,7 +49,7 @@ void draw_metrics(io::sim::Decisions& decisions, Plan& plan) {
     const auto machine = static_cast<std::uint32_t>(decisions.below("plan-metrics-machine", {i}, machines_of(plan)));
     const auto number = static_cast<std::uint32_t>(i);
     MetricsLine line{number, at, machine};
-    // Half of them are metrics.
+    // Half of the lines read /metrics.
     const std::uint64_t page = decisions.below("plan-metrics-page", {i}, 2 * std::size(kOtherPages));
     if (page < std::size(kOtherPages)) line.path = kOtherPages[page];
     lines.push_back({plan.clients, number, at, to_text(line)});

@@ -1,7 +1,7 @@
-// sim/etcd/metrics/metrics_plan.h: clients that read what members say of themselves by HTTP, as lines of a trace.
+// sim/etcd/metrics/metrics_plan.h: the plan lines of clients that read the members' HTTP endpoints.
 //
-//   metrics 2             the metrics of the machine m2
-//   page /ui/figures 2    another page of it
+//   metrics 2             reads /metrics from the machine m2
+//   page /ui/figures 2    reads another endpoint from m2
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,17 @@ namespace sim::etcd {
 inline constexpr std::string_view kMetricsPath = "/metrics";
 
 struct MetricsLine {
-  std::uint32_t number = 0;  // of the line
+  std::uint32_t number = 0;  // the line's number
   base::Duration at{};
   std::uint32_t machine = 0;
   std::string path = std::string(kMetricsPath);  // with its query
 };
 
 std::string to_text(const MetricsLine& line);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
 base::Result<std::optional<MetricsLine>> parse_metrics_line(const Operation& line);
 
-// Adds such a client after those that there are, in half of the seeds that have the younger faults (draw_more_faults()).
+// Appends such a client in half of the seeds that have the additional faults (draw_more_faults()).
 void draw_metrics(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

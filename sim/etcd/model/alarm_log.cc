@@ -21,7 +21,7 @@ bool adds_pairs(const etcdserverpb::TxnRequest& txn) {
   return false;
 }
 
-// Keys or leases.
+// Whether the command changes keys or leases.
 bool changes_data(CommandKind kind) {
   return kind == CommandKind::put || kind == CommandKind::delete_range || kind == CommandKind::txn || kind == CommandKind::compact ||
          kind == CommandKind::lease_grant || kind == CommandKind::lease_revoke;

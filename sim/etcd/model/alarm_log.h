@@ -1,4 +1,4 @@
-// sim/etcd/model/alarm_log.h: which alarms the log has activated and ended, and what it did not do since one was active.
+// sim/etcd/model/alarm_log.h: models the alarms that the log activates and disarms, and the commands that an active alarm blocks.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +15,21 @@
 
 namespace sim::etcd {
 
-// The kind, and the id of the member that has it.
+// The alarm type, and the ID of the member that has the alarm.
 using ModelAlarm = std::pair<etcdserverpb::AlarmType, std::uint64_t>;
 using ModelAlarms = std::set<ModelAlarm>;
 
 class AlarmLog {
  public:
-  // Why the entry at this index has no effect; of an alarm, with its effect. `is_read` becomes false when its message cannot be read.
+  // Returns why the entry at this index has no effect, if so, and applies alarm commands. Clears `is_read` if the message cannot be parsed.
   ModelNo replay(const ::etcd::CommandView& command, base::LogIndex index, bool& is_read);
 
-  // At any time until now.
+  // Whether an alarm of this type was ever active.
   bool was_active(etcdserverpb::AlarmType type) const;
   const ModelAlarms& newest() const { return states_.rbegin()->second; }
-  // After this entry.
+  // The state after this entry.
   const ModelAlarms& at(base::LogIndex index) const { return std::prev(states_.upper_bound(index))->second; }
-  // By where each begins.
+  // Keyed by the first index of each state.
   const std::map<base::LogIndex, ModelAlarms>& states() const { return states_; }
 
  private:

@@ -31,7 +31,7 @@ std::string difference(const etcdserverpb::RangeResponse& answered, const etcdse
   if (answered.count() != expected.count()) {
     return "it counts " + std::to_string(answered.count()) + " keys instead of " + std::to_string(expected.count());
   }
-  return answered.more() == expected.more() ? std::string() : std::string("it is wrong about whether there are more keys");
+  return answered.more() == expected.more() ? std::string() : std::string("its `more` flag is wrong");
 }
 
 }  // namespace sim::etcd

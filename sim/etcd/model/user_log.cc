@@ -34,7 +34,7 @@ ModelNo UserLog::replay(const AuthoredCommand& command, base::LogIndex index, co
   return no;
 }
 
-// Of the services KV and Lease. What is not here was decided before it was proposed.
+// Checks KV and Lease commands. Other permissions are checked before a command is proposed.
 ModelNo UserLog::refused(const AuthoredCommand& command, const Model& model, bool& is_read) const {
   const KeysOfLease keys = [&](std::int64_t id) {
     const ModelLease* const lease = model.lease(id);

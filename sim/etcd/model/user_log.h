@@ -1,4 +1,4 @@
-// sim/etcd/model/user_log.h: what the log did to users and roles, and what it did not do since somebody may not.
+// sim/etcd/model/user_log.h: models the log's changes to users and roles, and the commands that fail for lack of permission.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +16,18 @@ namespace sim::etcd {
 
 class UserLog {
  public:
-  // Why the entry at this index has no effect; of the service Auth, with its effect. `model` stands before it. `is_read` becomes false when its
-  // message cannot be read.
+  // Returns why the entry at this index has no effect, if so, and applies Auth commands. `model` is the state before the entry. Clears
+  // `is_read` if the message cannot be parsed.
   ModelNo replay(const AuthoredCommand& command, base::LogIndex index, const Model& model, bool& is_read);
 
   const UserModel& newest() const { return states_.rbegin()->second; }
-  // After this entry.
+  // The state after this entry.
   const UserModel& at(base::LogIndex index) const { return std::prev(states_.upper_bound(index))->second; }
-  // By where each begins.
+  // Keyed by the first index of each state.
   const std::map<base::LogIndex, UserModel>& states() const { return states_; }
-  // Somebody had switched it on.
+  // Whether authentication was ever enabled.
   bool was_enabled() const { return was_enabled_; }
-  // Whether a token that was given to this user at `login` is still good after the entry `at`.
+  // Whether a token that was issued to this user at `login` is still valid after the entry `at`.
   bool is_good(const std::string& user, base::LogIndex login, base::LogIndex at) const;
 
  private:
@@ -35,7 +35,7 @@ class UserLog {
 
   std::map<base::LogIndex, UserModel> states_{{base::LogIndex(), UserModel()}};
   bool was_enabled_ = false;
-  std::map<std::string, std::vector<base::LogIndex>> signed_out_;  // by user; of the empty name: everybody
+  std::map<std::string, std::vector<base::LogIndex>> signed_out_;  // by user; the empty name means all users
 };
 
 }  // namespace sim::etcd

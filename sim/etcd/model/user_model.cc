@@ -21,7 +21,7 @@ using ::etcd::parse;
 constexpr std::string_view kRootName = "root";
 constexpr std::string_view kNoEnd("\0", 1);
 
-// A range from its key on, up to its end; nothing: without one.
+// A key range. Without an end it is unbounded.
 struct Span {
   std::string from;
   std::optional<std::string> to;
@@ -32,7 +32,8 @@ Span span_of(const std::string& key, const std::string& end) {
   return {key, end.empty() ? key + '\0' : end};
 }
 
-// Whether these ranges hold all of the other one together: from its key on, whoever holds a place says how far the next one is.
+// Whether the ranges together cover `wanted`. Starts at its first key, and repeatedly advances to the end of a range that covers the
+// position.
 bool hold(const std::vector<Span>& spans, const Span& wanted) {
   std::string place = wanted.from;
   for (bool has_moved = true; has_moved;) {
@@ -51,7 +52,7 @@ bool hold(const std::vector<Span>& spans, const Span& wanted) {
 
 }  // namespace
 
-// --- who may do what ----------------------------------------------------------------------------------
+// --- permissions --------------------------------------------------------------------------------------
 
 ModelNo UserModel::as_admin(const Author& who) const {
   if (!is_enabled_ || who.is_member) return {};
@@ -86,7 +87,7 @@ ModelNo UserModel::on_keys(const Author& who, Way way, const std::string& key, c
   return hold(spans, span_of(key, end)) ? ModelNo() : ErrorId::permission_denied;
 }
 
-// An admin may, whatever has changed since he was recognised.
+// An admin always has permission, even if users or roles changed after it was authenticated.
 ModelNo UserModel::on_keys_of_lease(const Author& who, Way way, const KeySet& keys) const {
   if (!as_admin(who)) return {};
   for (const std::string& key : keys) {
@@ -108,7 +109,7 @@ ModelNo UserModel::on(const Author& who, const etcdserverpb::DeleteRangeRequest&
   return no;
 }
 
-// Whichever way it goes: all that it could do.
+// Checks the operations of both branches, whichever one runs.
 ModelNo UserModel::on(const Author& who, const etcdserverpb::TxnRequest& txn, const KeysOfLease& keys) const {
   ModelNo no;
   for (const etcdserverpb::Compare& compare : txn.compare()) {
@@ -130,7 +131,7 @@ ModelNo UserModel::on(const Author& who, const etcdserverpb::TxnRequest& txn, co
 
 namespace {
 
-// Reads the message, and does `then` with it.
+// Parses the message, and passes it to `then`.
 template <typename Request, typename Then>
 bool with(const AuthoredCommand& command, Then then) {
   Request request;

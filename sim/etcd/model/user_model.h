@@ -1,6 +1,6 @@
-// sim/etcd/model/user_model.h: users, roles and what they may do, in the plainest way (behaviour reference §6.1 to §6.3).
+// sim/etcd/model/user_model.h: a simple reference model of users, roles and permissions (behaviour reference §6.1 to §6.3).
 //
-// It shares no code with core/etcd/state: a second, dumber opinion. Nothing is kept sorted or put together; each question looks at every permission.
+// It shares no code with core/etcd/state. It neither sorts nor merges permissions: each check scans all of them.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@
 
 namespace sim::etcd {
 
-// Why not. nullopt: it may be done.
+// Why a request is rejected; nullopt if it is allowed.
 using ModelNo = std::optional<::etcd::ErrorId>;
 using KeySet = std::set<std::string, std::less<>>;
-// What hangs on a lease. None on one that is not there.
+// Returns the keys that are attached to a lease. A lease that does not exist has none.
 using KeysOfLease = std::function<KeySet(std::int64_t lease)>;
 
 struct ModelUser {
@@ -51,7 +51,7 @@ class UserModel {
   const std::map<std::string, ModelUser>& users() const { return users_; }
   const std::map<std::string, ModelPermissions>& roles() const { return roles_; }
 
-  // --- who may do what. Nobody in particular has the revision 0.
+  // --- Permissions. An anonymous author has the auth revision 0.
   ModelNo as_admin(const ::etcd::Author& who) const;
   ModelNo as_any_user(const ::etcd::Author& who) const;
   ModelNo on_keys(const ::etcd::Author& who, Way way, const std::string& key, const std::string& end) const;
@@ -60,8 +60,8 @@ class UserModel {
   ModelNo on(const ::etcd::Author& who, const etcdserverpb::DeleteRangeRequest& erase) const;
   ModelNo on(const ::etcd::Author& who, const etcdserverpb::TxnRequest& txn, const KeysOfLease& keys) const;
 
-  // --- changes. A login changes nothing, and may be refused all the same. Requires: the command is of the service Auth.
-  // False: the message cannot be read.
+  // --- Changes. A login changes nothing, but can still be rejected. Requires: the command belongs to the Auth service. Returns false if
+  // the message cannot be parsed.
   bool change(const AuthoredCommand& command, ModelNo& refused);
 
  private:

@@ -12,8 +12,8 @@ using ::etcd::Author;
 using ::etcd::CommandKind;
 using ::etcd::ErrorId;
 
-// What the log does to users, entry by entry.
-struct UserStory {
+// Applies Auth commands to a UserLog, one entry at a time.
+struct UserFixture {
   template <typename Request>
   ModelNo add(CommandKind kind, const Request& request, const Author& author = {}) {
     const std::string bytes = request.SerializeAsString();
@@ -60,7 +60,7 @@ struct UserStory {
 }  // namespace
 
 TEST_CASE("nothing is refused before authentication is enabled, which needs root") {
-  UserStory story;
+  UserFixture story;
   CHECK(story.enable() == ErrorId::root_user_not_exist);
   CHECK_FALSE(story.add_user("root"));
   CHECK(story.enable() == ErrorId::root_role_not_exist);
@@ -69,11 +69,11 @@ TEST_CASE("nothing is refused before authentication is enabled, which needs root
   CHECK_FALSE(story.enable());
   CHECK(story.log.newest().on_keys({}, UserModel::Way::write, "a", "") == ErrorId::user_empty);
   CHECK_FALSE(story.log.newest().on_keys(story.known("root"), UserModel::Way::write, "a", ""));
-  CHECK(story.add_user("alice") == ErrorId::user_empty);  // nobody asks
+  CHECK(story.add_user("alice") == ErrorId::user_empty);  // the request is anonymous
 }
 
-TEST_CASE("ranges that touch each other allow what lies in both, and a single key allows no more than itself") {
-  UserStory story;
+TEST_CASE("adjacent ranges together permit a range that spans both, and a single key permits only itself") {
+  UserFixture story;
   story.add_user("root");
   story.grant("root", "root");
   story.add_user("alice");
@@ -94,8 +94,8 @@ TEST_CASE("ranges that touch each other allow what lies in both, and a single ke
   CHECK(story.log.newest().on_keys({{"alice", 1}, false}, UserModel::Way::read, "b", "") == ErrorId::auth_old_revision);
 }
 
-TEST_CASE("a token is good until its user has another password, is gone, or authentication is off") {
-  UserStory story;
+TEST_CASE("a token is valid until its user's password changes, the user is deleted, or authentication is disabled") {
+  UserFixture story;
   story.add_user("root");
   story.grant("root", "root");
   story.add_user("alice");

@@ -14,11 +14,11 @@ void UserRecords::permit(const std::string& role, const authpb::Permission& perm
 }
 
 std::string UserRecords::difference(const UserModel& log) const {
-  if (is_enabled != log.is_enabled()) return "authentication is not on or off as it was";
+  if (is_enabled != log.is_enabled()) return "the auth-enabled flag differs from the log";
   if (revision != log.revision())
-    return "the revision of users is " + std::to_string(revision) + " instead of " + std::to_string(log.revision());
-  if (users != log.users()) return "the users are not those that there were";
-  return roles == log.roles() ? std::string() : "the roles are not those that there were";
+    return "the auth revision is " + std::to_string(revision) + " instead of " + std::to_string(log.revision());
+  if (users != log.users()) return "the users differ from those in the log";
+  return roles == log.roles() ? std::string() : "the roles differ from those in the log";
 }
 
 }  // namespace sim::etcd

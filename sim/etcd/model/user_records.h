@@ -1,4 +1,4 @@
-// sim/etcd/model/user_records.h: users and roles as records have them, of a store or of a backup, held against the log.
+// sim/etcd/model/user_records.h: collects the user and role records of a store or a backup, and compares them with the log.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,14 @@ namespace sim::etcd {
 
 struct UserRecords {
   bool is_enabled = false;
-  std::uint64_t revision = 1;  // of a store without users and roles
+  std::uint64_t revision = 1;  // the value in a store without users and roles
   std::map<std::string, ModelUser> users = {};
   std::map<std::string, ModelPermissions> roles = {};
 
-  // False: there is one of that name.
+  // Returns false if the name already exists.
   bool add(const authpb::User& user);
   void permit(const std::string& role, const authpb::Permission& permission);
-  // Empty: there is none.
+  // Returns the first difference, or an empty string.
   std::string difference(const UserModel& log) const;
 };
 

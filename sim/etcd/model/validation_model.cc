@@ -31,11 +31,11 @@ Invalid invalid_in_tree(const api::TxnRequest& txn, int room) {
   return std::nullopt;
 }
 
-// A put or a delete, and the way to it from the top.
+// A put or a delete, with its path from the outermost transaction.
 struct PlacedWrite {
   struct Step {
     bool is_else = false;
-    int place = 0;  // in that branch
+    int place = 0;  // the position in that branch
     friend bool operator==(const Step&, const Step&) = default;
   };
   const api::RequestOp* operation = nullptr;
@@ -55,7 +55,7 @@ void gather_writes(const api::TxnRequest& txn, const std::vector<PlacedWrite::St
   }
 }
 
-// Requires: they are two.
+// Requires: the two writes are distinct.
 bool collides(const PlacedWrite& put, const PlacedWrite& other) {
   const auto [of_put, of_other] = std::ranges::mismatch(put.way, other.way);
   if (of_put->is_else != of_other->is_else) return false;  // only one of them runs
@@ -64,7 +64,7 @@ bool collides(const PlacedWrite& put, const PlacedWrite& other) {
   // The open end counts as the key "\0" here, so such a delete covers nothing.
   const api::DeleteRangeRequest& erase = other.operation->request_delete_range();
   if (erase.range_end().empty() ? key != erase.key() : key < erase.key() || key >= erase.range_end()) return false;
-  // Of two nested transactions the later one may delete what the earlier one has put.
+  // Of two nested transactions, the later one may delete what the earlier one put.
   const bool are_both_nested = of_put + 1 != put.way.end() && of_other + 1 != other.way.end();
   return !are_both_nested || of_other->place < of_put->place;
 }

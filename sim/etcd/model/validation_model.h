@@ -1,6 +1,6 @@
-// sim/etcd/model/validation_model.h: which requests a member has to refuse whatever its state is, and in which words (docs/etcd/kv.md).
+// sim/etcd/model/validation_model.h: a reference model of the requests that a member must reject in any state (docs/etcd/kv.md).
 //
-// The words are spelt out here, and collisions are found pair by pair. Nothing is shared with the server's validation.
+// It spells out the error messages and finds collisions pair by pair. It shares no code with the server's validation.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace sim::etcd {
 
-// Nothing: the request is in order.
+// The error for an invalid request; nullopt if the request is valid.
 using Invalid = std::optional<rpc::Status>;
 
 inline constexpr int kTxnOperationsMax = 128;  // --max-txn-ops, which no run changes

@@ -11,7 +11,7 @@ namespace sim::etcd {
 
 namespace {
 
-// Empty: the line is in order.
+// Returns an empty string if the line is valid.
 std::string why_invalid(const std::string& line) {
   const Invalid wrong = make_request(0, 1, parse_operation(line).value(), Model(), 1).invalid;
   return wrong ? wrong->message.substr(wrong->message.find(' ') + 1) : "";
@@ -25,7 +25,7 @@ std::string so_many_reads(int count) {
 
 }  // namespace
 
-TEST_CASE("the first flaw of a request says why it is refused") {
+TEST_CASE("the first flaw of a request determines its error") {
   const std::pair<std::string, std::string> cases[] = {
       {R"(get "" bad_order)", "key is not provided"},
       {"get a bad_order", "invalid sort option"},
@@ -49,7 +49,7 @@ TEST_CASE("the first flaw of a request says why it is refused") {
   }
 }
 
-TEST_CASE("a put collides with what else may run beside it") {
+TEST_CASE("a put collides with other writes that can run in the same transaction") {
   const std::pair<std::string, bool> cases[] = {
       {"put a 0 ; put a 0", true},
       {"put b 0 ; delete a c", true},

@@ -8,9 +8,9 @@ namespace {
 
 constexpr std::int64_t kPageBytes = 8192;
 constexpr std::int64_t kRowBytes = 200;
-constexpr std::int64_t kLargeBytes = 2'000;  // a row of that size may have a page to itself
+constexpr std::int64_t kLargeBytes = 2'000;  // a row of this size may occupy a whole page
 constexpr std::int64_t kEmptyStoreBytes = 40'000;
-constexpr std::int64_t kCostMax = 64 << 10;  // of one request in a plan
+constexpr std::int64_t kCostMax = 64 << 10;  // for one request in a plan
 
 ModelAlarms alarms_in(const etcdserverpb::AlarmResponse& answer) {
   ModelAlarms alarms;
@@ -23,7 +23,7 @@ ModelAlarms alarms_in(const etcdserverpb::AlarmResponse& answer) {
 void AlarmOracle::on_committed(const base::Entry& entry) {
   committed_ = entry.id.index;
   const Model& model = log_.model();
-  // A put that keeps a value writes it again, and its entry does not have it.
+  // A put with ignore_value writes the old value again, although its entry does not contain it.
   std::size_t value_bytes = 0;
   for (const std::string_view key : model.changed_keys()) {
     if (const ModelKeyValue* const kv = model.revision() > revision_ ? model.find(key, model.revision()) : nullptr)
@@ -48,8 +48,8 @@ void AlarmOracle::check_reason(const ModelAlarm& alarm) {
   ++counts_.raised;
   const bool can_be_full = quota_bytes_ > 0 && written_bytes_ + kEmptyStoreBytes + kCostMax >= quota_bytes_;
   if (alarm.first == etcdserverpb::NOSPACE && !can_be_full) {
-    findings_.safety(kName, to_text({alarm}) + " was raised, and no store can have reached its quota of " + std::to_string(quota_bytes_) +
-                                " bytes: all that was ever written comes to " + std::to_string(written_bytes_) + " at most");
+    findings_.safety(kName, to_text({alarm}) + " was raised, but no store can have reached its quota of " + std::to_string(quota_bytes_) +
+                                " bytes: all writes together take at most " + std::to_string(written_bytes_) + " bytes");
   }
 }
 
@@ -60,7 +60,8 @@ void AlarmOracle::on_listed(const etcdserverpb::AlarmResponse& answer, base::Log
   auto state = std::prev(states.upper_bound(asked_at));
   while (state != states.end() && state->second != told) ++state;
   if (state == states.end()) {
-    findings_.safety(kName, "a list says " + to_text(told) + ", which was not so since it was asked for: it was " +
+    findings_.safety(kName, "an alarm list reports " + to_text(told) +
+                                ", which was never true during the request; at its start the alarms were " +
                                 to_text(std::prev(states.upper_bound(asked_at))->second));
   }
 }
@@ -69,13 +70,14 @@ void AlarmOracle::on_ended(const ModelAlarm& alarm, const etcdserverpb::AlarmRes
   const auto& states = log_.alarms().states();
   auto state = std::prev(states.upper_bound(asked_at));
   while (state != states.end() && state->second.count(alarm) > 0) ++state;
-  if (state == states.end()) findings_.safety(kName, to_text({alarm}) + " is said to have ended, and was active all the time");
-  // Whoever names it in the answer has ended it.
+  if (state == states.end())
+    findings_.safety(kName, to_text({alarm}) + " was reported as disarmed, but stayed active throughout the request");
+  // A response that names the alarm claims that this request disarmed it.
   state = std::prev(states.upper_bound(asked_at));
   while (state != states.end() && state->second.count(alarm) == 0) ++state;
   if (answer.alarms_size() > 0 && state == states.end())
-    findings_.safety(kName, to_text({alarm}) + " is said to have been ended, and was not active");
-  if (answer.alarms_size() > 1) findings_.safety(kName, "one alarm was to end, and more are said to have ended");
+    findings_.safety(kName, to_text({alarm}) + " was reported as disarmed, but was not active");
+  if (answer.alarms_size() > 1) findings_.safety(kName, "the operator disarmed one alarm, but the response lists several");
 }
 
 }  // namespace sim::etcd

@@ -1,11 +1,12 @@
-// sim/etcd/quota/alarm_oracle.h: what operators are told of alarms, and where these come from.
+// sim/etcd/quota/alarm_oracle.h: checks the responses to alarm requests, and that every alarm has a cause.
 //
-//   - a list names the alarms that were active, by the log, at some moment between the question and the answer;
-//   - whoever ends an alarm is told so only when the log has ended it;
-//   - no alarm comes of nothing: a member raises NOSPACE when its store has reached the quota, so all that was ever written has to come to that;
-//     or an operator has asked for it.
-// That nothing is added while one is active is judged where the additions are (kv/kv_oracle.h, lease/lease_oracle.h), and that all members have
-// the same ones by their states.
+//   - A list names the alarms that were active in the log at some time between request and response.
+//   - A member confirms a disarm request only after the log has disarmed the alarm.
+//   - Either an operator requested the alarm, or a store reached its quota. In the second case all writes together must be large enough to
+//     fill the quota.
+//
+// kv/kv_oracle.h and lease/lease_oracle.h check that an active alarm blocks writes. The state hashes show that all members have the same
+// alarms.
 #pragma once
 
 #include <cstdint>
@@ -29,14 +30,14 @@ struct AlarmCounts {
 class AlarmOracle {
  public:
   static constexpr std::string_view kName = "alarms";
-  // `quota_bytes`: of every member; 0: none that could be met.
+  // `quota_bytes` is the quota of every member; 0 if the run cannot reach it.
   AlarmOracle(const KvOracle& log, std::int64_t quota_bytes, Findings& findings)
       : log_(log), quota_bytes_(quota_bytes), findings_(findings) {}
 
-  // The model has replayed the entry before.
+  // The model has already replayed the entry.
   void on_committed(const base::Entry& entry);
 
-  // For an operator who asks now.
+  // The current commit index. An operator records it when it sends a request.
   base::LogIndex committed() const { return committed_; }
   void on_listed(const etcdserverpb::AlarmResponse& answer, base::LogIndex asked_at);
   void on_ended(const ModelAlarm& alarm, const etcdserverpb::AlarmResponse& answer, base::LogIndex asked_at);
@@ -53,8 +54,8 @@ class AlarmOracle {
   base::LogIndex committed_;
   ModelAlarms active_;              // as of the last entry
   ModelAlarms asked_for_;           // by operators
-  std::int64_t revision_ = 1;       // of the model, after the entry before
-  std::int64_t written_bytes_ = 0;  // that a store may have, if it never forgot anything
+  std::int64_t revision_ = 1;       // the model's revision after the previous entry
+  std::int64_t written_bytes_ = 0;  // an upper limit for a store's size if nothing is ever compacted
   AlarmCounts counts_;
 };
 

@@ -1,4 +1,4 @@
-// The oracle of alarms, and what that of keys and values makes of them, fed good and bad histories.
+// Tests the alarm oracle, and the KV oracle's handling of alarms, with correct and incorrect histories.
 #include "sim/etcd/quota/alarm_oracle.h"
 
 #include <doctest/doctest.h>
@@ -16,7 +16,7 @@ namespace {
 constexpr std::int64_t kQuotaOfTest = 500'000;
 const rpc::Status kNoSpace = {rpc::StatusCode::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
 
-// A log that the test writes by hand.
+// A log that the test builds entry by entry.
 struct AlarmFixture {
   void commit(::etcd::CommandKind kind, const google::protobuf::MessageLite& message) {
     const std::string record = replica::encode_command({1, "", 0}, ::etcd::encode_command(kind, message));
@@ -67,7 +67,7 @@ struct AlarmFixture {
 
 }  // namespace
 
-TEST_CASE("while an alarm is active a put is refused, and has no effect") {
+TEST_CASE("while an alarm is active a put is rejected and has no effect") {
   AlarmFixture f;
   f.acknowledge(f.put("put a 10"));
   f.fill();
@@ -75,7 +75,7 @@ TEST_CASE("while an alarm is active a put is refused, and has no effect") {
   const std::int64_t revision = f.log.model().revision();
   const Request refused = f.put("put a 10");
   CHECK_EQ(f.log.model().revision(), revision);
-  SUBCASE("so its client is told") {
+  SUBCASE("its client receives the error") {
     f.log.on_error(refused, kNoSpace);
     f.alarm(false, 7);
     f.acknowledge(f.put("put a 10"));
@@ -83,18 +83,18 @@ TEST_CASE("while an alarm is active a put is refused, and has no effect") {
     CHECK_EQ(f.oracle.counts().raised, 1);
     CHECK_EQ(f.oracle.counts().ended, 1);
   }
-  SUBCASE("which says nothing of a change of the group after it") {
+  SUBCASE("a later membership change is unaffected") {
     CHECK(f.log.newest_refusal().has_value());
     f.log.on_committed({{base::Term(1), f.last.next()}, base::EntryKind::configuration, std::make_shared<const std::string>()});
     CHECK_FALSE(f.log.newest_refusal().has_value());
   }
-  SUBCASE("and must not be told otherwise") {
+  SUBCASE("its client must not receive a success") {
     f.acknowledge(refused);
-    CHECK_NE(f.verdict().find("an alarm was active"), std::string::npos);
+    CHECK_NE(f.verdict().find("an active alarm forbade it"), std::string::npos);
   }
 }
 
-TEST_CASE("no alarm comes of nothing") {
+TEST_CASE("every alarm needs a cause") {
   AlarmFixture f;
   f.put("put a 10");
   SUBCASE("a member with hardly anything in its store raises none") {
@@ -108,7 +108,7 @@ TEST_CASE("no alarm comes of nothing") {
   }
 }
 
-TEST_CASE("a list has the alarms of some moment since it was asked for") {
+TEST_CASE("an alarm list must match some state since its request") {
   AlarmFixture f;
   f.fill();
   f.alarm(true, 7);
@@ -117,9 +117,9 @@ TEST_CASE("a list has the alarms of some moment since it was asked for") {
   f.oracle.on_listed(AlarmFixture::list({7}), asked);
   f.oracle.on_listed(AlarmFixture::list({7, 8}), asked);
   CHECK_EQ(f.verdict(), "");
-  SUBCASE("none of before") { f.oracle.on_listed(AlarmFixture::list({}), asked); }
-  SUBCASE("and none that never was") { f.oracle.on_listed(AlarmFixture::list({8}), asked); }
-  SUBCASE("nor does somebody end one that is over") {
+  SUBCASE("an outdated list") { f.oracle.on_listed(AlarmFixture::list({}), asked); }
+  SUBCASE("a list that was never true") { f.oracle.on_listed(AlarmFixture::list({8}), asked); }
+  SUBCASE("disarming an alarm that is not active") {
     f.alarm(false, 7);
     const base::LogIndex late = f.oracle.committed();
     f.alarm(false, 7);
@@ -127,7 +127,7 @@ TEST_CASE("a list has the alarms of some moment since it was asked for") {
     CHECK_EQ(f.verdict(), "");
     f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({7}), late);
   }
-  SUBCASE("nor has one ended that stands") { f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({7}), asked); }
+  SUBCASE("a disarmed alarm that is still active") { f.oracle.on_ended({etcdserverpb::NOSPACE, 7}, AlarmFixture::list({7}), asked); }
   CHECK_NE(f.verdict(), "");
 }
 

@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::string_view kAlarmPath = "/etcdserverpb.Maintenance/Alarm";
 constexpr std::string_view kDefragmentPath = "/etcdserverpb.Maintenance/Defragment";
-constexpr std::uint32_t kFirstOfRoom = 2'000'000;  // numbers of requests that no plan has
+constexpr std::uint32_t kFirstOperatorRequest = 2'000'000;  // above the numbers of the plan's lines
 constexpr base::Duration kTryAgain = std::chrono::milliseconds(200);
-constexpr base::Duration kRoomLookAgain = std::chrono::seconds(1);  // in the calm
+constexpr base::Duration kAlarmPollInterval = std::chrono::seconds(1);  // in the recovery phase
 
 ServerChoiceOptions room_servers(const ClientSetting& setting, base::Duration faults_until) {
   return {setting.servers, faults_until, setting.broken, "room-server", "room-next-server"};
@@ -27,7 +27,7 @@ QuotaOperator::QuotaOperator(const io::World& world, ClientSetting setting, base
     : world_(world),
       setting_(std::move(setting)),
       faults_until_(faults_until),
-      judges_(judges),
+      oracles_(judges),
       is_finished_(is_finished),
       lines_(lines.begin(), lines.end()),
       caller_(world, room_servers(setting_, faults_until), setting_.request_timeout) {
@@ -81,7 +81,7 @@ void QuotaOperator::do_act(const Act& act) {
   switch (act.step) {
     case Step::compact: return compact();
     case Step::defragment:
-      // Whoever does not answer is left alone: the others have room to make, too.
+      // Skips a member that does not respond, because the other members also need to free space.
       return members_[act.server]->ask(kDefragmentPath, {}, [this](const rpc::Status&, std::string_view) { done({}); });
     case Step::list: return list();
     case Step::disarm: return disarm(act.alarm);
@@ -95,25 +95,25 @@ void QuotaOperator::compact() {
   operation.kind = OperationKind::compact;
   operation.back = 0;
   operation.is_physical = true;
-  const Request request = judges_.answers.send(setting_.client, kFirstOfRoom + requests_++, operation);
+  const Request request = oracles_.answers.send(setting_.client, kFirstOperatorRequest + requests_++, operation);
   caller_.ask(request.wire.path, request.wire.bytes, [this, request](const rpc::Status& status, std::string_view answer) {
-    if (status.code == rpc::StatusCode::ok) judges_.answers.on_answer(request, answer);
-    else judges_.answers.on_error(request, status);
+    if (status.code == rpc::StatusCode::ok) oracles_.answers.on_answer(request, answer);
+    else oracles_.answers.on_error(request, status);
     done(status);
   });
 }
 
 void QuotaOperator::list() {
-  const base::LogIndex asked_at = judges_.alarms.committed();
+  const base::LogIndex asked_at = oracles_.alarms.committed();
   caller_.ask(kAlarmPath, etcdserverpb::AlarmRequest().SerializeAsString(),
               [this, asked_at](const rpc::Status& status, std::string_view answer) {
                 etcdserverpb::AlarmResponse response;
                 if (status.code != rpc::StatusCode::ok || !::etcd::parse(response, answer)) return done(status);
-                judges_.alarms.on_listed(response, asked_at);
-                // Who comes upon an alarm in the calm makes room before he ends it.
-                const bool ends_them = is_on_line_ || has_made_room_;
-                has_made_room_ = !ends_them && response.alarms_size() > 0;
-                if (has_made_room_) plan_acts(QuotaVerb::make);
+                oracles_.alarms.on_listed(response, asked_at);
+                // An operator that finds an alarm in the recovery phase frees space before it disarms the alarm.
+                const bool ends_them = is_on_line_ || has_freed_space_;
+                has_freed_space_ = !ends_them && response.alarms_size() > 0;
+                if (has_freed_space_) plan_acts(QuotaVerb::make);
                 for (const etcdserverpb::AlarmMember& one : response.alarms()) {
                   if (ends_them) acts_.push_back({Step::disarm, 0, {one.alarm(), one.memberid()}});
                 }
@@ -126,12 +126,12 @@ void QuotaOperator::disarm(const ModelAlarm& alarm) {
   request.set_action(etcdserverpb::AlarmRequest::DEACTIVATE);
   request.set_alarm(alarm.first);
   request.set_memberid(alarm.second);
-  const base::LogIndex asked_at = judges_.alarms.committed();
+  const base::LogIndex asked_at = oracles_.alarms.committed();
   caller_.ask(kAlarmPath, request.SerializeAsString(), [this, alarm, asked_at](const rpc::Status& status, std::string_view answer) {
     etcdserverpb::AlarmResponse response;
     if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer)) {
-      judges_.alarms.on_ended(alarm, response, asked_at);
-      // Another operator may do the same, who comes too late.
+      oracles_.alarms.on_ended(alarm, response, asked_at);
+      // Another operator may have disarmed the alarm first.
       if (response.alarms_size() > 0) {
         acts_.push_back({Step::disarm, 0, alarm});
         plan_at_each_member(Step::look);
@@ -141,14 +141,14 @@ void QuotaOperator::disarm(const ModelAlarm& alarm) {
   });
 }
 
-// Whether that one knows it, too. One that is cut off is the likeliest to say otherwise.
+// Lists the alarms on that server too. A partitioned member is the most likely to give a stale response.
 void QuotaOperator::look(std::uint32_t server) {
-  const base::LogIndex asked_at = judges_.alarms.committed();
+  const base::LogIndex asked_at = oracles_.alarms.committed();
   members_[server]->ask(kAlarmPath, etcdserverpb::AlarmRequest().SerializeAsString(),
                         [this, asked_at](const rpc::Status& status, std::string_view answer) {
                           etcdserverpb::AlarmResponse response;
                           if (status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer))
-                            judges_.alarms.on_listed(response, asked_at);
+                            oracles_.alarms.on_listed(response, asked_at);
                           done({});
                         });
 }
@@ -159,7 +159,7 @@ void QuotaOperator::raise() {
   request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
   request.set_alarm(alarm.first);
   request.set_memberid(alarm.second);
-  judges_.alarms.on_raise(alarm);
+  oracles_.alarms.on_raise(alarm);
   caller_.ask(kAlarmPath, request.SerializeAsString(), [this](const rpc::Status& status, std::string_view) { done(status); });
 }
 
@@ -169,7 +169,7 @@ void QuotaOperator::done(const rpc::Status& status) {
   if (is_decided || !is_calm()) acts_.pop_front();
   base::Duration rest{};
   if (!is_decided) rest = kTryAgain;
-  else if (acts_.empty() && !is_on_line_) rest = kRoomLookAgain;
+  else if (acts_.empty() && !is_on_line_) rest = kAlarmPollInterval;
   next_at_ = world_.clock.now() + rest;
   world_.clock.arm(*this, next_at_);
 }

@@ -1,7 +1,7 @@
-// sim/etcd/quota/quota_operator.h: an operator who makes room (quota_plan.h).
+// sim/etcd/quota/quota_operator.h: an operator that frees space and disarms NOSPACE alarms (quota_plan.h).
 //
-// While things go wrong each step is tried once, as somebody would who has other things to do. In the calm it is tried until it is done, and an alarm that
-// is still there, or comes again, is dealt with until the end.
+// During the faults it tries each step once. In the recovery phase it retries each step until it succeeds, and handles any remaining or new
+// alarm until the run ends.
 #pragma once
 
 #include <deque>
@@ -29,7 +29,7 @@ struct QuotaOracles {
 
 class QuotaOperator final : private io::Timer {
  public:
-  // `is_finished` becomes true once all that was asked in the calm is done. All references outlive it.
+  // Sets `is_finished` once all lines of the recovery phase are done. All references must outlive the operator.
   QuotaOperator(const io::World& world, ClientSetting setting, base::Duration faults_until, const std::vector<ScheduledQuotaLine>& lines,
                 QuotaOracles judges, bool& is_finished);
   ~QuotaOperator();
@@ -39,8 +39,8 @@ class QuotaOperator final : private io::Timer {
   enum class Step : std::uint8_t { compact, defragment, list, disarm, look, raise };
   struct Act {
     Step step;
-    std::uint32_t server = 0;  // of defragment
-    ModelAlarm alarm{};        // of disarm
+    std::uint32_t server = 0;  // for defragment
+    ModelAlarm alarm{};        // for disarm
   };
 
   void on_timer() override { go_on(); }
@@ -59,17 +59,17 @@ class QuotaOperator final : private io::Timer {
   const io::World& world_;
   const ClientSetting setting_;
   const base::Duration faults_until_;
-  QuotaOracles judges_;
+  QuotaOracles oracles_;
   bool& is_finished_;
   std::deque<ScheduledQuotaLine> lines_;  // by time
-  std::deque<Act> acts_;                  // of the line under way
+  std::deque<Act> acts_;                  // the steps of the current line
   bool is_asking_ = false;
   bool is_on_line_ = false;
-  bool has_made_room_ = false;  // for alarms that it came upon by itself, and has still to end
+  bool has_freed_space_ = false;  // it has freed space for alarms that it found, and has yet to disarm them
   std::uint32_t requests_ = 0;
   base::Instant next_at_;
   Caller caller_;
-  std::vector<std::unique_ptr<Caller>> members_;  // each by itself
+  std::vector<std::unique_ptr<Caller>> members_;  // one caller per member
 };
 
 }  // namespace sim::etcd

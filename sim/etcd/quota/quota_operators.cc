@@ -7,7 +7,7 @@
 namespace sim::etcd {
 
 base::Result<bool> QuotaOperators::take(const Operation& line) {
-  const base::Result<std::optional<QuotaVerb>> verb = parse_room_line(line.what);
+  const base::Result<std::optional<QuotaVerb>> verb = parse_quota_line(line.what);
   if (!verb) return base::fail(verb.error());
   if (!*verb) return false;
   lines_.add(line.client, {line.number, line.at, **verb});
@@ -33,14 +33,14 @@ std::optional<Tenant::Waiting> QuotaOperators::unchanged() const {
   const bool is_refused =
       std::any_of(alarms.begin(), alarms.end(), [](const ModelAlarm& one) { return one.first == etcdserverpb::CORRUPT; });
   if (due < 1 || is_refused || answers_.model().compacted() >= due) return std::nullopt;
-  return Tenant::Waiting{"the members compact by themselves, and have not done so up to revision " + std::to_string(due) + ", but to " +
+  return Tenant::Waiting{"auto-compaction should have reached revision " + std::to_string(due) + ", but has only reached " +
                          std::to_string(answers_.model().compacted())};
 }
 
 std::optional<Tenant::Waiting> QuotaOperators::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not made room yet"};
+  return Tenant::Waiting{"operator " + std::to_string(*client) + " has not freed space yet"};
 }
 
 void QuotaOperators::add_counts(std::map<std::string, std::uint64_t>& counts) const {

@@ -1,4 +1,4 @@
-// sim/etcd/quota/quota_operators.h: the clients of a run who make room (quota_plan.h), and the oracle that judges alarms.
+// sim/etcd/quota/quota_operators.h: a run's operators that free space (quota_plan.h), and the alarm oracle.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace sim::etcd {
 
 class QuotaOperators final : public ClientKind {
  public:
-  // `config` is what all members have in common. All references but that one outlive it.
+  // `config` holds the settings that all members share. All other references must outlive this object.
   QuotaOperators(const Plan& plan, const ::etcd::ServerConfig& config, KvOracle& answers, Findings& findings)
       : plan_(plan),
         answers_(answers),
@@ -25,7 +25,7 @@ class QuotaOperators final : public ClientKind {
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
   void on_committed(const base::Entry& entry, base::Duration now) override;
   std::optional<Tenant::Waiting> unanswered() const override;
-  // Members that are to compact by themselves have done so.
+  // Waits until members with auto-compaction have compacted.
   std::optional<Tenant::Waiting> unchanged() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 

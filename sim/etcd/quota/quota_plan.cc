@@ -17,7 +17,7 @@ using io::sim::Decisions;
 using io::sim::Identity;
 
 constexpr std::string_view kRoom = "room";
-constexpr std::array<std::pair<std::string_view, QuotaVerb>, 5> kRoomVerbs = {{
+constexpr std::array<std::pair<std::string_view, QuotaVerb>, 5> kQuotaVerbs = {{
     {"compact", QuotaVerb::compact},
     {"defragment", QuotaVerb::defragment},
     {"disarm", QuotaVerb::disarm},
@@ -32,7 +32,7 @@ constexpr std::uint64_t kFilledBytesMin = 4'000;
 constexpr std::uint64_t kFilledBytesMax = 20'000;
 constexpr base::Duration kRoomBegins = std::chrono::seconds(2);
 
-// Lines of one more client, by time.
+// Appends a client with these lines, ordered by time.
 void add_client(std::vector<std::pair<base::Duration, std::string>> lines, Plan& plan) {
   std::stable_sort(lines.begin(), lines.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
   std::uint32_t number = 0;
@@ -53,7 +53,7 @@ void draw_placeholder(Decisions& decisions, base::Duration last, Plan& plan) {
   add_client(std::move(lines), plan);
 }
 
-void draw_room_operator(Decisions& decisions, base::Duration last, Plan& plan) {
+void draw_quota_operator(Decisions& decisions, base::Duration last, Plan& plan) {
   constexpr std::array kVerbs = {QuotaVerb::make, QuotaVerb::make,   QuotaVerb::make,       QuotaVerb::make, QuotaVerb::compact,
                                  QuotaVerb::make, QuotaVerb::disarm, QuotaVerb::defragment, QuotaVerb::make, QuotaVerb::raise};
   std::vector<std::pair<base::Duration, std::string>> lines;
@@ -69,32 +69,32 @@ void draw_room_operator(Decisions& decisions, base::Duration last, Plan& plan) {
 }  // namespace
 
 std::string to_text(QuotaVerb verb) {
-  const auto* const found = std::find_if(kRoomVerbs.begin(), kRoomVerbs.end(), [verb](const auto& one) { return one.second == verb; });
+  const auto* const found = std::find_if(kQuotaVerbs.begin(), kQuotaVerbs.end(), [verb](const auto& one) { return one.second == verb; });
   return std::string(kRoom) + " " + std::string(found->first);
 }
 
-base::Result<std::optional<QuotaVerb>> parse_room_line(std::string_view text) {
+base::Result<std::optional<QuotaVerb>> parse_quota_line(std::string_view text) {
   const std::vector<std::string_view> words = split_words(text);
   if (words.empty() || words[0] != kRoom) return std::nullopt;
   if (words.size() == 2) {
-    const auto* const found = std::find_if(kRoomVerbs.begin(), kRoomVerbs.end(), [&](const auto& one) { return one.first == words[1]; });
-    if (found != kRoomVerbs.end()) return found->second;
+    const auto* const found = std::find_if(kQuotaVerbs.begin(), kQuotaVerbs.end(), [&](const auto& one) { return one.first == words[1]; });
+    if (found != kQuotaVerbs.end()) return found->second;
   }
-  return base::fail(base::Code::invalid, "no line of an operator who makes room: `" + std::string(text) + "`");
+  return base::fail(base::Code::invalid, "invalid `room` line: `" + std::string(text) + "`");
 }
 
 void draw_own_compactions(Decisions& decisions, Plan& plan) {
   if (decisions.happens("plan-compacts-by-itself", {}, kCompactsPerMillion)) draw_auto_compaction(decisions, plan);
 }
 
-void draw_room(Decisions& decisions, base::Duration last, Plan& plan) {
+void draw_quota_clients(Decisions& decisions, base::Duration last, Plan& plan) {
   draw_own_compactions(decisions, plan);
   const bool has_users =
       std::any_of(plan.operations.begin(), plan.operations.end(), [](const Operation& one) { return one.what.starts_with("as "); });
   if (has_users || !decisions.happens("plan-has-quota", {}, kQuotaPerMillion)) return;
   draw_quota(decisions, plan);
   draw_placeholder(decisions, last, plan);
-  draw_room_operator(decisions, last, plan);
+  draw_quota_operator(decisions, last, plan);
 }
 
 }  // namespace sim::etcd

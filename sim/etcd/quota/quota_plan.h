@@ -1,10 +1,10 @@
-// sim/etcd/quota/quota_plan.h: what operators of a run do about its room, as lines of a trace.
+// sim/etcd/quota/quota_plan.h: the plan lines of operators that manage the storage quota.
 //
-//   room compact        to the newest revision, and waits until the rest is gone
-//   room defragment     each member, one after the other
-//   room disarm         each alarm that is listed
-//   room make           the three, in this order: etcd's way out of the alarm NOSPACE
-//   room raise          activates that alarm by hand
+//   room compact        compacts to the newest revision, and waits until the old rows are removed
+//   room defragment     defragments each member in turn
+//   room disarm         disarms each listed alarm
+//   room make           runs those three in order, which is etcd's procedure for a NOSPACE alarm
+//   room raise          activates a NOSPACE alarm manually
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ namespace sim::etcd {
 enum class QuotaVerb : std::uint8_t { compact, defragment, disarm, make, raise };
 
 std::string to_text(QuotaVerb verb);
-// nullopt: the line is something else. invalid: it looks like one, and is none.
-base::Result<std::optional<QuotaVerb>> parse_room_line(std::string_view text);
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
+base::Result<std::optional<QuotaVerb>> parse_quota_line(std::string_view text);
 
-// Some plans have members that compact by themselves.
+// Enables auto-compaction in some plans.
 void draw_own_compactions(io::sim::Decisions& decisions, Plan& plan);
 
-// Likewise. And some have a quota that is met: a client who fills the store, and an operator who makes room,
-// after those that there are. `last`: when they act for the last time. Nothing that was drawn before is drawn otherwise. Requires: all else of the
-// plan is there, and clients ask in the calm until they are answered, since they may be refused until there is room.
-void draw_room(io::sim::Decisions& decisions, base::Duration last, Plan& plan);
+// Enables auto-compaction in some plans. Gives some plans a small quota, and appends a client that fills the store and an operator that
+// frees space. Both act for the last time at `last`. Earlier draws do not change. Requires: the rest of the plan is complete, and clients
+// retry in the recovery phase, because their writes may be rejected until space is freed.
+void draw_quota_clients(io::sim::Decisions& decisions, base::Duration last, Plan& plan);
 
 }  // namespace sim::etcd

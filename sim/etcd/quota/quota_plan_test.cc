@@ -9,22 +9,22 @@
 
 namespace sim::etcd {
 
-TEST_CASE("a line of an operator who makes room is written as it was read, and others are refused or left alone") {
+TEST_CASE("a `room` line survives parsing and printing, a malformed one is rejected, and other lines are ignored") {
   for (const std::string text : {"room compact", "room defragment", "room disarm", "room make", "room raise"}) {
     CAPTURE(text);
-    const auto verb = parse_room_line(text);
+    const auto verb = parse_quota_line(text);
     REQUIRE(verb.has_value());
     REQUIRE(verb->has_value());
     CHECK_EQ(to_text(**verb), text);
   }
-  CHECK_FALSE(parse_room_line("put room 20").value().has_value());
+  CHECK_FALSE(parse_quota_line("put room 20").value().has_value());
   for (const std::string text : {"room", "room service", "room make now"}) {
     CAPTURE(text);
-    CHECK_FALSE(parse_room_line(text).has_value());
+    CHECK_FALSE(parse_quota_line(text).has_value());
   }
 }
 
-TEST_CASE("some plans have a quota, and somebody who meets it") {
+TEST_CASE("some plans have a quota, and a client that reaches it") {
   int quotas = 0;
   int compacting = 0;
   const std::unique_ptr<Scenario> cluster = make_cluster();

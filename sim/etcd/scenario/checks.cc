@@ -15,11 +15,11 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kChecksFaultsUntil = std::chrono::seconds(45);
-constexpr base::Duration kChecksCalm = std::chrono::seconds(50);
-constexpr base::Duration kChecksCalmBefore = std::chrono::seconds(10);
+constexpr base::Duration kChecksRecovery = std::chrono::seconds(50);
+constexpr base::Duration kChecksRecoveryBefore = std::chrono::seconds(10);
 constexpr std::uint32_t kRotPerMillion = 333'333;
 
-// Of one member of three, or of up to two of five.
+// Affects one member of three, or up to two of five.
 void draw_rot_in_stores(io::sim::Decisions& decisions, Plan& plan) {
   const std::uint64_t victims = 1 + decisions.below("plan-rotten", {}, plan.members / 2);
   const std::uint64_t first = decisions.below("plan-rotten-first", {}, plan.members);
@@ -47,7 +47,7 @@ class ChecksScenario final : public Scenario {
     plan.seed = seed;
     plan.members = decisions.happens("plan-has-five", {}, 300'000) ? 5 : 3;
     const RunKind pace(decisions);
-    pace.set_times(kChecksFaultsUntil, kChecksCalm, plan);
+    pace.set_times(kChecksFaultsUntil, kChecksRecovery, plan);
     plan.clients = draw_client_count(decisions, 6);
     draw_sizes(decisions, plan);
     draw_group_sizes(decisions, plan);
@@ -62,7 +62,7 @@ class ChecksScenario final : public Scenario {
       draw_more_faults(decisions, plan);
       draw_versions(decisions, plan);
     }
-    pace.draw_workload(kOperationsPerSlowRun, plan.faults_until + kChecksCalmBefore, plan);
+    pace.draw_workload(kOperationsPerSlowRun, plan.faults_until + kChecksRecoveryBefore, plan);
     draw_version_client(decisions, plan);
     return plan;
   }

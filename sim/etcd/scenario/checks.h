@@ -1,7 +1,8 @@
-// sim/etcd/scenario/checks.h: members that compare themselves and look for what has rotted (docs/operations.md, "When a member is corrupt").
+// sim/etcd/scenario/checks.h: the scenario `checks`, in which members compare their states and scrub their stores.
 //
-// In one seed of three a bit of the store of a minority changes while the members run, and nothing else goes wrong: it has to be found soon, and the
-// alarm names that member. In all others everything goes wrong but that, as in *cluster*, and there must be no alarm. Somebody also asks for downgrades.
+// In one seed of three, a bit flips in the store of a minority while the members run, and no other fault occurs. The cluster must detect it
+// within a time limit, and the alarm must name that member. The other seeds have the other faults, as in `cluster`, and must raise no
+// alarm. A client also requests downgrades. For the operator's view of corruption, see docs/operating/troubleshooting.md.
 #pragma once
 
 #include <memory>

@@ -91,9 +91,9 @@ class ClusterScenario final : public GroupScenario {
     draw_unfinished(decisions, plan);
     draw_users(decisions, plan.faults_until + kClusterCalmBefore, plan);
     draw_backups(decisions, plan.faults_until + kClusterCalmBefore, plan);
-    draw_room(decisions, plan.faults_until + kClusterCalmBefore, plan);
+    draw_quota_clients(decisions, plan.faults_until + kClusterCalmBefore, plan);
     draw_metrics(decisions, plan);
-    draw_together(decisions, plan);
+    draw_bursts(decisions, plan);
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);

@@ -46,15 +46,15 @@ namespace {
 
 class MemberProgram final : public io::sim::Program, private ::etcd::ServerListener, private io::EndOfTurn, private io::Completion {
  public:
-  // What a recorded life needs.
-  struct Taping {
+  // The settings for recording a process.
+  struct RecordingOptions {
     Findings& findings;
     RecordingCounts& counts;
   };
-  // `users`: null where there are none. No `taping`: this life is not recorded.
+  // `users` is null in a run without users. Without `recording_options`, this process is not recorded.
   MemberProgram(io::sim::Node& node, std::uint32_t machine, bool speaks_tls, const ::etcd::ServerConfig& config, Roster& roster,
                 RunningServers& running, const Upgrades& upgrades, AuthClients* users, MemberHost& host,
-                const std::optional<Taping>& taping)
+                const std::optional<RecordingOptions>& recording_options)
       : world_(node.world()),
         machine_(machine),
         roster_(roster),
@@ -64,8 +64,9 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
         host_(host),
         known_clients_(users != nullptr ? std::make_unique<KnownClients>(world_, machine, *users) : nullptr),
         member_world_(known_world(), member_name(machine), machine + 1, speaks_tls),
-        tape_(taping ? std::make_unique<RecordedProcess>(member_world_.world(), machine, config, taping->findings, taping->counts)
-                     : nullptr),
+        tape_(recording_options ? std::make_unique<RecordedProcess>(member_world_.world(), machine, config, recording_options->findings,
+                                                                    recording_options->counts)
+                                : nullptr),
         server_(tape_ != nullptr ? tape_->world() : member_world_.world(), config, *this) {
     roster_.on_begun(machine_);
     if (users_ != nullptr) users_->members().on_started(machine_);
@@ -92,13 +93,12 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   void on_identified(base::MemberId member) override { roster_.on_identified(machine_, member); }
   void on_ready() override {
     roster_.on_served(machine_);
-    if (users_ != nullptr) users_->members().on_knows_nobody(machine_);
+    if (users_ != nullptr) users_->members().on_logins_forgotten(machine_);
     host_.on_ready();
   }
   void on_removed(const base::Error&) override { host_.on_removed(); }
 
-  // Whoever could not join yet had a list of the group that has changed since, and tries again with a newer one. Whoever is not to join any
-  // more does not.
+  // A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
   void on_failed(const base::Error& error) override {
     const bool is_too_old = upgrades_.is_late_founder(machine_) && error.detail.find("use the version that wrote it") != std::string::npos;
     if (is_too_old) return host_.on_failed({base::Code::unavailable, error.detail});
@@ -122,13 +122,13 @@ class MemberProgram final : public io::sim::Program, private ::etcd::ServerListe
   ::etcd::Server server_;
 };
 
-// One life in twenty, whichever the others are.
-bool is_taped(std::uint64_t seed, std::uint32_t member, std::uint64_t incarnation) {
+// Records one incarnation in twenty, independently of the others.
+bool is_recorded(std::uint64_t seed, std::uint32_t member, std::uint64_t incarnation) {
   constexpr std::uint64_t kOneIn = 20;
   return base::mix64(seed, base::mix64(member, incarnation)) % kOneIn == 0;
 }
 
-// With whom the group begins, as its members work it out.
+// The initial configuration, computed as the members compute it.
 raft::Configuration founded(::etcd::ServerConfig config) {
   config.name = config.initial_cluster.front().name;
   config.initial_advertise_peer_urls = config.initial_cluster.front().peer_urls;
@@ -145,7 +145,7 @@ class Group final : public Tenant, private CommittedListener {
         oracle_(findings, options.stale_reads, options.application != nullptr ? Writers::foreign : Writers::workload),
         upgrades_(plan, findings),
         roster_(plan.members, machines_of(plan)) {
-    // They hear of everything in this order, and a line of the plan is offered to them in this order.
+    // The kinds receive events, and are offered plan lines, in this order.
     kinds_.push_back(std::make_unique<WatchClients>(plan, oracle_, findings));
     auto leases = std::make_unique<LeaseClients>(plan, config_, oracle_, findings);
     auto users = std::make_unique<AuthClients>(plan, config_, oracle_, leases->oracle(), findings);
@@ -171,7 +171,7 @@ class Group final : public Tenant, private CommittedListener {
     kinds_.push_back(std::make_unique<KvClients>(plan, options.clients_roam, running_, oracle_));
   }
 
-  // invalid: no kind of client does that.
+  // Returns Code::invalid if no kind of client accepts the line.
   base::Status take(const Operation& line) {
     for (const auto& kind : kinds_) {
       const base::Result<bool> taken = kind->take(line);
@@ -182,7 +182,8 @@ class Group final : public Tenant, private CommittedListener {
     if (std::count_if(kinds_.begin(), kinds_.end(), has_lines) == 1) return {};
     return base::fail(
         base::Code::invalid,
-        "`" + line.what + "` is of a client that does something else: one that watches, uses leases or changes the group does only that");
+        "`" + line.what +
+            "` belongs to a client of another kind: a client that watches, uses leases or changes the membership does nothing else");
   }
 
   void use(Machines& machines) override {
@@ -205,7 +206,7 @@ class Group final : public Tenant, private CommittedListener {
     config.tools = std::make_shared<SimulatedTools>();
     config.has_profiles = true;
     if (users_->has_any()) {
-      config.auth.bcrypt_cost = 4;  // the least
+      config.auth.bcrypt_cost = 4;  // the minimum
       config.auth.has_users_of_certificates = true;
     }
     if (machines_of(plan_) > 1) {
@@ -217,15 +218,16 @@ class Group final : public Tenant, private CommittedListener {
       config.is_joining = true;
       config.initial_cluster = *group;
     }
-    // These flags say where it begins, and stay as they are when it has moved.
+    // These flags hold the initial addresses, and stay the same after the member has moved.
     config.initial_advertise_peer_urls = {peer_url(member)};
     for (const ::etcd::InitialMember& one : config.initial_cluster) {
       if (one.name == config.name) config.initial_advertise_peer_urls = one.peer_urls;
     }
-    std::optional<MemberProgram::Taping> taping;
-    if (is_taped(plan_.seed, member, node.incarnation())) taping.emplace(MemberProgram::Taping{findings_, taped_});
+    std::optional<MemberProgram::RecordingOptions> recording_options;
+    if (is_recorded(plan_.seed, member, node.incarnation()))
+      recording_options.emplace(MemberProgram::RecordingOptions{findings_, recorded_});
     return std::make_unique<MemberProgram>(node, member, members_speak_tls(plan_), config, roster_, running_, upgrades_,
-                                           users_->has_any() ? users_ : nullptr, host, taping);
+                                           users_->has_any() ? users_ : nullptr, host, recording_options);
   }
   bool stop_member(io::sim::Program& program) override {
     static_cast<MemberProgram&>(program).stop();
@@ -234,7 +236,7 @@ class Group final : public Tenant, private CommittedListener {
 
   MemberStats figures(const io::sim::Program& program) const override {
     MemberStats figures = idle_stats(static_cast<const MemberProgram&>(program).metrics());
-    // Requests that their client never ends are ended half a minute later, or sooner where memory is short.
+    // A member ends unfinished requests after half a minute, or sooner if memory is short.
     const auto is_unfinished = [](const Operation& one) { return one.what.starts_with("unfinished "); };
     if (std::any_of(plan_.operations.begin(), plan_.operations.end(), is_unfinished))
       figures.trouble.erase("lockstep_client_memory_waits_total");
@@ -244,7 +246,7 @@ class Group final : public Tenant, private CommittedListener {
   std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
     ClientSetting setting;
     setting.client = client;
-    // Of a group that changes anybody may be a voter some day.
+    // When the membership changes, any machine may become a voter.
     const std::uint32_t servers = plan_.spares > 0 ? machines_of(plan_) : voters_of(plan_);
     for (std::uint32_t member = 0; member < servers; ++member) setting.servers.push_back(client_address(member));
     setting.request_timeout = client_timeout(plan_).value_or(ClientOptions().request_timeout);
@@ -256,13 +258,13 @@ class Group final : public Tenant, private CommittedListener {
     setting.speaks_gzip = speaks_gzip(plan_, client);
     setting.listener = teller_.listener();
     const auto kind = std::find_if(kinds_.begin(), kinds_.end(), [&](const std::unique_ptr<ClientKind>& one) { return one->has(client); });
-    // A client whose lines were all taken away asks for nothing.
+    // A client whose lines were all removed sends no requests.
     return (kind != kinds_.end() ? *kind : kinds_.back())->start(node, std::move(setting));
   }
 
   CommittedListener* committed_listener() override { return this; }
   Teller* teller() override { return &teller_; }
-  // The first tick may come at once.
+  // The first tick may come immediately.
   base::Duration election_timeout() const override {
     return (config_.election_timeout / config_.heartbeat_interval - 1) * config_.heartbeat_interval;
   }
@@ -278,7 +280,7 @@ class Group final : public Tenant, private CommittedListener {
 
   bool has_written_in_calm() const override { return application_ == nullptr || application_->has_written_in_calm(); }
 
-  // Only what was asked in the calm has to be answered: a smaller plan may have nothing of the kind.
+  // Only requests of the recovery phase must get a response. A shrunk plan may have none.
   std::optional<Waiting> unanswered() const override {
     if (application_ != nullptr) {
       if (std::optional<Waiting> waiting = application_->unanswered()) return waiting;
@@ -288,19 +290,23 @@ class Group final : public Tenant, private CommittedListener {
   std::optional<Waiting> unchanged() const override { return first_waiting(&ClientKind::unchanged); }
 
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t, MemberHost& host, Findings& findings) override {
-    // Who compacts by itself may just have done so.
+    // With auto-compaction, a member may have compacted just before the end.
     const StoredRows::Removal removal = compacts_by_itself(plan_) ? StoredRows::Removal::under_way : StoredRows::Removal::over;
     return std::make_unique<Inspection>(node, oracle_, removal, findings, host);
   }
 
   std::map<std::string, std::uint64_t> counts() const override {
     const KvCounts& counts = oracle_.counts();
-    std::map<std::string, std::uint64_t> out = {{"sent", counts.sent},           {"acknowledged", counts.acknowledged},
-                                                {"refused", counts.refused},     {"unknown", counts.unknown},
-                                                {"resolved", counts.resolved},   {"taped_lives", taped_.lives},
-                                                {"taped_inputs", taped_.inputs}, {"taped_turns", taped_.turns}};
+    std::map<std::string, std::uint64_t> out = {{"sent", counts.sent},
+                                                {"acknowledged", counts.acknowledged},
+                                                {"refused", counts.refused},
+                                                {"unknown", counts.unknown},
+                                                {"resolved", counts.resolved},
+                                                {"taped_lives", recorded_.lives},
+                                                {"taped_inputs", recorded_.inputs},
+                                                {"taped_turns", recorded_.turns}};
     if (application_ != nullptr) {
-      out.erase("resolved");  // of writes without a mark nobody can say which they were
+      out.erase("resolved");  // the oracle cannot identify writes that have no unique value
       application_->add_counts(out);
     }
     if (counts.invalid > 0) out["invalid"] = counts.invalid;
@@ -328,19 +334,19 @@ class Group final : public Tenant, private CommittedListener {
   const Plan& plan_;
   const GroupOptions options_;
   Findings& findings_;
-  RecordingCounts taped_;
-  const ::etcd::ServerConfig config_;  // what all members have in common
+  RecordingCounts recorded_;
+  const ::etcd::ServerConfig config_;  // the settings that all members share
   KvOracle oracle_;
   EtcdTeller teller_{oracle_, options_.application};
   Upgrades upgrades_;
   Roster roster_;
   RunningServers running_;
   std::vector<std::unique_ptr<ClientKind>> kinds_;
-  AuthClients* users_ = nullptr;                 // one of them
-  CheckClients* checks_ = nullptr;               // another
-  MetricsClients* metrics_ = nullptr;            // likewise
-  SpanClients* spans_ = nullptr;                 // likewise
-  const io::sim::Node* node_ = nullptr;          // any of the run; null: none has started
+  AuthClients* users_ = nullptr;                 // points into kinds_
+  CheckClients* checks_ = nullptr;               // points into kinds_
+  MetricsClients* metrics_ = nullptr;            // points into kinds_
+  SpanClients* spans_ = nullptr;                 // points into kinds_
+  const io::sim::Node* node_ = nullptr;          // any node of the run; null until one has started
   std::unique_ptr<ApplicationRun> application_;  // null: the clients are those of the workload
 };
 
@@ -348,8 +354,8 @@ class Group final : public Tenant, private CommittedListener {
 
 base::Result<std::unique_ptr<Tenant>> make_group(const Plan& plan, const GroupOptions& options, Findings& findings) {
   ::etcd::ServerConfig config;
-  config.max_learners = plan.members;   // as many as the plan wants; of a group that changes a size says how many
-  config.tuning.store_scrub_bytes = 0;  // unless a size says otherwise (check_sizes.h)
+  config.max_learners = plan.members;   // as many as the plan needs; with membership changes a size overrides this
+  config.tuning.store_scrub_bytes = 0;  // unless a size overrides it (check_sizes.h)
   config.reports_damage = false;
   config.initial_cluster.clear();
   for (std::uint32_t member = 0; member < plan.members; ++member) {

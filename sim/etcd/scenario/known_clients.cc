@@ -39,7 +39,7 @@ class KnowingListener final : public io::Listener, private io::ListenHandler {
   io::Address address() const override { return plain_->address(); }
 
  private:
-  // Machines of clients are called `c0` and so on.
+  // Client machines are named `c0`, `c1` and so on.
   void on_accept(std::unique_ptr<io::Stream> stream) override {
     const std::string peer = stream->peer_text();
     std::uint32_t client = 0;
@@ -63,7 +63,7 @@ void KnownClients::AppliedObserver::on_event(const io::Event& event) {
   if (const auto* const recovered = std::get_if<io::Recovered>(&event)) members_.on_recovered(machine_, recovered->store.applied);
   if (const auto* const installed = std::get_if<io::Installed>(&event)) {
     members_.on_applied(machine_, installed->last.index);
-    members_.on_knows_nobody(machine_);
+    members_.on_logins_forgotten(machine_);
   }
   outer_.observer.on_event(event);
 }

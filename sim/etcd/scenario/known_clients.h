@@ -1,7 +1,7 @@
-// sim/etcd/scenario/known_clients.h: a machine's world as its member has it where there are users: clients have certificates, and somebody sees how far
-// the member has applied the log, and when it forgets who has logged in.
+// sim/etcd/scenario/known_clients.h: the world that a member runs in when the run has users.
 //
-// Streams of clients are plain. What a certificate says comes from the plan, as if TLS had verified it.
+// It gives clients their certificates, and reports to the auth oracle how far the member has applied the log and when it forgets its
+// logins. Client streams are not encrypted. The contents of a certificate come from the plan, as if TLS had verified them.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace sim::etcd {
 
 class KnownClients {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   KnownClients(const io::World& outer, std::uint32_t machine, AuthClients& clients);
   KnownClients(const KnownClients&) = delete;
   KnownClients& operator=(const KnownClients&) = delete;

@@ -27,9 +27,9 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kMembershipFaultsUntil = std::chrono::seconds(50);
-// Who joins in the calm may have to wait for each of those that stay broken.
-constexpr base::Duration kMembershipCalm = std::chrono::seconds(80);
-constexpr base::Duration kMembershipCalmBefore = std::chrono::seconds(10);
+// A member that joins in the recovery phase may time out on each member that stays broken.
+constexpr base::Duration kMembershipRecovery = std::chrono::seconds(80);
+constexpr base::Duration kMembershipRecoveryBefore = std::chrono::seconds(10);
 constexpr std::uint32_t kFoundersMax = 5;
 constexpr std::uint32_t kSparesMax = 4;
 
@@ -47,13 +47,13 @@ class MembershipScenario final : public Scenario {
     plan.spares = 1 + static_cast<std::uint32_t>(decisions.below("plan-spares", {}, spares_max));
     plan.clients = draw_client_count(decisions, 6);
     const RunKind pace(decisions);
-    pace.set_times(kMembershipFaultsUntil, kMembershipCalm, plan, kNoChangeBefore);
+    pace.set_times(kMembershipFaultsUntil, kMembershipRecovery, plan, kNoChangeBefore);
     draw_sizes(decisions, plan);
     draw_group_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
     draw_change_rules(decisions, plan);
     if (pace.is_leader_fault_run()) pace.draw_leader_faults(plan);
-    pace.draw_workload(operations, plan.faults_until + kMembershipCalmBefore, plan);
+    pace.draw_workload(operations, plan.faults_until + kMembershipRecoveryBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
     draw_changes(decisions, plan.faults_until - kNoChangeBefore, plan);
@@ -63,13 +63,13 @@ class MembershipScenario final : public Scenario {
     }
     draw_versions(decisions, plan);
     draw_watchers(decisions, plan);
-    draw_lessees(decisions, plan.faults_until + kMembershipCalmBefore, plan);
+    draw_lessees(decisions, plan.faults_until + kMembershipRecoveryBefore, plan);
     draw_unfinished(decisions, plan);
-    draw_users(decisions, plan.faults_until + kMembershipCalmBefore, plan);
-    draw_backups(decisions, plan.faults_until + kMembershipCalmBefore, plan);
-    draw_room(decisions, plan.faults_until + kMembershipCalmBefore, plan);
+    draw_users(decisions, plan.faults_until + kMembershipRecoveryBefore, plan);
+    draw_backups(decisions, plan.faults_until + kMembershipRecoveryBefore, plan);
+    draw_quota_clients(decisions, plan.faults_until + kMembershipRecoveryBefore, plan);
     draw_metrics(decisions, plan);
-    draw_together(decisions, plan);
+    draw_bursts(decisions, plan);
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_misuse(decisions, plan);

@@ -11,10 +11,10 @@ namespace sim::etcd {
 
 namespace {
 
-// The same process once more. Nobody waits for what it says.
-class Again final : private io::recording::Driver, private ::etcd::ServerListener, private io::Completion {
+// Replays the recorded process. Its output goes nowhere.
+class ReplayDriver final : private io::recording::Driver, private ::etcd::ServerListener, private io::Completion {
  public:
-  Again(io::recording::Source& tape, const ::etcd::ServerConfig& config)
+  ReplayDriver(io::recording::Source& tape, const ::etcd::ServerConfig& config)
       : playback_(tape, *this), server_(playback_.world(), config, *this) {
     server_.start();
     playback_.play();
@@ -50,16 +50,17 @@ RecordedProcess::RecordedProcess(const io::World& outer, std::uint32_t machine, 
       counts_(counts) {}
 
 RecordedProcess::~RecordedProcess() {
-  if (tape_.is_given_up()) return;  // as a daemon does when it cannot blank a request
+  if (tape_.is_given_up()) return;  // as in a daemon that cannot redact a request
   ::etcd::ServerConfig config = config_;
-  config.tools = std::make_shared<SimulatedTools>();  // as they were when the life began
-  const Again again(tape_, config);
+  config.tools = std::make_shared<SimulatedTools>();  // the same state as when the process started
+  const ReplayDriver again(tape_, config);
   const io::recording::Playback& playback = again.playback();
   ++counts_.lives;
   counts_.inputs += playback.input_count();
   counts_.turns += playback.turn();
   if (playback.difference().empty()) return;
-  findings_.safety(kName, "member " + member_name(machine_) + " was told the same again, and did something else: " + playback.difference(),
+  findings_.safety(kName,
+                   "member " + member_name(machine_) + " behaved differently when its recording was replayed: " + playback.difference(),
                    Subject{{}, member_name(machine_), {}});
 }
 

@@ -1,7 +1,7 @@
-// sim/etcd/scenario/recorded_process.h: the life of a member's process, recorded, and played again when it is over.
+// sim/etcd/scenario/recorded_process.h: records a member's process, and replays the recording after the process ends.
 //
-// It is an oracle: a member is a function of what its world tells it, and of nothing else. A third of the tapes each have
-// every byte, fillers for secrets as those of a daemon, and fillers for values too as an export.
+// This is an oracle: a member's behaviour must depend only on the inputs from its world. A third of the recordings keep every byte, a third
+// have placeholders for secrets (as in a daemon), and a third also have placeholders for values (as in an export).
 #pragma once
 
 #include <cstdint>
@@ -25,16 +25,16 @@ class RecordedProcess {
  public:
   static constexpr std::string_view kName = "tape";
 
-  // In the first turn of the life. All references outlive it. What runs on world() is gone when this is destroyed.
+  // Call in the first turn of the process. All references must outlive this object. Anything that runs on world() must be destroyed first.
   RecordedProcess(const io::World& outer, std::uint32_t machine, ::etcd::ServerConfig config, Findings& findings, RecordingCounts& counts);
   RecordedProcess(const RecordedProcess&) = delete;
   RecordedProcess& operator=(const RecordedProcess&) = delete;
   ~RecordedProcess();
 
   const io::World& world() const { return recording_.world(); }
-  // In a turn, right before the server is told to stop.
+  // Call in a turn, just before stopping the server.
   void on_stop() { recording_.mark(0); }
-  // Before the server goes.
+  // Call before destroying the server.
   void end() { recording_.end(); }
 
  private:

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kOperationsPerLeaderFaultRun = 500;
 
-// One member elects nobody: this only sets the length of its rounds.
+// A single member holds no elections, so this only sets the length of its rounds.
 base::Duration round_unit_of(const Plan& plan) {
   return machines_of(plan) > 1 ? election_timeout_of(plan) : base::Duration(std::chrono::milliseconds(400));
 }

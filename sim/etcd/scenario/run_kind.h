@@ -1,4 +1,6 @@
-// sim/etcd/scenario/run_kind.h: whether a run of etcd is a long swarm or a short drill (sim/plan/leader_faults.h), and what follows from that.
+// sim/etcd/scenario/run_kind.h: decides whether an etcd run is a long swarm run or a short leader-fault run (sim/plan/leader_faults.h).
+//
+// The choice determines the run's duration, faults and workload.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +17,11 @@ class RunKind {
 
   bool is_leader_fault_run() const { return is_leader_fault_run_; }
 
-  // Sets faults_until and duration. `swarm`: how long the faults of a run last that is no drill. A drill lasts `more` longer than usual.
+  // Sets faults_until and duration. `swarm` is how long the faults of a swarm run last. `more` extends a leader-fault run.
   void set_times(base::Duration swarm, base::Duration calm, Plan& plan, base::Duration more = {}) const;
-  // Requires: is_leader_fault_run(), and the sizes are drawn. A group gets a short election timeout, so that many rounds fit.
+  // Requires: is_leader_fault_run(), and the sizes are drawn. Gives a cluster a short election timeout, so that many rounds fit.
   void draw_leader_faults(Plan& plan) const;
-  // `operations`: those of a swarm. A drill has fewer, mostly at its faults, which have to be drawn.
+  // `operations` is the count for a swarm run. A leader-fault run has fewer, mostly timed at its faults, which must already be drawn.
   void draw_workload(std::uint32_t operations, base::Duration last, Plan& plan) const;
 
  private:

@@ -1,4 +1,4 @@
-// sim/etcd/scenario/running_servers.h: the servers of a run that are there at this moment, for whoever wants to see one from inside.
+// sim/etcd/scenario/running_servers.h: tracks the servers that are currently running, so that oracles can inspect their internal state.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace sim::etcd {
 
 class RunningServers final : public Removals {
  public:
-  // `server` is there until end().
+  // `server` must stay alive until end().
   void begin(std::uint32_t machine, const ::etcd::Server& server) { machines_[machine] = {&server, ++lives_}; }
   void end(std::uint32_t machine) { machines_.erase(machine); }
 

@@ -1,4 +1,6 @@
-// sim/etcd/scenario/simulated_tools.h: the tools of a simulated process, for the pages below /debug/. A profile only names its form.
+// sim/etcd/scenario/simulated_tools.h: the ProcessTools of a simulated process, for the /debug/ endpoints.
+//
+// A profile contains only the name of its format.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +13,7 @@
 
 namespace sim::etcd {
 
-// Of one life.
+// One instance per process.
 class SimulatedTools final : public ::etcd::ProcessTools {
  public:
   io::Level log_level() const override { return level_; }

@@ -24,17 +24,17 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kSingleFaultsUntil = std::chrono::seconds(50);
-constexpr base::Duration kSingleCalm = std::chrono::seconds(35);
-// The last requests of each client are sent this long after the faults have ended, and must be answered.
-constexpr base::Duration kSingleCalmBefore = std::chrono::seconds(10);
+constexpr base::Duration kSingleRecovery = std::chrono::seconds(35);
+// Each client sends its last requests this long after the faults have ended. They must get a response.
+constexpr base::Duration kSingleRecoveryBefore = std::chrono::seconds(10);
 
 Plan with_rot(io::sim::Decisions& decisions, Plan plan) {
   plan.faults_until = kSingleFaultsUntil;
-  plan.duration = kSingleFaultsUntil + kSingleCalm;
+  plan.duration = kSingleFaultsUntil + kSingleRecovery;
   draw_sizes(decisions, plan);
   const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
   draw_faults(decisions, Budget::beyond, plan);
-  draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kSingleCalmBefore}, plan);
+  draw_workload(decisions, operations, {plan.faults_until, plan.faults_until + kSingleRecoveryBefore}, plan);
   return plan;
 }
 
@@ -51,7 +51,7 @@ class SingleScenario final : public Scenario {
     plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
     if (budget_ == Budget::beyond) return with_rot(decisions, plan);
     const RunKind pace(decisions);
-    pace.set_times(kSingleFaultsUntil, kSingleCalm, plan);
+    pace.set_times(kSingleFaultsUntil, kSingleRecovery, plan);
     draw_sizes(decisions, plan);
     const std::uint32_t operations = draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
     if (pace.is_leader_fault_run()) {
@@ -61,16 +61,16 @@ class SingleScenario final : public Scenario {
       draw_damage(decisions, plan);
       draw_more_faults(decisions, plan);
     }
-    pace.draw_workload(operations, plan.faults_until + kSingleCalmBefore, plan);
+    pace.draw_workload(operations, plan.faults_until + kSingleRecoveryBefore, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
     draw_watchers(decisions, plan);
-    draw_lessees(decisions, plan.faults_until + kSingleCalmBefore, plan);
+    draw_lessees(decisions, plan.faults_until + kSingleRecoveryBefore, plan);
     draw_unfinished(decisions, plan);
-    draw_backups(decisions, plan.faults_until + kSingleCalmBefore, plan);
+    draw_backups(decisions, plan.faults_until + kSingleRecoveryBefore, plan);
     draw_own_compactions(decisions, plan);
     draw_metrics(decisions, plan);
-    draw_together(decisions, plan);
+    draw_bursts(decisions, plan);
     draw_looks(decisions, plan);
     draw_libraries(decisions, plan);
     draw_round(decisions, plan);

@@ -28,14 +28,14 @@ void Upgrades::on_founding_level() {
     else if (machine < voters_of(plan_)) ++understanding_voters;
   }
   if (understanding_voters >= quorum_of(voters_of(plan_))) return;
-  findings_.safety("level", "a new cluster has a feature level that no majority of its founders understands");
+  findings_.safety("level", "a new cluster has a feature level that no majority of its initial members supports");
 }
 
 void Upgrades::on_committed(const base::Entry& entry) {
   if (entry.kind != base::EntryKind::command) return;
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
   const std::optional<::etcd::CommandView> command = record ? ::etcd::decode_command(record->bytes) : std::nullopt;
-  if (!command) return;  // the KV oracle says so
+  if (!command) return;  // the KV oracle reports this
   const ::etcd::Level needed = ::etcd::level_of(command->kind);
   if (command->kind == ::etcd::CommandKind::raise_level) {
     lockstep::FeatureLevel raised;
@@ -48,10 +48,10 @@ void Upgrades::on_committed(const base::Entry& entry) {
   } else if (needed > level_) {
     findings_.safety("level", entry_text(entry.id) + " needs a feature level that the cluster does not have");
   }
-  if (plan_.spares > 0) return;  // some of them may have left the group
+  if (plan_.spares > 0) return;  // some of them may have left the cluster
   for (const auto& [machine, understood] : understood_) {
     if (needed <= understood || is_late_founder(machine)) continue;
-    findings_.safety("level", entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not understand");
+    findings_.safety("level", entry_text(entry.id) + " holds a command that " + member_name(machine) + " does not support");
   }
 }
 

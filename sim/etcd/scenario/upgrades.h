@@ -1,10 +1,10 @@
-// sim/etcd/scenario/upgrades.h: which feature level each member's process understands (core/etcd/level.h).
+// sim/etcd/scenario/upgrades.h: tracks the feature level that each member's process supports (core/etcd/level.h).
 //
-// In runs with members of several versions (plan.speaks_later) those of the earlier one begin as the first released version. Whoever is
-// started again has been upgraded. Nobody starts an earlier version any more once the level of the cluster has risen.
+// In mixed-version runs (plan.speaks_later), the older members start as the first released version, and a restart upgrades them. No member
+// starts the older version once the cluster's level has risen.
 //
-// It is an oracle, too: the log holds nothing that a running member does not understand. The exception is a founder that was absent
-// when a majority set the level of the new cluster (core/etcd/cluster/founding.h): it stops, and is upgraded.
+// This is also an oracle: the log must contain nothing that a running member does not support. The exception is an initial member that was
+// absent when a majority set the level of the new cluster (core/etcd/cluster/founding.h). It stops, and is upgraded.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class Upgrades {
  public:
   Upgrades(const Plan& plan, Findings& findings) : plan_(plan), findings_(findings) {}
 
-  // Of the process that is about to start on this machine.
+  // Returns the level of the process that is about to start on this machine.
   ::etcd::Level start(std::uint32_t machine);
   bool is_late_founder(std::uint32_t machine) const { return late_founders_.contains(machine); }
   void on_committed(const base::Entry& entry);
@@ -32,8 +32,8 @@ class Upgrades {
 
   const Plan& plan_;
   Findings& findings_;
-  std::map<std::uint32_t, ::etcd::Level> understood_;  // by each machine's newest process
-  ::etcd::Level level_ = ::etcd::Level::first;         // of the cluster, by the committed log
+  std::map<std::uint32_t, ::etcd::Level> understood_;  // for the newest process of each machine
+  ::etcd::Level level_ = ::etcd::Level::first;         // the cluster's level in the committed log
   bool is_founded_ = false;                            // a member has published itself
   std::set<std::uint32_t> late_founders_;              // until their next start
 };

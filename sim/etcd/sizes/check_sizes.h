@@ -1,6 +1,7 @@
-// sim/etcd/sizes/check_sizes.h: how often the members of a run compare themselves, and how fast they look for what has rotted.
+// sim/etcd/sizes/check_sizes.h: the sizes that set how often members compare their states, and how fast they scrub their stores.
 //
-// Members whose plan says nothing of it compare their states, and read nothing for that: whoever finds damage by chance ends without an alarm.
+// If a plan has none of these sizes, members compare their states but do not scrub. A member that runs into damage then stops without an
+// alarm.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +15,10 @@ namespace sim::etcd {
 
 // Fills plan.sizes.
 void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan);
-// False: it is none of these.
+// Returns false if `name` is not one of these sizes.
 bool use_check_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
 
-// The members read their whole stores again and again.
+// Whether the members scrub their whole stores repeatedly.
 bool looks_for_rot(const Plan& plan);
 
 }  // namespace sim::etcd

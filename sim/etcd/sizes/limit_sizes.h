@@ -1,6 +1,6 @@
-// sim/etcd/sizes/limit_sizes.h: how much a member does at once, and lets wait, so small that it happens in runs (core/etcd/limits.h).
+// sim/etcd/sizes/limit_sizes.h: shrinks a member's batch and queue limits (core/etcd/limits.h), so that runs reach them.
 //
-// Half of the seeds has some of them. What no plan names is as in a daemon.
+// Half of the seeds shrink some of the limits. A limit that the plan does not name has the daemon's value.
 #pragma once
 
 #include <string_view>
@@ -14,10 +14,10 @@ namespace sim::etcd {
 // Adds to plan.sizes.
 void draw_limit_sizes(io::sim::Decisions& decisions, Plan& plan);
 
-// False: it has another name.
-bool use_bound_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
+// Returns false if `name` is not one of these sizes.
+bool use_limit_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
 
-// The name of one that is zero, with which nothing would ever go on; empty when there is none.
+// Returns the name of a limit that is zero and would block all progress, or an empty string.
 std::string_view zero_in(const ::etcd::Limits& limits);
 
 }  // namespace sim::etcd

@@ -12,7 +12,7 @@ namespace sim::etcd {
 
 namespace {
 
-std::map<std::string, std::uint64_t> bounds_of(std::uint64_t seed) {
+std::map<std::string, std::uint64_t> limits_of(std::uint64_t seed) {
   io::sim::Decisions decisions(seed);
   Plan plan;
   draw_limit_sizes(decisions, plan);
@@ -21,26 +21,26 @@ std::map<std::string, std::uint64_t> bounds_of(std::uint64_t seed) {
 
 }  // namespace
 
-TEST_CASE("about half of the seeds have bounds, each of them some others, and a member takes them") {
-  constexpr int kBoundedSeeds = 400;
+TEST_CASE("about half of the seeds shrink limits, each a different subset, and a member accepts them") {
+  constexpr int kLimitedSeeds = 400;
   int bounded = 0;
-  std::set<std::string> bounds_seen;
-  for (std::uint64_t seed = 1; seed <= kBoundedSeeds; ++seed) {
+  std::set<std::string> limits_seen;
+  for (std::uint64_t seed = 1; seed <= kLimitedSeeds; ++seed) {
     Plan plan;
-    plan.sizes = bounds_of(seed);
+    plan.sizes = limits_of(seed);
     bounded += plan.sizes.empty() ? 0 : 1;
-    for (const auto& size : plan.sizes) bounds_seen.insert(size.first);
+    for (const auto& size : plan.sizes) limits_seen.insert(size.first);
     ::etcd::ServerConfig config;
     const base::Status used = use_sizes(plan, config);
     CHECK_MESSAGE(used.has_value(), seed);
   }
-  CHECK_GT(bounded, kBoundedSeeds * 4 / 10);
-  CHECK_LT(bounded, kBoundedSeeds * 6 / 10);
-  // Every new bound is drawn. write_response_bytes is not: it is part of a feature level, and the model does not have it.
-  CHECK_EQ(bounds_seen.size() * sizeof(std::uint64_t), sizeof(::etcd::Limits) - sizeof(::etcd::Limits::write_response_bytes));
+  CHECK_GT(bounded, kLimitedSeeds * 4 / 10);
+  CHECK_LT(bounded, kLimitedSeeds * 6 / 10);
+  // Every limit must be drawn, except write_response_bytes, which belongs to a feature level and is not in the model.
+  CHECK_EQ(limits_seen.size() * sizeof(std::uint64_t), sizeof(::etcd::Limits) - sizeof(::etcd::Limits::write_response_bytes));
 }
 
-TEST_CASE("a bound reaches the member, and one of zero is refused") {
+TEST_CASE("a limit reaches the member, and a limit of zero is rejected") {
   Plan plan;
   plan.sizes = {{"large_txn_fields", 3}};
   ::etcd::ServerConfig config;

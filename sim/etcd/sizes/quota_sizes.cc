@@ -10,7 +10,7 @@ using io::sim::Decisions;
 using Mode = ::etcd::AutoCompaction::Mode;
 
 constexpr std::string_view kQuota = "quota_backend_bytes";
-constexpr std::uint64_t kQuotaMin = 400'000;  // more than what stands in the end, so that a compaction makes room
+constexpr std::uint64_t kQuotaMin = 400'000;  // above the final live data, so that a compaction frees enough space
 constexpr std::uint64_t kQuotaMax = 800'000;
 constexpr std::string_view kAutoPeriod = "auto_compaction_period_ns";
 constexpr std::string_view kAutoRevisions = "auto_compaction_revisions";
@@ -20,7 +20,7 @@ base::Duration nanoseconds_of(std::uint64_t value) { return base::Duration(stati
 
 }  // namespace
 
-// What was compacted has to be gone soon, or there would be no room.
+// Compacted rows must be removed quickly, or no space would become free.
 void draw_quota(Decisions& decisions, Plan& plan) {
   plan.sizes[std::string(kQuota)] = kQuotaMin + decisions.below("plan-quota", {}, kQuotaMax - kQuotaMin);
   plan.sizes.erase("compaction_batch_limit");
@@ -42,7 +42,7 @@ bool compacts_by_itself(const Plan& plan) {
   return plan.sizes.count(std::string(kAutoPeriod)) > 0 || plan.sizes.count(std::string(kAutoRevisions)) > 0;
 }
 
-bool use_room_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
+bool use_quota_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
   if (name == kQuota) {
     config.quota_backend_bytes = static_cast<std::int64_t>(value);
   } else if (name == kAutoPeriod) {

@@ -1,4 +1,4 @@
-// sim/etcd/sizes/quota_sizes.h: quotas small enough to be met, and members that compact by themselves every few seconds.
+// sim/etcd/sizes/quota_sizes.h: the sizes for quotas that a run can reach, and for auto-compaction every few seconds.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +10,14 @@
 
 namespace sim::etcd {
 
-// Add to plan.sizes.
+// These functions add to plan.sizes.
 void draw_quota(io::sim::Decisions& decisions, Plan& plan);
 void draw_auto_compaction(io::sim::Decisions& decisions, Plan& plan);
 
-// Until the end of the run.
+// Whether auto-compaction is enabled. It runs until the end of the run.
 bool compacts_by_itself(const Plan& plan);
 
-// False: the size is none of these.
-bool use_room_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
+// Returns false if `name` is not one of these sizes.
+bool use_quota_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
 
 }  // namespace sim::etcd

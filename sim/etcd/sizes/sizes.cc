@@ -205,8 +205,8 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
     config.tuning.*delay.field = duration_of(value);
     return true;
   }
-  return use_check_size(name, value, config) || use_room_size(name, value, config) || use_extreme_size(name, value, config) ||
-         use_bound_size(name, value, config);
+  return use_check_size(name, value, config) || use_quota_size(name, value, config) || use_extreme_size(name, value, config) ||
+         use_limit_size(name, value, config);
 }
 
 // Empty when a member takes them together: it may assert so.
@@ -214,19 +214,19 @@ std::string contradiction_in(const ::etcd::ServerConfig& config) {
   const Tuning& tuning = config.tuning;
   if (tuning.catch_up_entries >= tuning.kept_entries_max) return "`catch_up_entries` must be less than `kept_entries_max`";
   if (config.auto_compaction.mode == ::etcd::AutoCompaction::Mode::periodic && config.auto_compaction.period < std::chrono::seconds(1)) {
-    return "`auto_compaction_period_ns` must be a second at least";
+    return "`auto_compaction_period_ns` must be at least one second";
   }
-  if (tuning.auto_compaction_interval < std::chrono::milliseconds(1)) return "`auto_compaction_interval_ns` must be a millisecond at least";
+  if (tuning.auto_compaction_interval < std::chrono::milliseconds(1)) return "`auto_compaction_interval_ns` must be at least one millisecond";
   if (tuning.unapplied_entries_max == 0) return "`unapplied_entries_max` must not be zero";
-  if (config.watch_progress_notify_interval < std::chrono::milliseconds(100)) return "`watch_progress_notify_interval_ns` must be 100 ms at least";
+  if (config.watch_progress_notify_interval < std::chrono::milliseconds(100)) return "`watch_progress_notify_interval_ns` must be at least 100 ms";
   if (tuning.lease_checkpoint_interval <= base::Duration::zero()) return "`lease_checkpoint_interval_ns` must not be zero";
   if (tuning.renewals_per_connection == 0 || tuning.renewals_per_connection > Tuning().renewals_per_connection) {
     return "`renewals_per_connection` must be in [1, 2^30]";
   }
-  if (config.auth.token_ttl < std::chrono::milliseconds(1)) return "`token_ttl_ns` must be a millisecond at least";
+  if (config.auth.token_ttl < std::chrono::milliseconds(1)) return "`token_ttl_ns` must be at least one millisecond";
   if (tuning.snapshots_max == 0) return "`snapshots_max` must not be zero";
-  if (tuning.store_snapshot_wal_bytes < tuning.store_wal_bytes_max) return "`store_snapshot_wal_bytes` must be `store_wal_bytes_max` at least";
-  if (tuning.store_snapshot_wal_bytes_max < tuning.store_snapshot_wal_bytes) return "`store_snapshot_wal_bytes` is too large";
+  if (tuning.store_snapshot_wal_bytes < tuning.store_wal_bytes_max) return "`store_snapshot_wal_bytes` must be at least `store_wal_bytes_max`";
+  if (tuning.store_snapshot_wal_bytes_max < tuning.store_snapshot_wal_bytes) return "`store_snapshot_wal_bytes` must not exceed `store_snapshot_wal_bytes_max`";
   if (tuning.peer.keep_alive_interval >= tuning.peer.silence_timeout || tuning.peer.receipt_interval >= tuning.peer.silence_timeout) {
     return "`peer_keep_alive_interval_ns` and `peer_receipt_interval_ns` must be less than `peer_silence_timeout_ns`";
   }
@@ -371,7 +371,7 @@ std::optional<base::Duration> client_timeout(const Plan& plan) {
 base::Status use_sizes(const Plan& plan, ::etcd::ServerConfig& config) {
   for (const auto& size : plan.sizes) {
     if (!use(size.first, size.second, config)) {
-      return base::fail(base::Code::invalid, "no size is called `" + size.first + "`");
+      return base::fail(base::Code::invalid, "unknown size `" + size.first + "`");
     }
   }
   if (watch_window_bytes(plan).value_or(1) == 0 || watch_window_bytes(plan).value_or(1) > kWatchWindowBytesMax) {

@@ -23,11 +23,11 @@ constexpr std::string_view kTracedWord = "traced";
 constexpr std::array<std::string_view, 3> kParentWords = {"recorded", "unrecorded", "malformed"};  // by Parent
 constexpr std::uint32_t kAllCalls = 1'000'000;
 
-constexpr base::Duration kTracedPatience = std::chrono::seconds(2);
-constexpr base::Duration kSpanComesWithin = std::chrono::seconds(6);  // a member waits five seconds for more
+constexpr base::Duration kTracedTimeout = std::chrono::seconds(2);
+constexpr base::Duration kSpanComesWithin = std::chrono::seconds(6);  // a member batches spans for five seconds
 constexpr base::Duration kLookForSpanEvery = std::chrono::milliseconds(500);
 constexpr base::Duration kTracedAgainAfter = std::chrono::milliseconds(100);
-// Then no member waits any more for an export that the collector left unanswered.
+// After this time no member still waits for an export that the collector ignored.
 constexpr base::Duration kExportsSettleAfter = std::chrono::seconds(10);
 
 }  // namespace
@@ -102,7 +102,7 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
     const bool has_key = what == OperationKind::put || what == OperationKind::get || what == OperationKind::erase;
     call_ = kind_.oracle_.add({line.parent, server_.number(), std::string(request_->wire.path), has_key ? line.operation.key : ""});
     rpc::CallOptions options;
-    options.deadline = now() + kTracedPatience;
+    options.deadline = now() + kTracedTimeout;
     options.metadata = {{"traceparent", kind_.oracle_.trace_parent(call_)}, {"tracestate", std::string(SpanOracle::kTraceState)}};
     is_answered_ = false;
     channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), rpc::ChannelOptions(), nullptr);
@@ -135,10 +135,10 @@ class SpanClients::Client final : private io::Timer, private rpc::ClientCall {
   ServerChoice server_;
   std::optional<Collector> collector_;
   std::uint32_t requests_ = 0;
-  std::optional<Request> request_;  // the newest, which is this call to the oracle
+  std::optional<Request> request_;  // the newest request; identifies this call to the oracle
   std::uint64_t call_ = 0;
   bool is_answered_ = false;
-  std::optional<base::Instant> span_due_;  // it waits for the span of that call
+  std::optional<base::Instant> span_due_;  // set while the client waits for the span of that call
   std::unique_ptr<rpc::Channel> channel_;
 };
 
@@ -147,7 +147,7 @@ base::Result<bool> SpanClients::take(const Operation& line) {
   if (words.empty() || (words[0] != kCollectWord && words[0] != kTracedWord)) return false;
   if (words[0] == kCollectWord) {
     if (collector_ || words.size() != 2 || !parse_decimal(words[1], samples_per_million_) || samples_per_million_ > kAllCalls) {
-      return base::fail(base::Code::invalid, "`" + line.what + "`: a plan has one `collect N`, with N up to a million");
+      return base::fail(base::Code::invalid, "`" + line.what + "`: a plan may have one `collect N` line, with N at most 1000000");
     }
     collector_ = line.client;
     if (samples_per_million_ > 0) oracle_.allow_others();
@@ -155,7 +155,7 @@ base::Result<bool> SpanClients::take(const Operation& line) {
   }
   const auto* const parent = words.size() > 2 ? std::ranges::find(kParentWords, words[1]) : kParentWords.end();
   if (parent == kParentWords.end()) {
-    return base::fail(base::Code::invalid, "`" + line.what + "` is no `traced recorded|unrecorded|malformed OPERATION`");
+    return base::fail(base::Code::invalid, "`" + line.what + "` is invalid: expected `traced recorded|unrecorded|malformed OPERATION`");
   }
   base::Result<KvOperation> operation =
       parse_operation(std::string_view(line.what).substr(static_cast<std::size_t>(words[2].data() - line.what.data())));
@@ -172,7 +172,7 @@ std::unique_ptr<io::sim::Program> SpanClients::start(io::sim::Node& node, Client
 std::optional<Tenant::Waiting> SpanClients::unanswered() const {
   const std::optional<std::uint32_t> client = lines_.unfinished(plan_.faults_until);
   if (!client) return std::nullopt;
-  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for an answer, or for the span of it"};
+  return Tenant::Waiting{"client " + std::to_string(*client) + " still waits for a response, or for the span of its request"};
 }
 
 void SpanClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {

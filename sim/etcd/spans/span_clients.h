@@ -1,9 +1,10 @@
-// sim/etcd/spans/span_clients.h: a client that collects the spans of all members, and makes calls of its own that name a trace.
+// sim/etcd/spans/span_clients.h: a client that collects the spans of all members, and sends its own calls with a trace context.
 //
-//   collect 50000              members export to this client, and trace so many in a million of the calls that name no trace
-//   traced recorded put k1 9   a call for keys (kv/operation.h); also `unrecorded` and `malformed`
+//   collect 50000              members export to this client, and sample 50000 per million of the calls without a trace context
+//   traced recorded put k1 9   a KV call (kv/operation.h) with a trace context; also `unrecorded` and `malformed`
 //
-// While things go wrong the collector refuses some exports, and leaves some unanswered. In the calm a call is repeated until its span has come.
+// During the faults the collector rejects some exports and ignores others. In the recovery phase the client repeats a call until its span
+// arrives.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +30,7 @@ struct TracedLine {
 
 class SpanClients final : public ClientKind {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   SpanClients(const Plan& plan, KvOracle& answers, Findings& findings)
       : plan_(plan), answers_(answers), oracle_(findings), lines_(plan.clients) {}
 
@@ -39,7 +40,7 @@ class SpanClients final : public ClientKind {
   std::optional<Tenant::Waiting> unanswered() const override;
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
 
-  // Of the member on that machine; off where nobody collects.
+  // The tracing settings for the member on that machine. Tracing is off in a run without a collector.
   ::etcd::TracingConfig tracing_of(std::uint32_t machine) const;
 
  private:
@@ -54,7 +55,7 @@ class SpanClients final : public ClientKind {
   std::uint32_t samples_per_million_ = 0;
 };
 
-// A fifth of the seeds has one more client, which does this.
+// Appends such a client in a fifth of the seeds.
 void draw_spans(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

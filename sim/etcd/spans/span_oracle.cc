@@ -13,7 +13,7 @@ namespace {
 
 using TracedSpan = lockstep::records::Span;
 
-// Of the traces that clients name: these bytes, and then the number of the call in four.
+// A client's trace ID consists of these bytes, followed by the call's number in four bytes.
 constexpr std::string_view kOwnTrace = "\x01\x23\x45\x67\x89\xab\xcd\xef\xfe\xdc\xba\x98";
 constexpr std::string_view kOwnTraceText = "0123456789abcdeffedcba98";
 constexpr std::string_view kOwnSpan = "\xf0\xe1\xd2\xc3\xb4\xa5\x96\x87";
@@ -22,7 +22,7 @@ constexpr std::string_view kOwnSpanText = "f0e1d2c3b4a59687";
 struct TracedOperation {
   std::string_view method;
   std::string_view name;
-  bool is_write;  // always
+  bool is_write;  // every such call is a write
 };
 constexpr std::array kTracedOperations = {
     TracedOperation{"etcdserverpb.KV/Put", "put", true},
@@ -49,39 +49,42 @@ std::string fault_in_server(const TracedSpan& span) {
   using rpc::StatusCode;
   constexpr std::array kOfServer = {StatusCode::unknown,  StatusCode::deadline_exceeded, StatusCode::unimplemented,
                                     StatusCode::internal, StatusCode::unavailable,       StatusCode::data_loss};
-  if (span.kind() != TracedSpan::KIND_SERVER) return "it is of no server, and follows none";
-  if (!is_id(span.trace_id(), 16) || !is_id(span.span_id(), 8)) return "it lacks an id";
+  if (span.kind() != TracedSpan::KIND_SERVER) return "it is not a server span, and does not follow one";
+  if (!is_id(span.trace_id(), 16) || !is_id(span.span_id(), 8)) return "it lacks a trace ID or a span ID";
   if (span.start_time_unix_nano() == 0 || span.start_time_unix_nano() > span.end_time_unix_nano()) return "it ends before it begins";
-  if (attribute_of(span, "rpc.method") != span.name() || attribute_of(span, "rpc.system.name") != "grpc") return "it is of another method";
+  if (attribute_of(span, "rpc.method") != span.name() || attribute_of(span, "rpc.system.name") != "grpc")
+    return "its attribute rpc.method or rpc.system.name is wrong";
   const std::string status = span_status(span);
   const bool is_error = std::ranges::any_of(kOfServer, [&status](StatusCode code) { return rpc::to_text(code) == status; });
   if (status.empty() || is_error != (span.status().code() == TracedSpan::Status::CODE_ERROR))
-    return "its status does not fit `" + status + "`";
+    return "its status does not match `" + status + "`";
   return {};
 }
 
 std::string fault_in_operation(const TracedSpan& server, const TracedSpan* span) {
   const auto* const kind = std::ranges::find(kTracedOperations, server.name(), &TracedOperation::method);
-  if (kind == kTracedOperations.end()) return span == nullptr ? std::string() : "it has an operation " + span->name();
-  if (span == nullptr || span->name() != kind->name) return "it has no operation " + std::string(kind->name);
+  if (kind == kTracedOperations.end()) return span == nullptr ? std::string() : "it has the unexpected child span " + span->name();
+  if (span == nullptr || span->name() != kind->name) return "it lacks the child span " + std::string(kind->name);
   const bool is_within = span->trace_id() == server.trace_id() && span->parent_span_id() == server.span_id();
-  if (!is_within || !is_id(span->span_id(), 8) || span->span_id() == server.span_id()) return "its operation is not within it";
+  if (!is_within || !is_id(span->span_id(), 8) || span->span_id() == server.span_id())
+    return "its child span lies outside it, or has an invalid ID";
   std::uint64_t before = std::max(server.start_time_unix_nano(), span->start_time_unix_nano());
   for (const TracedSpan::Event& step : span->events()) {
-    if (step.time_unix_nano() < before) return "its step `" + step.name() + "` comes too early";
+    if (step.time_unix_nano() < before) return "its step `" + step.name() + "` is out of order";
     before = step.time_unix_nano();
   }
-  if (before != span->end_time_unix_nano() || before > server.end_time_unix_nano()) return "its steps do not end with it";
+  if (before != span->end_time_unix_nano() || before > server.end_time_unix_nano())
+    return "its last step does not end with the child span, or ends after the server span";
   const auto has = [span](std::string_view name) {
     return std::ranges::any_of(span->events(), [name](const TracedSpan::Event& step) { return step.name() == name; });
   };
-  if (!has("answered")) return "it was never answered";
-  if (went_well(server) && kind->is_write && !has("applied")) return "it was done, and never applied";
-  if (went_well(server) && kind->name == "range" && !has("reading")) return "it was answered, and nothing was read";
+  if (!has("answered")) return "it lacks the step `answered`";
+  if (went_well(server) && kind->is_write && !has("applied")) return "the write succeeded, but the span lacks the step `applied`";
+  if (went_well(server) && kind->name == "range" && !has("reading")) return "the range succeeded, but the span lacks the step `reading`";
   return {};
 }
 
-// nullopt: no client has named this trace.
+// Returns nullopt if the trace ID is not one that a client generates.
 std::optional<std::uint64_t> call_of(std::string_view trace_id) {
   if (!trace_id.starts_with(kOwnTrace)) return std::nullopt;
   std::uint64_t number = 0;
@@ -122,14 +125,15 @@ std::string SpanOracle::trace_parent(std::uint64_t call) const {
 void SpanOracle::on_export(std::string_view bytes, bool is_settled) {
   lockstep::records::TraceExport request;
   const bool is_read = request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) && request.resource_spans_size() == 1;
-  const std::string fault = is_read ? fault_in(request.resource_spans(0), is_settled) : "an export of spans cannot be read";
+  const std::string fault = is_read ? fault_in(request.resource_spans(0), is_settled) : "a span export cannot be parsed";
   if (!fault.empty()) findings_.safety(kName, fault);
 }
 
 std::string SpanOracle::fault_in(const lockstep::records::ResourceSpans& batch, bool is_settled) {
   const std::string member = attribute_of(batch.resource(), "service.instance.id");
-  if (member.empty() || attribute_of(batch.resource(), "service.name") != "etcd") return "an export of spans does not say whose it is";
-  if (batch.scope_spans_size() != 1 || batch.scope_spans(0).spans().empty()) return "member " + member + " exports no spans";
+  if (member.empty() || attribute_of(batch.resource(), "service.name") != "etcd")
+    return "a span export lacks the member's name or the service name etcd";
+  if (batch.scope_spans_size() != 1 || batch.scope_spans(0).spans().empty()) return "member " + member + " sent an export without spans";
   const auto& spans = batch.scope_spans(0).spans();
   for (int at = 0; at < spans.size(); ++at) {
     const Span& server = spans[at];
@@ -139,8 +143,8 @@ std::string SpanOracle::fault_in(const lockstep::records::ResourceSpans& batch, 
     std::string fault = fault_in_server(server);
     if (fault.empty()) fault = fault_in_operation(server, operation);
     if (fault.empty()) fault = fault_in_call(member, server, operation);
-    if (fault.empty() && settled_.contains(member + server.span_id())) fault = "the collector has taken it before";
-    if (!fault.empty()) return "the span " + server.name() + " of member " + member + " cannot be true: " += fault;
+    if (fault.empty() && settled_.contains(member + server.span_id())) fault = "the collector has already accepted it";
+    if (!fault.empty()) return "the span " + server.name() + " of member " + member + " is wrong: " += fault;
     if (is_settled) settled_.insert(member + server.span_id());
   }
   return {};
@@ -148,14 +152,17 @@ std::string SpanOracle::fault_in(const lockstep::records::ResourceSpans& batch, 
 
 std::string SpanOracle::fault_in_call(std::string_view member, const Span& server, const Span* operation) {
   const std::optional<std::uint64_t> number = call_of(server.trace_id());
-  if (!number) return allows_others_ && server.parent_span_id().empty() ? std::string() : "nobody wanted it traced";
+  if (!number)
+    return allows_others_ && server.parent_span_id().empty() ? std::string()
+                                                             : "neither a client nor the sampling rate selected the call for tracing";
   const auto known = calls_.find(*number);
-  if (known == calls_.end()) return "nobody has named its trace";
+  if (known == calls_.end()) return "no client sent its trace ID";
   TracedCall& call = known->second;
-  if (call.parent != Parent::recorded) return "its client said `" + trace_parent(*number) + "`";
-  if (server.parent_span_id() != kOwnSpan || server.trace_state() != kTraceState) return "it is not within the span of its client";
-  if (member != member_name(call.machine) || "/" + server.name() != call.path) return "its client asked something else";
-  if (call.is_done && !went_well(server)) return "its client was answered, and its status is " + span_status(server);
+  if (call.parent != Parent::recorded) return "the call should not be traced, because its traceparent is `" + trace_parent(*number) + "`";
+  if (server.parent_span_id() != kOwnSpan || server.trace_state() != kTraceState)
+    return "its parent or its trace state differs from what the client sent";
+  if (member != member_name(call.machine) || "/" + server.name() != call.path) return "its client called another member or method";
+  if (call.is_done && !went_well(server)) return "its client's request succeeded, but its status is " + span_status(server);
   const std::string key = operation == nullptr ? "" : attribute_of(*operation, "key") + attribute_of(*operation, "range_begin");
   if (went_well(server) && key != call.key) return "its key is `" + key + "` instead of `" + call.key + "`";
   call.has_span = true;

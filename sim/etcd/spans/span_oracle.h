@@ -1,10 +1,10 @@
-// sim/etcd/spans/span_oracle.h: whether the spans that members export say what happened (behaviour reference §11.1).
+// sim/etcd/spans/span_oracle.h: checks that the spans that members export describe what happened (behaviour reference §11.1).
 //
-//   - each call has a span of the server, and a call for keys or leases has one of its operation within that;
-//   - the steps of an operation lie within it, in order, and a write that was done went through the log;
-//   - a call that names a recorded trace belongs to it, and one that names another is not traced;
-//   - a span has the key and the status that its client had;
-//   - in the calm no span comes twice.
+//   - Each call has a server span. A KV or lease call also has a child span for its operation.
+//   - The steps of an operation are in order and lie within its span, and a successful write went through the log.
+//   - A call with a recorded trace context belongs to that trace. A call with any other trace context is not traced.
+//   - A span has the key that the client sent, and the status that the client received.
+//   - In the recovery phase no span arrives twice.
 #pragma once
 
 #include <cstdint>
@@ -20,15 +20,15 @@
 
 namespace sim::etcd {
 
-// What a call says of its trace.
+// The kind of trace context that a call carries.
 enum class Parent : std::uint8_t { recorded, unrecorded, malformed };
 
 struct TracedCall {
   Parent parent = Parent::recorded;
-  std::uint32_t machine = 0;  // that is asked
+  std::uint32_t machine = 0;  // the machine that receives the request
   std::string path;
   std::string key;       // empty: its span has none
-  bool is_done = false;  // its client has the answer
+  bool is_done = false;  // its client has received the response
   bool has_span = false;
 };
 
@@ -38,7 +38,7 @@ class SpanOracle {
   static constexpr std::string_view kTraceState = "vendor=1";
   explicit SpanOracle(Findings& findings) : findings_(findings) {}
 
-  // Members trace calls that name no trace.
+  // Allows spans for calls that carry no trace context.
   void allow_others() { allows_others_ = true; }
 
   // Returns the number of the call.
@@ -47,7 +47,7 @@ class SpanOracle {
   void on_done(std::uint64_t call) { calls_.at(call).is_done = true; }
   bool has_span(std::uint64_t call) const { return calls_.at(call).has_span; }
 
-  // `is_settled`: the collector takes it, and its member will hear of that.
+  // `is_settled`: the collector accepts the export, and the member is certain to receive that response.
   void on_export(std::string_view bytes, bool is_settled);
 
   std::uint64_t count() const { return count_; }

@@ -23,7 +23,7 @@ void add_text(Owner& owner, const char* key, const std::string& value) {
   attribute.mutable_value()->set_string_value(value);
 }
 
-// One put of a client, which was answered.
+// One put that got a response.
 struct SpanJudge {
   explicit SpanJudge(Parent parent = Parent::recorded) : call(oracle.add({parent, 0, "/etcdserverpb.KV/Put", "k1"})) {
     oracle.on_done(call);
@@ -71,31 +71,31 @@ struct SpanJudge {
 
 }  // namespace
 
-TEST_CASE("true spans pass, and may come again until the collector has surely taken them") {
+TEST_CASE("correct spans pass, and may repeat until the collector has certainly accepted them") {
   SpanJudge judge;
   const SpanChange nothing = [](TracedSpan&, TracedSpan&) {};
   CHECK_FALSE(judge.oracle.has_span(judge.call));
   CHECK_EQ(judge.say(), "");
   CHECK(judge.oracle.has_span(judge.call));
   CHECK_EQ(judge.say(nothing, true), "");
-  CHECK_NE(judge.say().find("has taken it before"), std::string::npos);
+  CHECK_NE(judge.say().find("has already accepted it"), std::string::npos);
 }
 
-TEST_CASE("spans that cannot be true are found") {
+TEST_CASE("impossible spans are reported") {
   const std::pair<SpanChange, std::string_view> cases[] = {
       {[](TracedSpan& server, TracedSpan&) { server.set_end_time_unix_nano(9); }, "ends before it begins"},
-      {[](TracedSpan& server, TracedSpan&) { server.clear_parent_span_id(); }, "not within the span of its client"},
-      {[](TracedSpan& server, TracedSpan&) { server.mutable_status()->set_code(TracedSpan::Status::CODE_ERROR); }, "status does not fit"},
-      {[](TracedSpan&, TracedSpan& put) { put.clear_parent_span_id(); }, "operation is not within it"},
-      {[](TracedSpan&, TracedSpan& put) { put.mutable_events(0)->set_time_unix_nano(9); }, "comes too early"},
-      {[](TracedSpan&, TracedSpan& put) { put.mutable_events(0)->set_name("synced"); }, "never applied"},
+      {[](TracedSpan& server, TracedSpan&) { server.clear_parent_span_id(); }, "differs from what the client sent"},
+      {[](TracedSpan& server, TracedSpan&) { server.mutable_status()->set_code(TracedSpan::Status::CODE_ERROR); }, "status does not match"},
+      {[](TracedSpan&, TracedSpan& put) { put.clear_parent_span_id(); }, "child span lies outside it"},
+      {[](TracedSpan&, TracedSpan& put) { put.mutable_events(0)->set_time_unix_nano(9); }, "is out of order"},
+      {[](TracedSpan&, TracedSpan& put) { put.mutable_events(0)->set_name("synced"); }, "lacks the step `applied`"},
       {[](TracedSpan&, TracedSpan& put) { put.clear_attributes(); }, "instead of `k1`"},
   };
   for (const auto& one : cases) {
     const std::string said = SpanJudge().say(one.first);
     CHECK_MESSAGE(said.find(one.second) != std::string::npos, said);
   }
-  CHECK_NE(SpanJudge(Parent::unrecorded).say().find("its client said"), std::string::npos);
+  CHECK_NE(SpanJudge(Parent::unrecorded).say().find("should not be traced"), std::string::npos);
 }
 
 TEST_CASE("a member exports the spans of recorded traces, and no others") {

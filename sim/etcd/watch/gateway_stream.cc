@@ -26,7 +26,7 @@ constexpr unsigned kTextFrame = 1;
 constexpr unsigned kCloseFrame = 8;
 constexpr unsigned kPingFrame = 9;
 constexpr unsigned kPongFrame = 10;
-constexpr std::size_t kTwoBytesOfLength = 126;  // in place of a length; one more stands for eight bytes
+constexpr std::size_t kTwoBytesOfLength = 126;  // a 16-bit length follows; 127 means a 64-bit length
 constexpr std::string_view kPingPayload = "there?";
 
 // Requires: the payload is shorter than 64 KiB.
@@ -83,9 +83,9 @@ void GatewayStream::on_readable() {
   const io::ReadResult read = stream_->read(buffer);
   input_.append(base::as_text(std::span(buffer).first(read.count)));
   answer_.take(input_);
-  if (answer_.is_malformed()) fault_ = "its answer is no HTTP";
+  if (answer_.is_malformed()) fault_ = "the response is not valid HTTP";
   if (answer_.status() == 101 && answer_.header("Sec-WebSocket-Accept") != kAccepted)
-    fault_ = "its WebSocket was accepted with a wrong key";
+    fault_ = "the WebSocket handshake returned the wrong accept key";
   constexpr std::string_view kResult = R"({"result":)";
   while (fault_.empty() && !is_over_) {
     const std::optional<std::string> line = answer_.status() == 101 ? next_frame() : next_line();
@@ -96,7 +96,7 @@ void GatewayStream::on_readable() {
                                                                           line->substr(kResult.size(), line->size() - kResult.size() - 1))
                                                          : std::nullopt;
     if (message) listener_.on_gateway_message(*message);
-    else fault_ = "a line is no answer of a watch: " + base::escaped(line->substr(0, 200));
+    else fault_ = "a line is not a watch response: " + base::escaped(line->substr(0, 200));
   }
   if (!fault_.empty() || read.finished || (answer_.is_whole() && answer_.status() != 101)) return end_soon();
   flush();
@@ -125,14 +125,14 @@ std::optional<std::string> GatewayStream::next_frame() {
     input_.erase(0, head + size);
     if (kind == (kLastFrame | kTextFrame)) return payload;
     if (kind == (kLastFrame | kPongFrame) && payload == kPingPayload && pings_unanswered_-- > 0) continue;
-    if (kind != (kLastFrame | kCloseFrame)) fault_ = "its WebSocket has a frame that nobody asked for";
+    if (kind != (kLastFrame | kCloseFrame)) fault_ = "the member sent an unexpected WebSocket frame";
     end_soon();
     break;
   }
   return std::nullopt;
 }
 
-// Not within a call of the connection, which goes with this object.
+// Defers the end, because the connection is destroyed with this object and may be the caller.
 void GatewayStream::end_soon() {
   if (!std::exchange(is_over_, true)) world_.loop.at_end_of_turn(*this);
 }

@@ -1,4 +1,4 @@
-// sim/etcd/watch/gateway_stream.h: a stream of the watch service through the JSON gateway, on a connection of its own (docs/etcd/http.md).
+// sim/etcd/watch/gateway_stream.h: a watch stream through the JSON gateway, on its own connection (docs/etcd/http.md).
 #pragma once
 
 #include <cstdint>
@@ -12,12 +12,12 @@
 
 namespace sim::etcd {
 
-// After either of the last two the stream says nothing more, and in these it may be destroyed.
+// After either of the last two callbacks the stream makes no more calls. The listener may destroy the stream in those two.
 class GatewayStreamListener {
  public:
   virtual void on_gateway_message(std::string_view message) = 0;  // a WatchResponse
   virtual void on_gateway_end() = 0;
-  virtual void on_gateway_fault(const std::string& what) = 0;  // the member has sent what no client can read
+  virtual void on_gateway_fault(const std::string& what) = 0;  // the member sent data that no client can parse
 
  protected:
   ~GatewayStreamListener() = default;
@@ -26,10 +26,10 @@ class GatewayStreamListener {
 class GatewayStream final : private io::StreamHandler, private io::EndOfTurn {
  public:
   enum class Form : bool {
-    post,  // as curl does it: the body has what is sent before the connection stands, and all that is sent later is lost
+    post,  // like curl: the body holds the requests sent before the connection opens, and later requests are lost
     web_socket,
   };
-  // `spelling` is of json_text.h. All references outlive it.
+  // For `spelling`, see json_text.h. All references must outlive the stream.
   GatewayStream(const io::World& world, const io::Address& address, Form form, unsigned spelling, GatewayStreamListener& listener);
   ~GatewayStream() { world_.loop.forget(*this); }
 

@@ -1,4 +1,4 @@
-// sim/etcd/watch/side_read.h: a Range on the connection that carries a client's watch stream, as stock clients share one for both.
+// sim/etcd/watch/side_read.h: a Range on the connection of a client's watch stream, because standard clients use one connection for both.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@ namespace sim::etcd {
 
 class SideRead final : private rpc::ClientCall {
  public:
-  // `oracle` judges the answers, and outlives this.
+  // `oracle` checks the responses, and must outlive this object.
   SideRead(std::uint32_t client, KvOracle& oracle) : client_(client), oracle_(oracle) {}
 
-  // Does nothing while the last one is open.
+  // Does nothing while the previous Range is in flight.
   void ask(rpc::Channel& channel);
-  // Before the channel is destroyed.
+  // Call before destroying the channel.
   void give_up(rpc::Channel& channel);
 
  private:

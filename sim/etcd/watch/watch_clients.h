@@ -1,4 +1,4 @@
-// sim/etcd/watch/watch_clients.h: the clients of a run that watch (watch_plan.h), and the oracle that judges what they are told.
+// sim/etcd/watch/watch_clients.h: a run's clients that watch (watch_plan.h), and the oracle for their watch responses.
 #pragma once
 
 #include "sim/etcd/client/client_kind.h"
@@ -10,7 +10,7 @@ namespace sim::etcd {
 
 class WatchClients final : public ClientKind {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   WatchClients(const Plan& plan, KvOracle& answers, Findings& findings);
 
   base::Result<bool> take(const Operation& line) override;

@@ -24,7 +24,7 @@ void WatchOracle::accuse(std::uint32_t client, std::optional<std::uint32_t> numb
     message += ", watcher " + std::to_string(*number);
   }
   if (!who.empty()) message += " (" + who + ")";
-  findings_.safety(kName, message + ", not " + std::string(name_of(breach.guarantee)) + ": " + breach.what, std::move(subject));
+  findings_.safety(kName, message + ", violation of `" + std::string(name_of(breach.guarantee)) + "`: " + breach.what, std::move(subject));
 }
 
 std::optional<Tenant::Waiting> WatchOracle::untold_of(std::int64_t revision) const {
@@ -32,10 +32,10 @@ std::optional<Tenant::Waiting> WatchOracle::untold_of(std::int64_t revision) con
     const std::string who = "client " + std::to_string(watcher.client) + "'s watcher " + std::to_string(watcher.number);
     const auto stream = streams_.find(watcher.client);
     const Watched* const watched = stream == streams_.end() ? nullptr : stream->second->find(watcher.number);
-    if (watched == nullptr) return Tenant::Waiting{who + " is on no stream", Subject{watcher, {}, {}, {}}};
+    if (watched == nullptr) return Tenant::Waiting{who + " has no watch stream", Subject{watcher, {}, {}, {}}};
     const std::optional<std::int64_t> open = watched->untold(revision);
     if (!open) continue;
-    return Tenant::Waiting{who + " (" + to_text(watched->asked()) + ") was not told of revision " + std::to_string(*open), Subject{watcher, {}, {}, {}}};
+    return Tenant::Waiting{who + " (" + to_text(watched->asked()) + ") has not received revision " + std::to_string(*open), Subject{watcher, {}, {}, {}}};
   }
   return std::nullopt;
 }
@@ -43,7 +43,7 @@ std::optional<Tenant::Waiting> WatchOracle::untold_of(std::int64_t revision) con
 void WatchOracle::at_end() {
   if (!to_be_told_) return;
   std::optional<Tenant::Waiting> waiting = untold_of(*to_be_told_);
-  if (waiting) findings_.report(VerdictKind::liveness, kName, waiting->what + ", long before the end", std::move(waiting->subject));
+  if (waiting) findings_.report(VerdictKind::liveness, kName, waiting->what + ", which was due long before the end of the run", std::move(waiting->subject));
 }
 
 }  // namespace sim::etcd

@@ -154,9 +154,10 @@ struct WatchFixture {
 // What the first finding says is broken; `none`.
 std::string broken(const WatchFixture& f) {
   const std::string& message = f.findings.verdict().message;
-  const std::size_t word = message.find(", not ");
+  constexpr std::string_view kBefore = ", violation of `";
+  const std::size_t word = message.find(kBefore);
   if (f.findings.is_clean() || word == message.npos) return "none";
-  return message.substr(word + 6, message.find(':', word) - word - 6);
+  return message.substr(word + kBefore.size(), message.find("`:", word) - word - kBefore.size());
 }
 
 struct WatchStory {
@@ -751,12 +752,12 @@ TEST_CASE("whoever wants to watch is told everything in the end") {
   CHECK_FALSE(f.oracle.untold());  // nobody watches
   f.oracle.want(watcher);
   REQUIRE(f.oracle.untold());
-  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 is on no stream");
+  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 has no watch stream");
   f.create(watch("a", "", 5));
   REQUIRE(f.oracle.untold());
-  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 (watch a from revision 5) was not told of revision 5");
+  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 (watch a from revision 5) has not received revision 5");
   f.tell({{5, 0}});
-  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 (watch a from revision 5) was not told of revision 7");
+  CHECK_EQ(f.oracle.untold()->what, "client 3's watcher 0 (watch a from revision 5) has not received revision 7");
   f.tell({{7, 0}});
   CHECK_FALSE(f.oracle.untold());
 

@@ -223,7 +223,7 @@ base::Result<std::optional<WatchLine>> parse_watch_line(std::string_view text) {
     words.erase(words.begin(), words.begin() + 2);
     if (parse_rest(words, line)) return std::optional<WatchLine>(std::move(line));
   }
-  return base::fail(base::Code::invalid, "`" + std::string(text) + "` is nothing that a watching client does");
+  return base::fail(base::Code::invalid, "`" + std::string(text) + "` is not a valid watch operation");
 }
 
 void draw_watchers(Decisions& decisions, Plan& plan) {

@@ -37,25 +37,25 @@ void WatchStream::accuse(const Own& own, const WatchBreach& breach) {
 void WatchStream::on_response(const etcdserverpb::WatchResponse& response) {
   const std::int64_t id = response.watch_id();
   if (continued_ && (id != *continued_ || response.created() || response.canceled() || response.events().empty())) {
-    return accuse(WatchGuarantee::atomic, "between the pieces of what watcher " + std::to_string(*continued_) + " is told came: " + to_text(response));
+    return accuse(WatchGuarantee::atomic, "the fragments for watcher " + std::to_string(*continued_) + " were interrupted by another response: " + to_text(response));
   }
   continued_ = response.fragment() ? std::optional(id) : std::nullopt;
   const bool is_told = !response.created() && !response.canceled();
-  if (!is_told && !response.events().empty()) return accuse(WatchGuarantee::created, "an answer that creates or ends a watcher tells of something");
+  if (!is_told && !response.events().empty()) return accuse(WatchGuarantee::created, "a response that creates or cancels a watcher contains events");
   if (response.created()) return on_created(response);
   if (id == -1 && !response.canceled()) return on_common_progress(response);
   const auto own = owns_.find(id);
   if (own == owns_.end()) {
     const bool has_ended = ended_.count(id) > 0;
-    return accuse(has_ended ? WatchGuarantee::ended : WatchGuarantee::created, (has_ended ? "after its end came: " : "of nobody who was created came: ") + to_text(response));
+    return accuse(has_ended ? WatchGuarantee::ended : WatchGuarantee::created, (has_ended ? "a response arrived after the watcher was cancelled: " : "a response arrived for a watcher that was never created: ") + to_text(response));
   }
   if (response.canceled()) return on_canceled(own, response);
-  if (!own->second.watched) return accuse(own->second, {WatchGuarantee::ended, "after its end came: " + to_text(response)});
+  if (!own->second.watched) return accuse(own->second, {WatchGuarantee::ended, "a response arrived after the watcher was cancelled: " + to_text(response)});
   on_told(own->second, response);
 }
 
 void WatchStream::on_created(const etcdserverpb::WatchResponse& response) {
-  if (pending_.empty()) return accuse(WatchGuarantee::created, "nobody has asked for it: " + to_text(response));
+  if (pending_.empty()) return accuse(WatchGuarantee::created, "a create response arrived without a request: " + to_text(response));
   const Pending asked = std::move(pending_.front());
   pending_.pop_front();
   const etcdserverpb::WatchCreateRequest& create = asked.create;
@@ -68,20 +68,20 @@ void WatchStream::on_created(const etcdserverpb::WatchResponse& response) {
   };
   if (response.canceled()) {
     ++oracle_.counts().refused;
-    if (response.watch_id() != -1) return accuse_it(WatchGuarantee::created, "it was refused as watcher " + std::to_string(response.watch_id()));
-    if (!is_wrong && !may_be_taken) return accuse_it(WatchGuarantee::created, "it was refused although it is in order: " + response.cancel_reason());
+    if (response.watch_id() != -1) return accuse_it(WatchGuarantee::created, "the member rejected the watcher with a watch ID other than -1: " + std::to_string(response.watch_id()));
+    if (!is_wrong && !may_be_taken) return accuse_it(WatchGuarantee::created, "the member rejected a valid create request: " + response.cancel_reason());
     return;
   }
   ++oracle_.counts().created;
-  if (is_wrong) return accuse_it(WatchGuarantee::created, "it was not refused");
+  if (is_wrong) return accuse_it(WatchGuarantee::created, "the member accepted an invalid create request");
   const std::int64_t id = response.watch_id();
-  const std::string as = "it was created as watcher " + std::to_string(id);
+  const std::string as = "the member created the watcher with ID " + std::to_string(id);
   const auto namesake = owns_.find(id);
-  if (is_taken || (namesake != owns_.end() && namesake->second.cancels == 0)) return accuse_it(WatchGuarantee::identified, as + ", which another one is");
+  if (is_taken || (namesake != owns_.end() && namesake->second.cancels == 0)) return accuse_it(WatchGuarantee::identified, as + ", which is already in use");
   if (id < 0 || (create.watch_id() != 0 && id != create.watch_id())) return accuse_it(WatchGuarantee::identified, as);
   const std::int64_t revision = response.header().revision();
   if (revision < 1 || revision > oracle_.log().revision()) {
-    return accuse_it(WatchGuarantee::bookmarkable, as + " at revision " + std::to_string(revision) + ", but " +
+    return accuse_it(WatchGuarantee::bookmarkable, as + " at revision " + std::to_string(revision) + ", but only " +
                                                        std::to_string(oracle_.log().revision()) + " revisions are committed");
   }
   Own own;
@@ -94,14 +94,14 @@ void WatchStream::on_created(const etcdserverpb::WatchResponse& response) {
 
 void WatchStream::on_canceled(Owns::iterator own, const etcdserverpb::WatchResponse& response) {
   if (response.compact_revision() != 0) {
-    if (!own->second.watched) return accuse(own->second, {WatchGuarantee::ended, "it was cancelled twice since history is gone"});
+    if (!own->second.watched) return accuse(own->second, {WatchGuarantee::ended, "the member cancelled the watcher twice for a compaction"});
     ++oracle_.counts().compacted;
     if (const std::optional<WatchBreach> wrong = own->second.watched->on_compacted(response.compact_revision())) return accuse(own->second, *wrong);
     own->second.watched.reset();
     return;
   }
   if (own->second.cancels == 0) {
-    return accuse(own->second, {WatchGuarantee::ended, "it was cancelled although nobody wanted that: " + response.cancel_reason()});
+    return accuse(own->second, {WatchGuarantee::ended, "the member cancelled the watcher without a request: " + response.cancel_reason()});
   }
   ++oracle_.counts().canceled;
   ended_.insert(own->first);
@@ -109,8 +109,8 @@ void WatchStream::on_canceled(Owns::iterator own, const etcdserverpb::WatchRespo
 }
 
 void WatchStream::on_common_progress(const etcdserverpb::WatchResponse& response) {
-  if (!response.events().empty()) return accuse(WatchGuarantee::identified, "events came for nobody: " + to_text(response));
-  if (progress_asked_ == 0) return accuse(WatchGuarantee::bookmarkable, "nobody has asked how far the watchers have come: " + to_text(response));
+  if (!response.events().empty()) return accuse(WatchGuarantee::identified, "events arrived without a watch ID: " + to_text(response));
+  if (progress_asked_ == 0) return accuse(WatchGuarantee::bookmarkable, "a progress response arrived without a progress request: " + to_text(response));
   --progress_asked_;
   ++oracle_.counts().progress;
   for (auto& one : owns_) {
@@ -123,7 +123,7 @@ void WatchStream::on_told(Own& own, const etcdserverpb::WatchResponse& response)
   if (response.events().empty()) {
     ++oracle_.counts().progress;
     if (!own.watched->asked().progress_notify()) {
-      return accuse(own, {WatchGuarantee::bookmarkable, "it had not asked to be told how far it has come: " + to_text(response)});
+      return accuse(own, {WatchGuarantee::bookmarkable, "the watcher received a progress notification without progress_notify: " + to_text(response)});
     }
     if (const std::optional<WatchBreach> wrong = own.watched->on_progress(response.header().revision())) accuse(own, *wrong);
     return;

@@ -84,10 +84,10 @@ std::string Watched::words_of(WatchPlace place) const {
 // --- what is told -----------------------------------------------------------------------------------
 
 Watched::Breach Watched::check_filter(const mvccpb::Event& event) const {
-  const std::string told = "it was told of a " + event_words(event);
-  if (event.kv().mod_revision() < start_) return breach(WatchGuarantee::filtered, told + ", and begins at " + std::to_string(start_));
+  const std::string told = "the watcher received a " + event_words(event);
+  if (event.kv().mod_revision() < start_) return breach(WatchGuarantee::filtered, told + ", but its start revision is " + std::to_string(start_));
   if (!is_watched(event.kv().key(), key_, asked_.range_end())) return breach(WatchGuarantee::filtered, told + ", which lies outside its range");
-  if (leaves_out(asked_, event.type() == mvccpb::Event::DELETE)) return breach(WatchGuarantee::filtered, told + ", which its filter leaves out");
+  if (leaves_out(asked_, event.type() == mvccpb::Event::DELETE)) return breach(WatchGuarantee::filtered, told + ", which its filter excludes");
   return std::nullopt;
 }
 
@@ -95,9 +95,9 @@ Watched::Breach Watched::check_filter(const mvccpb::Event& event) const {
 Watched::Breach Watched::place_event(const mvccpb::Event& event, WatchPlace after, WatchPlace& place) const {
   const bool is_delete = event.type() == mvccpb::Event::DELETE;
   const std::int64_t main = event.kv().mod_revision();
-  const std::string told = "it was told of a " + event_words(event);
+  const std::string told = "the watcher received a " + event_words(event);
   if (main < log_.first() || main > log_.revision()) {
-    return breach(WatchGuarantee::written, told + ", but " + std::to_string(log_.revision()) + " revisions are committed");
+    return breach(WatchGuarantee::written, told + ", but only " + std::to_string(log_.revision()) + " revisions are committed");
   }
   const std::vector<std::string_view>& keys = log_.changed_keys(main);
   place = {};
@@ -106,7 +106,7 @@ Watched::Breach Watched::place_event(const mvccpb::Event& event, WatchPlace afte
     place = {main, sub};
     if (place > after) break;
   }
-  if (place.main == 0) return breach(WatchGuarantee::written, told + ", which that revision did not do");
+  if (place.main == 0) return breach(WatchGuarantee::written, told + ", which is not a change of that revision");
   mvccpb::KeyValue written;
   if (is_delete) {
     written.set_key(event.kv().key());
@@ -115,7 +115,7 @@ Watched::Breach Watched::place_event(const mvccpb::Event& event, WatchPlace afte
     written = to_wire(*log_.row(place).kv);
   }
   if (equal(event.kv(), written)) return std::nullopt;
-  return breach(WatchGuarantee::written, "it was told " + shown(event.kv()) + ", and written was " + shown(written));
+  return breach(WatchGuarantee::written, "the watcher received " + shown(event.kv()) + "; expected " + shown(written));
 }
 
 // In which order they come, before it is asked what is missing: a revision too early is no gap.
@@ -128,7 +128,7 @@ Watched::Breach Watched::place_events(const etcdserverpb::WatchResponse& respons
     if (place <= after) {
       const bool is_of_answer = std::find(places.begin(), places.end(), place) != places.end();
       const bool is_repeated = is_of_answer || (place.main == last_.main && place <= last_);
-      const std::string told = "it was told of a " + event_words(event);
+      const std::string told = "the watcher received a " + event_words(event);
       if (is_repeated) return breach(WatchGuarantee::unique, told + " twice");
       return breach(WatchGuarantee::ordered, told + " after a " + words_of(after));
     }
@@ -141,9 +141,9 @@ Watched::Breach Watched::place_events(const etcdserverpb::WatchResponse& respons
 
 // Whatever was compacted by now may be missing: nobody knows when the server has looked.
 Watched::Breach Watched::check_previous(const mvccpb::Event& event) const {
-  const std::string of = "with a " + event_words(event) + " it was told ";
+  const std::string of = "with a " + event_words(event) + " the watcher received ";
   if (!asked_.prev_kv()) {
-    if (event.has_prev_kv()) return breach(WatchGuarantee::previous, of + "what was there before, and had not asked for that");
+    if (event.has_prev_kv()) return breach(WatchGuarantee::previous, of + "prev_kv, which it had not requested");
     return std::nullopt;
   }
   const std::int64_t before = event.kv().mod_revision() - 1;
@@ -151,15 +151,15 @@ Watched::Breach Watched::check_previous(const mvccpb::Event& event) const {
   const bool is_creation = event.kv().create_revision() == event.kv().mod_revision();
   const ModelKeyValue* const kv = before < 1 || is_creation ? nullptr : log_.model().find(event.kv().key(), before);
   if (kv == nullptr) {
-    if (event.has_prev_kv()) return breach(WatchGuarantee::previous, of + "that " + shown(event.prev_kv()) + " was there before, and nothing was");
+    if (event.has_prev_kv()) return breach(WatchGuarantee::previous, of + "prev_kv " + shown(event.prev_kv()) + ", but the key did not exist before");
     return std::nullopt;
   }
   if (event.has_prev_kv()) {
     if (equal(event.prev_kv(), to_wire(*kv))) return std::nullopt;
-    return breach(WatchGuarantee::previous, of + "that " + shown(event.prev_kv()) + " was there before, and it was " + shown(to_wire(*kv)));
+    return breach(WatchGuarantee::previous, of + "prev_kv " + shown(event.prev_kv()) + "; expected " + shown(to_wire(*kv)));
   }
   if (before < log_.model().compacted()) return std::nullopt;
-  return breach(WatchGuarantee::previous, of + "of nothing that was there before, and " + shown(to_wire(*kv)) + " was");
+  return breach(WatchGuarantee::previous, of + "no prev_kv; expected " + shown(to_wire(*kv)));
 }
 
 // Everything up to this event was told, or something is missing.
@@ -167,9 +167,9 @@ Watched::Breach Watched::pass(WatchPlace told) {
   next_ = first_wanted(next_);
   if (next_ < told) {
     const bool is_first = last_.main == 0 && floor_ == start_;
-    const std::string missed = "it was not told of a " + words_of(next_) + ", and then of a " + words_of(told);
-    const std::string gone = next_.main < log_.model().compacted() ? ", and not that history was compacted" : "";
-    if (is_first) return breach(WatchGuarantee::resumable, missed + gone + ", although it begins at " + std::to_string(start_));
+    const std::string missed = "the watcher missed a " + words_of(next_) + ", and then received a " + words_of(told);
+    const std::string gone = next_.main < log_.model().compacted() ? ", without being notified of the compaction" : "";
+    if (is_first) return breach(WatchGuarantee::resumable, missed + gone + ", although its start revision is " + std::to_string(start_));
     return breach(WatchGuarantee::reliable, missed + gone);
   }
   last_ = told;
@@ -179,7 +179,7 @@ Watched::Breach Watched::pass(WatchPlace told) {
 
 Watched::Breach Watched::on_events(const etcdserverpb::WatchResponse& response) {
   ASSERT(!response.events().empty());
-  if (response.fragment() && !asked_.fragment()) return breach(WatchGuarantee::atomic, "an answer came in pieces, and it had not asked for that");
+  if (response.fragment() && !asked_.fragment()) return breach(WatchGuarantee::atomic, "a response arrived in fragments, which the watcher had not requested");
   std::vector<WatchPlace> places;
   if (Breach wrong = place_events(response, places)) return wrong;
   for (const WatchPlace place : places) {
@@ -187,37 +187,37 @@ Watched::Breach Watched::on_events(const etcdserverpb::WatchResponse& response) 
   }
   const std::int64_t revision = response.header().revision();
   if (revision < last_.main || revision > log_.revision()) {
-    return breach(WatchGuarantee::bookmarkable, "an answer at revision " + std::to_string(revision) + " told it of a " + words_of(last_) + ", and " +
+    return breach(WatchGuarantee::bookmarkable, "a response at revision " + std::to_string(revision) + " contains a " + words_of(last_) + ", and " +
                                                     std::to_string(log_.revision()) + " revisions are committed");
   }
   if (response.fragment()) return std::nullopt;
   floor_ = last_.main + 1;
   const WatchPlace open = first_wanted(next_);
   if (open.main != last_.main) return std::nullopt;
-  return breach(WatchGuarantee::atomic, "an answer ends with a " + words_of(last_) + ", without the " + words_of(open));
+  return breach(WatchGuarantee::atomic, "a response ends with a " + words_of(last_) + ", without the " + words_of(open));
 }
 
 Watched::Breach Watched::on_progress(std::int64_t revision) {
-  const std::string told = "it was told that it stands at revision " + std::to_string(revision);
+  const std::string told = "the watcher received a progress notification for revision " + std::to_string(revision);
   if (revision > log_.revision()) {
-    return breach(WatchGuarantee::bookmarkable, told + ", but " + std::to_string(log_.revision()) + " revisions are committed");
+    return breach(WatchGuarantee::bookmarkable, told + ", but only " + std::to_string(log_.revision()) + " revisions are committed");
   }
   if (revision < asked_.start_revision()) {
-    return breach(WatchGuarantee::bookmarkable, told + ", and is to begin at " + std::to_string(asked_.start_revision()));
+    return breach(WatchGuarantee::bookmarkable, told + ", but its start revision is " + std::to_string(asked_.start_revision()));
   }
-  if (revision < floor_ - 1) return breach(WatchGuarantee::bookmarkable, told + ", after it had stood at " + std::to_string(floor_ - 1));
+  if (revision < floor_ - 1) return breach(WatchGuarantee::bookmarkable, told + ", after it had already reached revision " + std::to_string(floor_ - 1));
   if (untold(revision)) {
-    return breach(WatchGuarantee::bookmarkable, told + ", and not of a " + words_of(next_));
+    return breach(WatchGuarantee::bookmarkable, told + ", but has not received a " + words_of(next_));
   }
   floor_ = revision + 1;
   return std::nullopt;
 }
 
 Watched::Breach Watched::on_compacted(std::int64_t revision) const {
-  const std::string told = "it was cancelled since history is compacted at " + std::to_string(revision);
-  if (!log_.model().was_compacted_at(revision)) return breach(WatchGuarantee::compacted, told + ", which it is not");
+  const std::string told = "the member cancelled the watcher for a compaction at revision " + std::to_string(revision);
+  if (!log_.model().was_compacted_at(revision)) return breach(WatchGuarantee::compacted, told + ", but the log has no such compaction");
   if (revision > floor_) return std::nullopt;
-  return breach(WatchGuarantee::compacted, told + ", and knew everything below " + std::to_string(floor_));
+  return breach(WatchGuarantee::compacted, told + ", but the watcher had already received everything below " + std::to_string(floor_));
 }
 
 }  // namespace sim::etcd

@@ -121,7 +121,7 @@ void Watcher::cancel(std::uint32_t number) {
   oracle_.unwant({options_.client, number});
   own->second.is_unwanted = true;
   if (own->second.id) return send_cancel(*own->second.id);
-  if (!own->second.is_asked_for) forget(number, OperationEnd::answered, "wanted no more before anybody was asked");
+  if (!own->second.is_asked_for) forget(number, OperationEnd::answered, "cancelled before the create request was sent");
 }
 
 void Watcher::forget(std::uint32_t number, OperationEnd end, const std::string& how) {
@@ -180,7 +180,7 @@ void Watcher::close() {
     own.is_asked_for = false;
     if (own.is_unwanted) unwanted.push_back(number);
   }
-  for (const std::uint32_t number : unwanted) forget(number, OperationEnd::answered, "wanted no more, and its stream broke");
+  for (const std::uint32_t number : unwanted) forget(number, OperationEnd::answered, "cancelled, and its stream broke");
 }
 
 void Watcher::go_elsewhere() {
@@ -233,7 +233,7 @@ void Watcher::on_gateway_fault(const std::string& what) { oracle_.accuse(options
 void Watcher::on_message(std::string_view message) {
   etcdserverpb::WatchResponse response;
   if (!::etcd::parse(response, message)) {
-    return oracle_.accuse(options_.client, std::nullopt, {}, {WatchGuarantee::written, "an answer cannot be read"});
+    return oracle_.accuse(options_.client, std::nullopt, {}, {WatchGuarantee::written, "a response cannot be parsed"});
   }
   stream_->on_response(response);
   if (response.created()) return on_created(response);
