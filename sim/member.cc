@@ -97,7 +97,7 @@ std::unique_ptr<io::sim::Program> Member::start(Node& node) {
 void Member::on_event(std::string_view node, VirtualTime, const io::Event& event) {
   if (gone_) {
     if (!std::holds_alternative<io::Recovered>(event)) return;
-    course_.findings.safety(Ledger::kName, "member " + name() + " begins under the name of one whose disk is lost, with an empty disk: what that one promised is forgotten",
+    course_.findings.safety(Ledger::kName, "member " + name() + " started with an empty disk under the identity of a member that lost its disk, so that member's votes and acknowledgements are forgotten",
                             Subject{{}, name(), {}});
     return;
   }
@@ -206,11 +206,11 @@ void Member::begin_stop(base::Duration down) {
 void Member::end_stop() {
   if (has_ended_) node_.host().count(io::sim::FaultKind::process_stop);
   if (!has_ended_ && !is_hindered_) {
-    course_.findings.report(VerdictKind::liveness, Progress::kName, "member " + name() + " was asked to end, and has not although nothing was wrong",
+    course_.findings.report(VerdictKind::liveness, Progress::kName, "member " + name() + " was asked to shut down and did not, although no fault was active",
                             Subject{{}, name(), {}});
   }
   if (is_removed_) return retire();
-  tell(StoryKind::crashed, has_ended_ ? "ended, as it was asked to" : "killed, as it was asked to end and has not");
+  tell(StoryKind::crashed, has_ended_ ? "shut down on request" : "killed, because it did not shut down on request");
   end_process();
   restart_after(stopped_for_);
 }
@@ -236,10 +236,10 @@ void Member::fail() {
     if (!is_ready_ || course_.is_calm) return go(error.detail);
   } else if (error.code == base::Code::damaged || error.code == base::Code::invalid) {
     const std::string who = machines_of(course_.plan) == 1 ? "the member" : "member " + name();
-    course_.findings.safety("recovery", who + " refuses to go on although nothing it promised was destroyed: " + error.detail, subject);
+    course_.findings.safety("recovery", who + " refuses to run, although no fault destroyed its durable data: " + error.detail, subject);
     return;
   } else if (error.code == base::Code::no_space && has_served_ && node_.disk_faults().is_full) {
-    course_.findings.safety("recovery", "member " + name() + " stops because its disk is full, so nobody can make room: " + error.detail, subject);
+    course_.findings.safety("recovery", "member " + name() + " stopped because its disk is full, so an operator cannot free space through it: " + error.detail, subject);
     return;
   }
   ++course_.failures;
@@ -499,7 +499,7 @@ void Member::stay_broken(Ailment ailment) {
     case Ailment::down:
       if (!node_.is_up()) return;
       course_.oracles.on_crash(name());
-      tell(StoryKind::crashed, "power lost, for good");
+      tell(StoryKind::crashed, "power lost permanently");
       static_cast<void>(node_.crash(CrashKind::power_loss));
       is_ready_ = false;
       return;

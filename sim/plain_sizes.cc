@@ -57,11 +57,11 @@ base::Result<PlainSizes> plain_sizes_of(const Plan& plan) {
   for (const SizeRange& range : kSizes) {
     const auto found = plan.sizes.find(std::string(range.name));
     if (found == plan.sizes.end() || found->second < range.first || found->second > range.last) {
-      return base::fail(base::Code::invalid, "the size `" + std::string(range.name) + "` is missing, or out of its range");
+      return base::fail(base::Code::invalid, "the size `" + std::string(range.name) + "` is missing or out of range");
     }
     sizes.*range.field = found->second;
   }
-  if (plan.sizes.size() != kSizes.size()) return base::fail(base::Code::invalid, "there are sizes that such members do not have");
+  if (plan.sizes.size() != kSizes.size()) return base::fail(base::Code::invalid, "the plan has sizes that a PlainServer does not support");
   return sizes;
 }
 

@@ -181,7 +181,7 @@ class PlainScenario final : public Scenario {
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
     const base::Result<PlainSizes> sizes = plain_sizes_of(plan);
     if (!sizes) return base::fail(sizes.error());
-    if (plan.learners > 0 || plan.spares > 0) return base::fail(base::Code::invalid, "such a group has voters alone, and stays as it is");
+    if (plan.learners > 0 || plan.spares > 0) return base::fail(base::Code::invalid, "a PlainServer cluster supports neither learners nor spare machines");
     std::vector<PlainPart> parts(plan.clients);
     for (const Operation& line : plan.operations) {
       if (const base::Status taken = take(line, parts[line.client]); !taken) return base::fail(taken.error());

@@ -315,7 +315,7 @@ class Engine final : private Truth, private Machines {
       const base::LogIndex applied = oracles_->applied(member->name());
       if (applied >= oracles_->committed()) continue;
       return {"member " + member->name() + " has applied up to index " + base::to_text(applied) + " of " + base::to_text(oracles_->committed()) +
-                  ", and nobody asks for anything any more",
+                  ", although the clients are idle",
               Subject{{}, member->name(), {}}};
     }
     return {};
@@ -424,10 +424,10 @@ class Engine final : private Truth, private Machines {
       const Subject subject{{}, member->name(), {}};
       oracles_->forwarding().judge(member->name());
       if (member->is_late()) stuck(who + " is not ready, long after all faults have ended", subject);
-      if (plan_.spares > 0 && !oracles_->configurations().is_member(member->name())) stuck(who + " was removed from the group, and goes on", subject);
+      if (plan_.spares > 0 && !oracles_->configurations().is_member(member->name())) stuck(who + " was removed from the cluster, but is still running", subject);
     }
     for (const std::unique_ptr<Member>& member : members_) {
-      if (member->is_let_in()) stuck("member " + member->name() + " was started with an empty disk, and has not refused");
+      if (member->is_let_in()) stuck("member " + member->name() + " was started with an empty disk, and did not refuse to run");
     }
     judge_backlog();
     oracles_->at_end();
@@ -448,15 +448,15 @@ class Engine final : private Truth, private Machines {
     for (const std::unique_ptr<Member>& member : members_) {
       if (member->is_gone()) who += (who.empty() ? "" : "; ") + member->name() + ": " + *member->is_gone();
     }
-    findings_.report(VerdictKind::refused, Ledger::kName, "those who are left are no quorum, and more disks were spoilt than the group bears (" + who + ")");
+    findings_.report(VerdictKind::refused, Ledger::kName, "the remaining members are not a quorum: faults corrupted more disks than the cluster tolerates (" + who + ")");
   }
 
   void judge_backlog() {
     for (const Member* const member : core()) {
       const base::LogIndex applied = oracles_->applied(member->name());
       if (applied >= committed_lately_) continue;
-      stuck("member " + member->name() + " has applied up to index " + base::to_text(applied) + ", and the group had committed index " +
-            base::to_text(committed_lately_) + " long before the end");
+      stuck("member " + member->name() + " has applied up to index " + base::to_text(applied) + ", but the cluster had committed index " +
+            base::to_text(committed_lately_) + " long before the end of the run");
     }
   }
 
@@ -470,11 +470,11 @@ class Engine final : private Truth, private Machines {
       if (joins) continue;
       const std::string name = raft.leader_of(one->name());
       const auto leader = std::find_if(members_.begin(), members_.end(), [&](const auto& member) { return member->name() == name; });
-      if (leader == members_.end()) return {"member " + one->name() + " has recovered, with a quorum, and knows no leader"};
-      if (!raft.is_leader(name)) return {"member " + one->name() + " has recovered, and follows " + name + ", which does not lead"};
+      if (leader == members_.end()) return {"member " + one->name() + " has recovered and has a quorum, but knows no leader"};
+      if (!raft.is_leader(name)) return {"member " + one->name() + " has recovered, but follows " + name + ", which is not the leader"};
       const std::optional<Ailment> ailment = (*leader)->ailment();
       if (!ailment || (*ailment == Ailment::hanging && !is_written_in_calm())) continue;
-      return {"member " + one->name() + " has recovered, and follows " + name + ", which stays broken"};
+      return {"member " + one->name() + " has recovered, but follows " + name + ", which stays broken"};
     }
     return {};
   }
@@ -501,7 +501,7 @@ class Engine final : private Truth, private Machines {
     static_cast<void>(sim_.run_until([&] { return is_over() || !findings_.is_clean(); }, kInspectedWithin));
     for (const Member* const member : all) {
       if (member->is_ready() || !findings_.is_clean()) continue;
-      stuck("the files of " + member->name() + " cannot be opened in time");
+      stuck("the files of " + member->name() + " could not be opened in time");
     }
   }
 

@@ -395,7 +395,7 @@ TEST_CASE("with an empty disk nobody comes back as who had another one") {
   SUBCASE("it begins") {
     const Verdict verdict = run_plan(plan, happened, behaviour).verdict;
     CHECK_EQ(verdict.kind, VerdictKind::safety);
-    CHECK(verdict.message.find("m2 begins under the name of one whose disk is lost") != std::string::npos);
+    CHECK(verdict.message.find("m2 started with an empty disk under the identity of a member that lost its disk") != std::string::npos);
   }
   SUBCASE("it had never served: nobody can know it") {
     behaviour.never_ready = 1;
@@ -459,7 +459,7 @@ TEST_CASE("a spare machine stands idle until a member starts on it, and again wh
       CHECK_EQ(happened.idle, std::vector<bool>{true, true, false, false, true});
       CHECK_EQ(happened.inspected.size(), 3);
     }
-    SUBCASE("and does not") { CHECK(judge().message.find("m4 was removed from the group, and goes on") != std::string::npos); }
+    SUBCASE("and does not") { CHECK(judge().message.find("m4 was removed from the cluster, but is still running") != std::string::npos); }
   }
   SUBCASE("what stays broken leaves the group a quorum") {
     plan.broken = {{3, Ailment::down}, {2, Ailment::down}, {1, Ailment::down}};
