@@ -136,7 +136,7 @@ test('gateway', python, args: [files('interop/gateway_test.py'), lockstepd_exe],
 # New members that discover each other, and clients behind proxies.
 test('discovery', python, args: [files('interop/discovery_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
 test('dns', python, args: [files('interop/dns_test.py'), lockstepd_exe], suite: 'process', timeout: 300)
-proxies_test = [files('interop/proxies_test.py'), lockstepd_exe, files('../docs/operations.md')]
+proxies_test = [files('interop/proxies_test.py'), lockstepd_exe, files('../docs/operating/clustering.md')]
 test('proxies', python, args: proxies_test + [etcd_3_7], suite: 'long', timeout: 300)
 test('discovery_etcd', needs, args: with_etcd_3_7 + [files('interop/discovery_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 test('dns_etcd', needs, args: with_etcd_3_7 + [files('interop/dns_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)

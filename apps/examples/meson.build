@@ -4,6 +4,6 @@ subdir('seats')
 test('your_state_machine_page', bank_python, suite: 'tree',
   args: [files('pages_test.py', '../../docs/your-state-machine.md', 'seats/seats.h', 'seats/seatsd.cc', 'seats/seats_sim.cc')])
 test('your_token_provider_page', bank_python, suite: 'tree',
-  args: [files('pages_test.py', '../../docs/your-token-provider.md', '../../core/etcd/auth/two_keys_test.cc')])
+  args: [files('pages_test.py', '../../docs/operating/security.md', '../../core/etcd/auth/two_keys_test.cc')])
 # Workloads of others on our etcd.
 subdir('workloads')

@@ -98,7 +98,7 @@ TEST_CASE("what cannot work is refused in etcd's words, in one line with the cau
   };
   const Case cases[] = {
       {"jot", "auth: invalid auth options: --auth-token `jot` is neither simple nor jwt"},
-      {"jwt", "auth: invalid auth options: sign-method `` is none of RS256"},
+      {"jwt", "auth: invalid auth options: sign-method `` is not supported; use one of RS256"},
       {"simple,x", "auth: invalid auth options: `x` does not have the form name=value"},
       {"jwt,sign-method=RS256", "auth: missing key data"},
       {"jwt,sign-method=HS256,priv-key=/dev/null", "auth: missing key data: /dev/null is empty"},

@@ -110,7 +110,7 @@ TEST_CASE("the page says of each rare branch when it is taken") {
   fixture.story.events.push_back({{std::chrono::seconds(9), 4000}, 0, sim::StoryKind::rare_branch, {}, sim::kNoLane, "conflict_truncated"});
   const Json marks = Json::parse(fixture.text())["marks"];
   CHECK_EQ(marks.size(), 1);
-  CHECK_EQ(marks["conflict_truncated"], "a tail that lost to another leader");
+  CHECK_EQ(marks["conflict_truncated"], "a follower dropped entries that conflict with the leader's log");
 }
 
 TEST_CASE("what does not fit is told in less detail, the end last of all") {

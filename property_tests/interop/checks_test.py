@@ -106,7 +106,7 @@ class ChecksTest(unittest.TestCase):
         self.assertIn('etcdserver: corrupt cluster', self.ctl('put', 'key', 'x').stderr)
         self.assertIn(VALUE, self.ctl('get', 'key').stdout)
 
-        # As docs/operations.md has it.
+        # The procedure of docs/operating/troubleshooting.md, "Corruption".
         self.assertEqual(self.ctl('member', 'remove', f'{member:x}').returncode, 0)
         self.assertEqual(self.ctl('member', 'add', victim, '--peer-urls', self.cluster.peer_url(victim)).returncode, 0)
         (Path(self.folder) / victim).rename(Path(self.folder) / 'kept')

@@ -87,13 +87,13 @@ class DriveTest(unittest.TestCase):
             own[operations[-50]] = json.dumps(late) + '\n'
         code, verdict = spoiled(shift)
         self.assertEqual(code, 1)
-        self.assertIn('had been shown before', verdict['violation'])
+        self.assertIn('which was visible before', verdict['violation'])
         # Half a file says nothing.
         with open(self.history + '.bad', 'w', encoding='ascii') as file:
             file.writelines(lines[:len(lines) // 2])
         code, complaint = self.check(self.history + '.bad')
         self.assertEqual(code, 2)
-        self.assertIn('it is not whole', complaint)
+        self.assertIn('the history is truncated', complaint)
 
     def test_a_signal_ends_it_with_a_verdict(self):
         with Cluster(LOCKSTEPD, self.folder, 1) as cluster:

@@ -71,10 +71,10 @@ class OneWayTest(unittest.TestCase):
                 lease = etcdctl(endpoint[name], 'lease', 'grant', '60').split()[1]
                 self.assertIn('keepalived', etcdctl(endpoint[name], 'lease', 'keep-alive', '--once', lease))
                 self.assertIn('remaining', etcdctl(endpoint[name], 'lease', 'timetolive', lease))
-            self.until(lambda: self.says('m0', 'cannot be reached at its peer URL'), 'the others do not say what is wrong')
-            self.until(lambda: self.says(MOVED, 'no other member reaches this one'), 'it does not say what is wrong')
+            self.until(lambda: self.says('m0', 'is unreachable at its peer URL'), 'the others do not say what is wrong')
+            self.until(lambda: self.says(MOVED, 'no peer can connect to this member'), 'it does not say what is wrong')
             etcdctl(endpoint['m0'], 'member', 'update', moved, f'--peer-urls=http://127.0.0.1:{cluster.peer_ports[MOVED]}')
-            self.until(lambda: self.says('m0', 'members that live reach each other at their peer URLs'), 'the new URL is not used')
+            self.until(lambda: self.says('m0', 'all running members can reach each other at their peer URLs'), 'the new URL is not used')
             for name in cluster.names:
                 self.assertEqual(etcdctl(endpoint[name], 'get', 'a', '--print-value-only'), '1\n')
 

@@ -99,7 +99,7 @@ class Pages(Case):
             with self.subTest(more=more):
                 status, headers, body = curl('-d', 'x' * 70000, *more, self.peer_url + '/version')
                 self.assertEqual((status, body), ('HTTP/1.1 413 Request Entity Too Large',
-                                                  '413 Request Entity Too Large: a body of more than 65536 bytes\n'))
+                                                  '413 Request Entity Too Large: request body exceeds 65536 bytes\n'))
                 self.assertEqual(headers['connection'], 'close')
 
     def by_hand(self, port, request):
@@ -112,9 +112,9 @@ class Pages(Case):
 
     def test_what_is_no_request_gets_a_reason_and_a_close(self):
         for request, reason in ((b'GET /version HTTP/1.1\r\n\r\n', 'missing required Host header'),
-                                (b'GET /version HTTP/1.1\nHost: a\n\n', 'a line that ends without a carriage return'),
-                                (b'GET /version\r\n', 'no request line'),
-                                (b'A\x00', 'a control character')):
+                                (b'GET /version HTTP/1.1\nHost: a\n\n', 'line ends with LF instead of CRLF'),
+                                (b'GET /version\r\n', 'malformed request line'),
+                                (b'A\x00', 'invalid control character')):
             for port in (self.member.peer_port, self.member.client_port):
                 with self.subTest(request=request):
                     answer = self.by_hand(port, request)

@@ -161,7 +161,7 @@ class Mistakes(Restoring):
         changed = bytearray(whole)
         changed[5000] ^= 1
         self.assertRegex(self.restore(self.write('changed', bytes(changed))), r'expected sha256 \[\d+( \d+){31}\], got \[')
-        self.assertIn('cut short', self.restore(self.write('cut', whole[:8192])))
+        self.assertIn('truncated', self.restore(self.write('cut', whole[:8192])))
         self.assertIn('gunzip', self.restore(self.write('backup.db', gzip.compress(whole))))
         self.assertIn('empty', self.restore(self.write('nothing', b'')))
         self.assertIn('zeros', self.restore(self.write('zeros', bytes(8192))))

@@ -111,8 +111,8 @@ class Descriptors(Case):
                 self.assertEqual(len(late.get(b'0')), 1)
             deadline = time.monotonic() + PATIENCE
             while True:  # the late client may have its answer before the line is written and read
-                begun = len(messages(member, 'new connections wait until others end'))
-                if begun == len(messages(member, 'no connection waits to be accepted any more')):
+                begun = len(messages(member, 'not accepting new connections until others close'))
+                if begun == len(messages(member, 'accepting new connections again')):
                     return begun
                 self.assertLess(time.monotonic(), deadline, ''.join(member.lines))
                 time.sleep(0.1)
@@ -244,7 +244,7 @@ class Threads(Case):
              '--advertise-client-urls', f'http://127.0.0.1:{port}', '--listen-peer-urls', f'http://127.0.0.1:{free_port()}'],
             capture_output=True, text=True, timeout=PATIENCE, check=False, preexec_fn=become_user, env=environment())
         self.assertEqual(result.returncode, 1, result.stderr)
-        self.assertIn('cannot start, the system has no thread for', result.stderr)
+        self.assertIn('cannot start: failed to allocate thread for', result.stderr)
 
 
 if __name__ == '__main__':

@@ -63,7 +63,7 @@ def prose(source: Source, is_new: bool) -> Iterator[tuple[int, str]]:
 
 
 def check(source: Source, new: Collection[str]) -> Iterator[Finding]:
-    if source.path in EXEMPT:
+    if source.path in EXEMPT or source.path.startswith('docs/data/'):  # generated tables name oracles without code spans
         return
     for line, text in prose(source, source.path in new):
         if ' ' not in text:

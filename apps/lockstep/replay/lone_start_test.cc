@@ -51,7 +51,7 @@ TEST_CASE("who refuses to start says why, in the words of the daemon") {
   files.push_back({"wal/notes.txt", stranger});
   const Start start = start_alone(files, examine(files, LogEnd::as_known), LogEnd::as_known, {});
   CHECK_EQ(start.end, StartEnd::refuses);
-  CHECK_NE(start.why.find("not a file of a log"), std::string::npos);
+  CHECK_NE(start.why.find("not a WAL file"), std::string::npos);
 }
 
 }  // namespace lockstep

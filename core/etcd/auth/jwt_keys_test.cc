@@ -82,10 +82,12 @@ TEST_CASE("unusable keys are rejected at startup") {
   CHECK_EQ(refusal_of("ES256", ec), "ec.pem: the key is not an EC key of the curve prime256v1, which ES256 needs");
   CHECK_EQ(refusal_of("ES256", rsa), "rsa.pem: the key is not an EC key of the curve prime256v1, which ES256 needs");
   CHECK_EQ(refusal_of("RS256", rsa, ec_public), "ec.pub: the key is not an RSA key, which RS256 needs");
-  CHECK_EQ(refusal_of("RS256", certificate), "server.crt: has no private key that can be read, but a block `CERTIFICATE`");
-  CHECK_EQ(refusal_of("RS256", {}, rsa), "rsa.pem: has no public key or certificate that can be read, but a block `RSA PRIVATE KEY`");
-  CHECK_EQ(refusal_of("RS256", {"x", "secret"}), "x: has no PEM block: convert it from DER with `openssl`, or name another file");
-  CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}), "x: has no private key that can be read, but a block `RSA PRIVATE KEY`");
+  CHECK_EQ(refusal_of("RS256", certificate), "server.crt: has no private key that can be read (found a PEM block of type `CERTIFICATE`)");
+  CHECK_EQ(refusal_of("RS256", {}, rsa),
+           "rsa.pem: has no public key or certificate that can be read (found a PEM block of type `RSA PRIVATE KEY`)");
+  CHECK_EQ(refusal_of("RS256", {"x", "secret"}), "x: has no PEM block: convert it from DER with `openssl`, or use another file");
+  CHECK_EQ(refusal_of("RS256", {"x", rsa.bytes.substr(0, 500)}),
+           "x: has no private key that can be read (found a PEM block of type `RSA PRIVATE KEY`)");
   // A key of another pair.
   CHECK_EQ(refusal_of("RS256", {"k", std::string(samples::kOtherRsaKey)}, certificate), "auth: public and private keys don't match");
   CHECK_EQ(refusal_of("PS512", {"k", std::string(samples::kOtherRsaKey)}), "k: the key cannot sign with PS512: it is too short or damaged");

@@ -64,6 +64,7 @@ void Agreement::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<s
 }
 
 void Agreement::decide() {
+  world_.observer.log(io::Level::debug, "polled the other members", {{"path", std::string_view(path_)}});
   world_.clock.arm(*this, world_.clock.now() + interval_);
   const std::optional<std::string> command = next(answers_);
   if (!command) return;

@@ -218,7 +218,7 @@ TEST_CASE("a question by WebSocket is its first message, and has one answer") {
   server.sim.run_for(1s);
   gone.peer.stream.reset();
   CHECK_EQ(WebCall(server, "watch", "", "Upgrade: websocket\r\nConnection: Upgrade\r\n", "GET").answer(),
-           "400 the version of a WebSocket is 13\n");
+           "400 Sec-WebSocket-Version must be 13\n");
   CHECK(server.put("a", "still there").ok());
 }
 

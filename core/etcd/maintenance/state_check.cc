@@ -61,6 +61,7 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   }
   const std::optional<StateDifference> difference =
       recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
+  context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
     return;

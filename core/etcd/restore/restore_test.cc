@@ -391,7 +391,7 @@ TEST_SUITE("restore") {
     backup.put("a", "1");
     backup.file["key"][testing::revision_key(2)] = "no record";
     CHECK(why(backup.file.bytes()) == "the record of revision 2/0 cannot be read by this version");
-    CHECK(why(backup.file.bytes().substr(0, 8192)).find("cut short") != std::string::npos);
+    CHECK(why(backup.file.bytes().substr(0, 8192)).find("truncated") != std::string::npos);
   }
 
   TEST_CASE("content that a member could not continue with is refused, by a check as by a restore") {

@@ -101,7 +101,7 @@ TEST_CASE("a leader whose disk hangs does not lead for long") {
   cluster[leader].node.disk_faults().hung = {600s, 601s};
   static_cast<void>(cluster.put(other, "k", "v"));  // the write that hangs
   cluster.sim.run_for(3s);
-  CHECK(cluster[leader].has_logged("handing leadership over"));
+  CHECK(cluster[leader].has_logged("disk has stalled for at least an election timeout"));
   CHECK_NE(cluster.leader(), leader);
   CHECK(cluster.put(other, "k", "w").ok());
 }
