@@ -1,4 +1,4 @@
-// apps/lockstepd/allocator_messages.h: keeps jemalloc's messages for the log. By default jemalloc writes them to stderr and may block there.
+// apps/lockstepd/allocator_messages.h: buffers jemalloc's messages for the log, because its own writes to stderr may block.
 #pragma once
 
 #include <array>

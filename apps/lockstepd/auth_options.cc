@@ -25,22 +25,22 @@ Parsed<etcd::JwtKeyFile> read_key_file(const std::string& name) {
   return etcd::JwtKeyFile{name, std::move(*bytes)};
 }
 
-Parsed<std::shared_ptr<const etcd::TokenProvider>> read_jwt(const etcd::TokenOptions& said, std::vector<std::string>& warnings) {
+Parsed<std::shared_ptr<const etcd::TokenProvider>> read_jwt(const etcd::TokenOptions& token_options, std::vector<std::string>& warnings) {
   etcd::JwtOptions options;
-  options.method = said.get("sign-method");
-  if (const std::string ttl = said.get("ttl"); !ttl.empty()) {
+  options.method = token_options.get("sign-method");
+  if (const std::string ttl = token_options.get("ttl"); !ttl.empty()) {
     const std::optional<base::Duration> duration = parse_duration(ttl);
-    if (!duration) return bad_auth("ttl `" + ttl + "` is no duration such as 5m");
+    if (!duration) return bad_auth("ttl `" + ttl + "` is not a duration such as 5m");
     options.ttl = *duration;
     if (options.ttl < std::chrono::seconds(1))
-      warnings.push_back("--auth-token: with ttl=" + ttl + " a token is of no use, since it is over at once");
+      warnings.push_back("--auth-token: with ttl=" + ttl + ", tokens expire immediately; use a ttl of at least 1s");
   }
   for (const bool is_private : {true, false}) {
-    Parsed<etcd::JwtKeyFile> file = read_key_file(said.get(is_private ? "priv-key" : "pub-key"));
+    Parsed<etcd::JwtKeyFile> file = read_key_file(token_options.get(is_private ? "priv-key" : "pub-key"));
     if (!file) return tl::unexpected(file.error());
     (is_private ? options.private_key : options.public_key) = std::move(*file);
   }
-  for (const auto& [name, value] : said.values) {
+  for (const auto& [name, value] : token_options.values) {
     if (std::find(std::begin(kJwtOptions), std::end(kJwtOptions), name) == std::end(kJwtOptions)) {
       warnings.push_back("unknown JWT options: " + name);
     }
@@ -50,14 +50,14 @@ Parsed<std::shared_ptr<const etcd::TokenProvider>> read_jwt(const etcd::TokenOpt
   return std::move(*provider);
 }
 
-// Null: simple tokens.
+// Returns null for simple tokens.
 Parsed<std::shared_ptr<const etcd::TokenProvider>> read_tokens(std::string_view text, std::vector<std::string>& warnings) {
-  const base::Result<etcd::TokenOptions> said = etcd::parse_token_options(text);
-  if (!said) return refuse(ExitCode::failed, said.error().detail);
-  if (said->kind == "simple") return std::shared_ptr<const etcd::TokenProvider>();
-  if (said->kind.empty()) return std::make_shared<etcd::NoTokens>();
-  if (said->kind == "jwt") return read_jwt(*said, warnings);
-  return bad_auth("--auth-token `" + said->kind + "` is neither simple nor jwt");
+  const base::Result<etcd::TokenOptions> token_options = etcd::parse_token_options(text);
+  if (!token_options) return refuse(ExitCode::failed, token_options.error().detail);
+  if (token_options->kind == "simple") return std::shared_ptr<const etcd::TokenProvider>();
+  if (token_options->kind.empty()) return std::make_shared<etcd::NoTokens>();
+  if (token_options->kind == "jwt") return read_jwt(*token_options, warnings);
+  return bad_auth("--auth-token `" + token_options->kind + "` is neither simple nor jwt");
 }
 
 }  // namespace
@@ -68,10 +68,10 @@ Parsed<etcd::AuthConfig> read_auth(const Settings& settings, std::vector<std::st
   if (cost >= etcd::kBcryptCostMin && cost <= etcd::kBcryptCostMax) {
     auth.bcrypt_cost = static_cast<unsigned>(cost);
   } else {
-    warnings.push_back("--bcrypt-cost " + std::to_string(cost) + " is not 4 to 31: passwords get the cost " +
+    warnings.push_back("--bcrypt-cost " + std::to_string(cost) + " is outside the range 4 to 31; using cost " +
                        std::to_string(auth.bcrypt_cost));
   }
-  constexpr std::uint64_t kTtlSecondsMax = 100U * 365 * 24 * 3600;  // a time can still be that far ahead
+  constexpr std::uint64_t kTtlSecondsMax = 100U * 365 * 24 * 3600;  // keeps the expiry time from overflowing
   const std::uint64_t ttl = std::min(parse_count(settings.get("auth-token-ttl")).value_or(0), kTtlSecondsMax);
   if (ttl > 0) auth.token_ttl = std::chrono::seconds(ttl);
   auth.has_users_of_certificates = parse_boolean(settings.get("client-cert-auth")).value_or(false);

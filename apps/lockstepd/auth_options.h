@@ -1,4 +1,4 @@
-// apps/lockstepd/auth_options.h: what the flags say of passwords and tokens (behaviour reference §6.4).
+// apps/lockstepd/auth_options.h: reads the flags for passwords and auth tokens (behaviour reference §6.4).
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace lockstepd {
 
-// Reads the key files that --auth-token names. `warnings` gets what has no effect, or not the one that was wanted.
+// Reads the key files that --auth-token names. Adds a warning for each setting that has no effect or an unintended one.
 Parsed<etcd::AuthConfig> read_auth(const Settings& settings, std::vector<std::string>& warnings);
 
 }  // namespace lockstepd

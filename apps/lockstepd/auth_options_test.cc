@@ -40,7 +40,7 @@ Parsed<Options> with_auth(const std::vector<std::string>& arguments) {
 
 }  // namespace
 
-TEST_CASE("without flags tokens are simple, and live for five minutes") {
+TEST_CASE("by default tokens are simple and expire after five minutes") {
   const auto options = with_auth({});
   REQUIRE(options.has_value());
   const etcd::AuthConfig& auth = options->config.auth;
@@ -51,23 +51,23 @@ TEST_CASE("without flags tokens are simple, and live for five minutes") {
   CHECK(options->warnings.empty());
 }
 
-TEST_CASE("cost and life are what the flags say, within reason") {
-  const auto told = with_auth({"--bcrypt-cost=4", "--auth-token-ttl=7", "--auth-token=simple", "--client-cert-auth"});
-  REQUIRE(told.has_value());
-  CHECK_EQ(told->config.auth.bcrypt_cost, 4);
-  CHECK(told->config.auth.token_ttl == std::chrono::seconds(7));
-  CHECK(told->config.auth.has_users_of_certificates);
+TEST_CASE("the bcrypt cost and the token TTL follow the flags, within limits") {
+  const auto configured = with_auth({"--bcrypt-cost=4", "--auth-token-ttl=7", "--auth-token=simple", "--client-cert-auth"});
+  REQUIRE(configured.has_value());
+  CHECK_EQ(configured->config.auth.bcrypt_cost, 4);
+  CHECK(configured->config.auth.token_ttl == std::chrono::seconds(7));
+  CHECK(configured->config.auth.has_users_of_certificates);
   CHECK(with_auth({"--auth-token-ttl=0"})->config.auth.token_ttl == std::chrono::seconds(300));
   CHECK(with_auth({"--auth-token-ttl=18446744073709551615"})->config.auth.token_ttl > std::chrono::hours(1000));
   for (const std::string cost : {"0", "3", "32", "4294967306"}) {
     const auto options = with_auth({"--bcrypt-cost=" + cost});
     REQUIRE(options.has_value());
     CHECK_EQ(options->config.auth.bcrypt_cost, 10);
-    CHECK_EQ(options->warnings, std::vector<std::string>{"--bcrypt-cost " + cost + " is not 4 to 31: passwords get the cost 10"});
+    CHECK_EQ(options->warnings, std::vector<std::string>{"--bcrypt-cost " + cost + " is outside the range 4 to 31; using cost 10"});
   }
 }
 
-TEST_CASE("a member signs its tokens with the key that it is told") {
+TEST_CASE("a member signs its tokens with the configured key") {
   const KeyOnDisk key(etcd::samples::kRsaKey);
   const auto options = with_auth({"--auth-token", "jwt,sign-method=RS256,ttl=90s,colour=red,priv-key=" + key.name()});
   REQUIRE(options.has_value());
@@ -83,7 +83,7 @@ TEST_CASE("a member signs its tokens with the key that it is told") {
   CHECK_EQ(useless->warnings.size(), 1);
 }
 
-TEST_CASE("an empty --auth-token means that there are none") {
+TEST_CASE("an empty --auth-token disables tokens") {
   const auto options = with_auth({"--auth-token="});
   REQUIRE(options.has_value());
   REQUIRE(options->config.auth.tokens != nullptr);
@@ -91,7 +91,7 @@ TEST_CASE("an empty --auth-token means that there are none") {
   CHECK(options->config.auth.tokens->issue({"a", 7}, kSomeTime, token) == etcd::ErrorId::auth_failed);
 }
 
-TEST_CASE("what cannot work is refused in etcd's words, in one line with the cause") {
+TEST_CASE("invalid token options are rejected with etcd's message and the cause, in one line") {
   struct Case {
     std::string text;
     std::string_view says;
@@ -104,7 +104,7 @@ TEST_CASE("what cannot work is refused in etcd's words, in one line with the cau
       {"jwt,sign-method=HS256,priv-key=/dev/null", "auth: missing key data: /dev/null is empty"},
       {"jwt,sign-method=RS256,priv-key=/no/such/file", "auth: invalid auth options: read /no/such/file: "},
       {"jwt,sign-method=RS256,priv-key=/", "auth: invalid auth options: read /: "},
-      {"jwt,sign-method=RS256,ttl=5", "auth: invalid auth options: ttl `5` is no duration such as 5m"},
+      {"jwt,sign-method=RS256,ttl=5", "auth: invalid auth options: ttl `5` is not a duration such as 5m"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);

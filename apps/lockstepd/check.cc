@@ -35,7 +35,7 @@ std::string cluster_text(const etcd::ServerConfig& config) {
 
 base::Status look_at_certificates(const TlsOptions& tls) {
   for (const auto* const side : {&tls.clients, &tls.members}) {
-    // Those that the member signs itself are made when it starts.
+    // Self-signed certificates are only generated at startup.
     if (!*side || (!(*side)->verifies_dialled && !tls.self_signed.empty())) continue;
     if (base::Status checked = io::real::tls::Credentials(**side).check(); !checked) return checked;
   }
@@ -57,22 +57,22 @@ Parsed<std::string> check(const Settings& settings, const Options& options) {
         is_log && !place->needs_link ? base::Status() : check_writable(is_log ? place->directory : options.data_directory);
     if (usable) continue;
     const std::string why = (is_log ? "--wal-dir: " : "data directory ") + usable.error().detail;
-    if (usable.error().code != base::Code::unavailable) return refuse(ExitCode::failed, why + "; name another place");
-    directory->push_back(why + "; the member has to run as another user than this check");
+    if (usable.error().code != base::Code::unavailable) return refuse(ExitCode::failed, why + "; choose another directory");
+    directory->push_back(why + "; run the member as a user that can write there");
   }
 
   const etcd::ServerConfig& config = options.config;
   const bool has_log = place->has_log;
-  std::string text = "member " + config.name + "\n";
-  text += "data in " + options.data_directory +
-          (has_log ? ", which is there: the initial cluster does not matter any more\n" : ", which is new\n");
-  if (!options.log_directory.empty()) text += "log in " + place->directory + "\n";
-  text += "clients at " + joined_urls(config.listen_client) + ", told " + joined(config.advertise_client_urls) + "\n";
-  if (!config.listen_http.empty()) text += "their pages at " + joined_urls(config.listen_http) + "\n";
-  if (!config.listen_metrics.empty()) text += "metrics at " + joined_urls(config.listen_metrics) + "\n";
-  text += "members at " + joined_urls(config.listen_peer) + ", told " + joined(config.initial_advertise_peer_urls) + "\n";
+  std::string text = "member: " + config.name + "\n";
+  text +=
+      "data directory: " + options.data_directory + (has_log ? " (has data, so the initial cluster settings are ignored)\n" : " (new)\n");
+  if (!options.log_directory.empty()) text += "WAL directory: " + place->directory + "\n";
+  text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " + joined(config.advertise_client_urls) + "\n";
+  if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";
+  if (!config.listen_metrics.empty()) text += "metrics URLs: " + joined_urls(config.listen_metrics) + "\n";
+  text += "peer URLs: listens on " + joined_urls(config.listen_peer) + ", advertises " + joined(config.initial_advertise_peer_urls) + "\n";
   if (const std::string discovery = to_text(options.discovery); !has_log && !discovery.empty()) text += discovery + "\n";
-  else if (!has_log) text += std::string(config.is_joining ? "joins" : "begins") + " the cluster " + cluster_text(config) + "\n";
+  else if (!has_log) text += (config.is_joining ? "joins the existing cluster: " : "starts a new cluster: ") + cluster_text(config) + "\n";
   for (const auto& [name, value] : settings.values) {
     if (name == "check" || is_default(*find_flag(name), value)) continue;
     const auto line = settings.lines.find(name);

@@ -1,4 +1,4 @@
-// apps/lockstepd/check.h: `lockstepd --check`, which says what a member would do, and starts none.
+// apps/lockstepd/check.h: `lockstepd --check`, which validates the configuration and describes the member without starting it.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace lockstepd {
 
-// One fact a line, for people. Looks at the data directory and at the files of certificates, and changes nothing. Refuses what a start would
-// refuse.
+// Returns a report with one fact per line. Inspects the data directory and the certificate files, and changes nothing. Fails wherever a
+// real start would fail.
 Parsed<std::string> check(const Settings& settings, const Options& options);
 
 }  // namespace lockstepd

@@ -60,7 +60,7 @@ Parsed<Normalised> normalise(std::span<const std::string> arguments) {
       }
     }
     if (successor) {
-      result.warnings.push_back("flag -" + name + " is called --" + successor->to_text() + " since etcd 3.6");
+      result.warnings.push_back("flag -" + name + " was renamed to --" + successor->to_text() + " in etcd 3.6");
       if (value) value = successor->value_of(*value);
       name = flag->name;
     }
@@ -106,7 +106,7 @@ void add_renamed(Variables& ours, Settings& settings) {
       continue;
     }
     const std::string ignored = add_renamed_value(settings, *successor, next->second, Origin::environment);
-    settings.warnings.push_back("environment variable " + next->first + " is called " + variable_of(*successor->flag) + " since etcd 3.6" + ignored);
+    settings.warnings.push_back("environment variable " + next->first + " was renamed to " + variable_of(*successor->flag) + " in etcd 3.6" + ignored);
     next = ours.erase(next);
   }
 }
@@ -160,7 +160,7 @@ std::string add_renamed_value(Settings& settings, const Successor& successor, co
   const Parsed<std::string> checked = check_value(flag, successor.value_of(value), origin);
   if (!checked) return ", and is ignored: " + checked.error().text;
   const auto [known, is_new] = settings.values.try_emplace(std::string(flag.name), *checked);
-  if (!is_new && flag.kind != Kind::gates) return ", and is ignored, since that is set too";
+  if (!is_new && flag.kind != Kind::gates) return ", and is ignored because the new name is also set";
   if (!is_new) known->second = add_value(flag, *checked, known->second);
   return "";
 }

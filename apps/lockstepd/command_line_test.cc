@@ -84,7 +84,7 @@ TEST_CASE("bad arguments end with etcd's exit codes and one line") {
       {{"--max-request-bytes=-1"}, ExitCode::bad_syntax, "invalid value"},
       {{"--pre-vote=maybe"}, ExitCode::bad_syntax, "invalid value \"maybe\" for flag -pre-vote"},
       {{"--grpc-keepalive-timeout=5"}, ExitCode::bad_syntax, "invalid value"},
-      {{"--initial-cluster-state=old"}, ExitCode::bad_syntax, "it is new or existing"},
+      {{"--initial-cluster-state=old"}, ExitCode::bad_syntax, "expected new or existing"},
       {{"--feature-gates=Fast=true"}, ExitCode::bad_syntax, "for flag -feature-gates: unrecognized feature gate: Fast"},
       {{"--v2-deprecation=not-yet"}, ExitCode::bad_syntax, "invalid value \"not-yet\" for flag -v2-deprecation: invalid value \"not-yet\""},
       {{"--heartbeat-interval=fast", "--heartbeat-interval=5"}, ExitCode::bad_syntax, "invalid value \"fast\""},
@@ -194,8 +194,8 @@ TEST_CASE("flags and variables of earlier versions mean what their successors me
   CHECK(settings->get("memory-mlock") == "false");
   CHECK(settings->get("compaction-batch-limit") == "7");
   REQUIRE(settings->warnings.size() == 4);
-  CHECK(settings->warnings[0] == "flag -experimental-max-learners is called --max-learners since etcd 3.6");
-  CHECK(settings->warnings[3] == "environment variable ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT is called ETCD_COMPACTION_BATCH_LIMIT since etcd 3.6");
+  CHECK(settings->warnings[0] == "flag -experimental-max-learners was renamed to --max-learners in etcd 3.6");
+  CHECK(settings->warnings[3] == "environment variable ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT was renamed to ETCD_COMPACTION_BATCH_LIMIT in etcd 3.6");
   const auto gates = with_environment({}, {"ETCD_EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT=true", "ETCD_FEATURE_GATES=PriorityRequest=true"});
   REQUIRE(gates.has_value());
   CHECK(gates->get("feature-gates") == "LeaseCheckpoint=true,PriorityRequest=true");

@@ -16,7 +16,7 @@ using Mode = etcd::AutoCompaction::Mode;
 
 tl::unexpected<Refusal> cannot_compact(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
-// Go's strconv.Atoi, from 0 on: decimal digits, which other numbers of flags need not be.
+// Like Go's strconv.Atoi, without negative numbers. Unlike other numeric flags, it accepts decimal digits only.
 std::optional<std::int64_t> parse_atoi(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
   std::int64_t number = 0;
@@ -32,7 +32,7 @@ Parsed<etcd::AutoCompaction> read_auto_compaction(const Settings& settings) {
   constexpr std::int64_t kHoursMax = 10 * 365 * 24;
   const std::string mode(settings.get("auto-compaction-mode"));
   const std::string retention(settings.get("auto-compaction-retention"));
-  // An empty text is what templates make of a setting that nobody gave.
+  // Templates render an unset value as the empty string.
   if (!mode.empty() && mode != "periodic" && mode != "revision") return cannot_compact("unknown auto-compaction-mode \"" + mode + "\"");
   const bool is_revision = mode == "revision";
   if (retention.empty()) return etcd::AutoCompaction();
@@ -44,7 +44,8 @@ Parsed<etcd::AutoCompaction> read_auto_compaction(const Settings& settings) {
   }
   if (number == 0 || duration == base::Duration(0)) return etcd::AutoCompaction();
   if ((duration && *duration < base::Duration(0)) || (!is_revision && number && *number > kHoursMax)) {
-    return cannot_compact("--auto-compaction-retention " + retention + " is no time for which history can be kept");
+    return cannot_compact("--auto-compaction-retention " + retention +
+                          " is out of range; use a positive duration such as 90m, or at most 87600 hours");
   }
   etcd::AutoCompaction compaction;
   compaction.mode = is_revision ? Mode::revision : Mode::periodic;

@@ -1,4 +1,4 @@
-// apps/lockstepd/compaction_options.h: what the flags say of compactions that the leader makes by itself (behaviour reference §8.4).
+// apps/lockstepd/compaction_options.h: reads the flags for automatic compaction, which the leader performs (behaviour reference §8.4).
 #pragma once
 
 #include "apps/lockstepd/command_line.h"

@@ -1,4 +1,4 @@
-// How long history is kept, in all the ways in which etcd lets one say it.
+// Every way in which etcd's flags can specify how much history to keep.
 #include "apps/lockstepd/compaction_options.h"
 
 #include <doctest/doctest.h>
@@ -11,7 +11,7 @@ namespace {
 
 using Mode = etcd::AutoCompaction::Mode;
 
-TEST_CASE("history is kept for a time, or so many revisions of it") {
+TEST_CASE("the retention is a time or a number of revisions") {
   struct Case {
     std::string_view mode;
     std::string_view retention;
@@ -34,8 +34,8 @@ TEST_CASE("history is kept for a time, or so many revisions of it") {
       {"periodic", "0x10", "error parsing CompactionRetention"},
       {"periodic", "soon", "error parsing CompactionRetention"},
       {"periodic", "-1", "error parsing CompactionRetention"},
-      {"periodic", "-1h", "no time for which history can be kept"},
-      {"periodic", "99999999999", "no time for which history can be kept"},
+      {"periodic", "-1h", "is out of range"},
+      {"periodic", "99999999999", "is out of range"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.mode);

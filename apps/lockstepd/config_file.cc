@@ -30,7 +30,7 @@ bool is_any_of(std::string_view text, std::initializer_list<std::string_view> wo
   return std::find(words.begin(), words.end(), base::lower(text)) != words.end();
 }
 
-// A whole number in any of YAML's spellings (+16, 0x1_0, 16.0, 1.6e+01), in decimal.
+// Converts an integer in any YAML notation (+16, 0x1_0, 16.0, 1.6e+01) to decimal.
 std::optional<std::string> whole_number_of(std::string text) {
   if (text.find_first_of("0123456789+-.") != 0) return std::nullopt;
   std::erase(text, '_');
@@ -47,7 +47,7 @@ std::optional<std::string> whole_number_of(std::string text) {
   return parse_number(whole) || parse_count(whole) ? std::optional(std::move(whole)) : std::nullopt;
 }
 
-// As the command line has it.
+// Converts a YAML value to the syntax of the command line.
 std::string value_for(Kind kind, std::string_view text) {
   if (kind == Kind::text) return std::string(text);
   std::string value(base::trimmed(text));
@@ -82,7 +82,7 @@ class Reader {
     std::optional<Refusal> refused = read_map(document_.root, "");
     if (!refused) refused = ignore_rest();
     if (refused) return tl::unexpected(std::move(*refused));
-    // Each goes in front of the feature gates that are set already.
+    // Each renamed key is inserted before the feature gates that are already set, so iterate in reverse.
     std::for_each(renamed_.rbegin(), renamed_.rend(), [this](const Setting* setting) { read_renamed(*setting); });
     if (document_.root.parts.empty()) settings_.warnings.push_back(settings_.file + " has no settings, so all of them have their defaults");
     return std::move(settings_);
@@ -111,12 +111,11 @@ class Reader {
     return std::nullopt;
   }
 
-  // Replacing a merged value is what merge keys are for. That the other keys of a map go with it is easily overlooked.
+  // Overriding a merged value is the purpose of merge keys. But replacing a map also drops its other keys, which is easy to overlook.
   std::optional<Refusal> ignore_replaced(const Setting& earlier, const Setting& last, bool is_known_map) {
     const std::string line = "line " + std::to_string(earlier.line);
     if (!earlier.is_merged) {
-      warn(last,
-           last.key + (last.is_merged ? " is merged by a later <<" : " is there twice") + ", and this value counts, not that of " + line);
+      warn(last, last.key + (last.is_merged ? " is merged by a later <<" : " appears twice") + "; this value overrides the one on " + line);
     }
     if (!is_known_map) return std::nullopt;
     for (const Setting& part : earlier.parts) {
@@ -134,7 +133,7 @@ class Reader {
 
   std::optional<Refusal> ignore_rest() {
     if (document_.rest_line == 0) return std::nullopt;
-    const std::string what = place(document_.rest_line) + "another document begins here, and only the first one is read";
+    const std::string what = place(document_.rest_line) + "a second YAML document starts here, but only the first one is read";
     if (base::lower(document_.rest).find("-transport-security") != std::string::npos) {
       return Refusal{ExitCode::failed, what + "; move its TLS settings into the first one, or remove them"};
     }
@@ -145,7 +144,7 @@ class Reader {
 
   std::optional<Refusal> read_section(const Setting& setting, const std::string& path) {
     if (setting.kind == Setting::Kind::nothing) return std::nullopt;
-    if (setting.kind != Setting::Kind::map) return refusal(setting, setting.key + " holds further keys, indented below it");
+    if (setting.kind != Setting::Kind::map) return refusal(setting, setting.key + " must be a map; indent its keys below it");
     return read_map(setting, path);
   }
 
@@ -173,17 +172,18 @@ class Reader {
     const Kind kind = flag.kind;
     if (setting.kind == Setting::Kind::text) return read_text(setting, flag);
     if (setting.kind == Setting::Kind::map && !setting.parts.empty()) {
-      // Mostly one line too many was moved, or a tab counts for more than it seems.
+      // The usual causes are one line indented too many, or a tab that is wider than it looks.
       const Setting& part = setting.parts.front();
-      return refusal(part, part.key + " is indented as a part of " + setting.key + ", which has one value, behind the colon");
+      return refusal(part, part.key + " is indented under " + setting.key + ", which takes a single value after the colon");
     }
     if (setting.kind == Setting::Kind::map || (kind != Kind::text && kind != Kind::urls && kind != Kind::origins && kind != Kind::gates)) {
-      return refusal(setting, setting.key + " has one value, behind the colon");
+      return refusal(setting, setting.key + " takes a single value after the colon");
     }
     std::vector<std::string> items;
     std::string joined;
     for (const Setting& part : setting.parts) {
-      if (part.kind == Setting::Kind::list || part.kind == Setting::Kind::map) return refusal(part, setting.key + " is a list of words");
+      if (part.kind == Setting::Kind::list || part.kind == Setting::Kind::map)
+        return refusal(part, setting.key + " must be a list of strings");
       joined += (items.empty() ? "" : ",") + part.text;
       items.push_back(part.text);
     }
@@ -197,7 +197,7 @@ class Reader {
     std::string value = value_for(flag.kind, setting.text);
     // For these two, the empty text is a value other than the default.
     if (setting.text.empty() && name != "auth-token" && name != "initial-cluster-token") {
-      if (settings_.values.erase(name) > 0) warn(setting, setting.key + " is there twice, and this empty value counts");
+      if (settings_.values.erase(name) > 0) warn(setting, setting.key + " appears twice; this empty value overrides the earlier one");
       settings_.lines.erase(name);
       settings_.lists.erase(name);
       return std::nullopt;
@@ -219,13 +219,13 @@ class Reader {
     const Successor successor = *successor_of(base::lower(setting.key));
     const std::string value = value_for(successor.gate.empty() ? successor.flag->kind : Kind::boolean, setting.text);
     const std::string ignored = is_unset(setting) ? "" : add_renamed_value(settings_, successor, value, Origin::file);
-    warn(setting, "key " + setting.key + " is called " + successor.to_text() + " since etcd 3.6" + ignored);
+    warn(setting, "key " + setting.key + " was renamed to " + successor.to_text() + " in etcd 3.6" + ignored);
     if (is_unset(setting) || !ignored.empty()) return;
     settings_.lines.try_emplace(std::string(successor.flag->name), setting.line);
     warn_of_nanoseconds(setting, *successor.flag, value);
   }
 
-  // A key such as `x-defaults: &defaults`, which is only there to be referred to.
+  // Recognizes a key such as `x-defaults: &defaults`, which exists only to be referenced.
   bool holds_used_anchors(const Setting& setting) const {
     if (document_.aliases.contains(setting.anchor)) return true;
     return !setting.parts.empty() &&
@@ -243,7 +243,7 @@ class Reader {
     if (flag.kind != Kind::duration || !value.ends_with("ns")) return;
     const base::Duration duration = parse_duration(value).value_or(base::Duration(0));
     if (duration > base::Duration(0) && duration < std::chrono::milliseconds(1))
-      warn(setting, setting.key + " is " + value + ", for a number without a unit counts nanoseconds; write 10s");
+      warn(setting, setting.key + " is " + value + " because a number without a unit means nanoseconds; add a unit, as in 10s");
   }
 
   std::optional<Refusal> store(const Setting& setting, const Flag& flag, const std::string& value) {
@@ -252,7 +252,7 @@ class Reader {
     warn_of_nanoseconds(setting, flag, value);
     const std::string name(flag.name);
     const auto [line, is_new] = settings_.lines.try_emplace(name, setting.line);
-    if (!is_new) warn(setting, setting.key + " is there twice, and this value counts, not that of line " + std::to_string(line->second));
+    if (!is_new) warn(setting, setting.key + " appears twice; this value overrides the one on line " + std::to_string(line->second));
     line->second = setting.line;
     settings_.values[name] = std::move(*checked);
     settings_.lists.erase(name);
@@ -295,7 +295,7 @@ Parsed<Settings> with_config_file(Settings given) {
   for (const auto& [name, value] : given.values) {
     if (name != "config-file" && name != "check") others += (others.empty() ? "--" : ", --") + name;
   }
-  if (!others.empty()) settings->warnings.push_back("ignored, since all settings come from " + path + ": " + others);
+  if (!others.empty()) settings->warnings.push_back("all settings come from " + path + ", so these flags are ignored: " + others);
   return settings;
 }
 
@@ -308,10 +308,10 @@ Refusal located(Refusal refusal, const Settings& settings) {
       return found == std::string::npos ? found : found + dashes.size() + flag.size();
     };
     std::size_t end = end_of("--");
-    // Some of etcd's texts name a flag without its dashes. One of a single word could be any word there.
+    // Some of etcd's messages name a flag without its dashes. Skip one-word flags here, because they could match any word.
     if (end == std::string::npos && name.find('-') != std::string::npos) end = end_of(" ");
     const char behind = end == std::string::npos ? '-' : refusal.text.c_str()[end];
-    if (behind == '-' || (behind >= 'a' && behind <= 'z') || end >= first) continue;  // of another flag that begins alike
+    if (behind == '-' || (behind >= 'a' && behind <= 'z') || end >= first) continue;  // only a prefix of another flag
     first = end;
     line = at;
   }

@@ -1,4 +1,4 @@
-// apps/lockstepd/config_file.h: all settings from one file, in YAML or JSON (behaviour reference §11.4).
+// apps/lockstepd/config_file.h: reads all settings from a YAML or JSON configuration file (behaviour reference §11.4).
 #pragma once
 
 #include <string>
@@ -9,18 +9,20 @@
 
 namespace lockstepd {
 
-// The settings of the file at `path`. A value that its flag would not take is refused, with file and line; an unknown key is a warning.
+// Reads the settings from the file at `path`. An invalid value is an error that names the file and line. An unknown key is a warning.
 //
-// A file that etcd reads has the same meaning here, unless that meaning would drop a TLS restriction by accident: then it is refused. Beyond
-// etcd, "100" is a number, `10s` a duration, and a list may stand where commas are wanted. A duration without a unit counts nanoseconds.
+// A file that etcd accepts has the same meaning here, unless that meaning would drop a TLS restriction by accident: then it is rejected. In
+// addition to etcd's syntax, "100" is a number, `10s` is a duration, and a list may replace a comma-separated value. A duration without a
+// unit is in nanoseconds.
 Parsed<Settings> read_config_file(const std::string& path);
-// Likewise what was read of it.
+// Like read_config_file(), for the contents of a file. `path` is only used in messages.
 Parsed<Settings> parse_config(std::string_view bytes, const std::string& path);
 
-// `given`, unless it names a file: then the settings of that, and a warning of all others that were given.
+// If `given` names a configuration file, returns that file's settings, with a warning that lists the ignored flags. Otherwise returns
+// `given`.
 Parsed<Settings> with_config_file(Settings given);
 
-// With `path:line: ` in front, when the text is about a flag that the file has set.
+// Prefixes the error with `path:line: ` if it mentions a flag that the file sets.
 Refusal located(Refusal refusal, const Settings& settings);
 
 }  // namespace lockstepd

@@ -1,4 +1,5 @@
-// Configuration files as people write and save them: what a clean one says, or one line that names file, line and cause.
+// Configuration files as people write and save them. Each yields the settings of the clean file, or one error that names file, line and
+// cause.
 #include "apps/lockstepd/config_file.h"
 
 #include <doctest/doctest.h>
@@ -25,7 +26,7 @@ constexpr std::string_view kClean =
     "  allowed-hostname: [a.example, b.example]\n"
     "  client-cert-auth: true\n";
 
-// As flags; of a refusal `!` and its text.
+// Returns the settings as flags, or `!` and the error.
 std::string said_by(std::string_view bytes) {
   const Parsed<Settings> settings = parse_config(bytes, "f.yml");
   if (!settings) return "!" + settings.error().text;
@@ -61,7 +62,7 @@ std::string as_utf16(std::string_view text, bool is_little, bool has_mark) {
 
 }  // namespace
 
-TEST_CASE("a file says what flags say") {
+TEST_CASE("a file sets the same values as flags") {
   CHECK_EQ(said_by(kClean),
            "--data-dir=/var/lib/first --election-timeout=2000 --grpc-keepalive-min-time=7000000000ns --heartbeat-interval=200 "
            "--listen-client-urls=http://127.0.0.1:2379,http://127.0.0.1:4001 --name=first --peer-cert-allowed-hostname=a.example,b.example "
@@ -72,7 +73,7 @@ TEST_CASE("a file says what flags say") {
   CHECK_EQ(warnings_of("# nothing is set\n"), "f.yml has no settings, so all of them have their defaults\n");
 }
 
-TEST_CASE("the same file, as others would have typed or saved it") {
+TEST_CASE("other spellings and encodings of a file mean the same") {
   const std::string clean(kClean);
   const std::string variants[] = {
       "\xEF\xBB\xBF" + clean,
@@ -128,31 +129,30 @@ TEST_CASE("the same file, as others would have typed or saved it") {
   }
 }
 
-TEST_CASE("what cannot be read is refused by its line") {
+TEST_CASE("a syntax error is reported with its line") {
   struct Case {
     std::string_view text, says;
   };
   const Case cases[] = {
-      {"name:first\n", "f.yml:1: these are no settings of the form `key: value`; write a space behind the colon"},
-      {"name: a\ndata-dir:/b\nlog-level: info\n", "write a space behind the colon"},
-      {"ETCD_NAME=\"first\"\n",
-       "f.yml:1: these are no settings of the form `key: value`; write `key: value`; a file of variables is for the environment"},
-      {"name: a\nheartbeat-interval: fast\n", "f.yml:2: invalid value \"fast\" for heartbeat-interval: parse error, it is a whole number"},
+      {"name:first\n", "f.yml:1: expected a map of settings; add a space after the colon"},
+      {"name: a\ndata-dir:/b\nlog-level: info\n", "add a space after the colon"},
+      {"ETCD_NAME=\"first\"\n", "f.yml:1: expected a map of settings; write `key: value`; KEY=value lines belong in an environment file"},
+      {"name: a\nheartbeat-interval: fast\n",
+       "f.yml:2: invalid value \"fast\" for heartbeat-interval: parse error, expected a whole number"},
       {"heartbeat-interval: 100ms\n", "f.yml:1: invalid value \"100ms\""},
       {"client-cert-auth: maybe\nclient-transport-security:\n  client-cert-auth: maybe\n", "f.yml:3: invalid value \"maybe\""},
-      {"heartbeat-interval: [1, 2]\n", "f.yml:1: heartbeat-interval has one value, behind the colon"},
-      {"name:\n  first: 1\n", "f.yml:2: first is indented as a part of name, which has one value, behind the colon"},
-      {"name: {}\n", "f.yml:1: name has one value, behind the colon"},
-      {"client-transport-security:\n  key-file:\n\tclient-cert-auth: true\n",
-       "f.yml:3: client-cert-auth is indented as a part of key-file"},
-      {"log-outputs: [[a]]\n", "f.yml:1: log-outputs is a list of words"},
-      {"client-transport-security: yes\n", "f.yml:1: client-transport-security holds further keys, indented below it"},
-      {"data-dir: a\nname: 'first\nlog-level: info\n", "f.yml:2: a quote begins here that does not end"},
-      {"name: \"first\nlog-level: \\\"info\n", "f.yml:1: a quote begins here that does not end"},
+      {"heartbeat-interval: [1, 2]\n", "f.yml:1: heartbeat-interval takes a single value after the colon"},
+      {"name:\n  first: 1\n", "f.yml:2: first is indented under name, which takes a single value after the colon"},
+      {"name: {}\n", "f.yml:1: name takes a single value after the colon"},
+      {"client-transport-security:\n  key-file:\n\tclient-cert-auth: true\n", "f.yml:3: client-cert-auth is indented under key-file"},
+      {"log-outputs: [[a]]\n", "f.yml:1: log-outputs must be a list of strings"},
+      {"client-transport-security: yes\n", "f.yml:1: client-transport-security must be a map; indent its keys below it"},
+      {"data-dir: a\nname: 'first\nlog-level: info\n", "f.yml:2: the quoted string that starts here is not closed"},
+      {"name: \"first\nlog-level: \\\"info\n", "f.yml:1: the quoted string that starts here is not closed"},
       {"name: \"first\" member\n", "f.yml:1"},
-      {"a: 1\n---\nclient-transport-security: {client-cert-auth: true}\n", "f.yml:3: another document begins here"},
-      {"  name: a\npeer-transport-security:\n  trusted-ca-file: ca\n", "f.yml:2: another document begins here"},
-      {R"({"name": "a"}, "client-transport-security": {"client-cert-auth": true}})", "f.yml:1: another document begins here"},
+      {"a: 1\n---\nclient-transport-security: {client-cert-auth: true}\n", "f.yml:3: a second YAML document starts here"},
+      {"  name: a\npeer-transport-security:\n  trusted-ca-file: ca\n", "f.yml:2: a second YAML document starts here"},
+      {R"({"name": "a"}, "client-transport-security": {"client-cert-auth": true}})", "f.yml:1: a second YAML document starts here"},
       {"peer-transport-security: {trusted-ca-file: ca}\npeer-transport-security: {cert-file: c}\n",
        "f.yml:1: trusted-ca-file has no effect, since line 2 replaces all of peer-transport-security; join the two maps"},
       {"peer-transport-security:\n  allowed-cn: Doe, John\n", "f.yml:2: allowed-cn could be one name or several"},
@@ -163,19 +163,19 @@ TEST_CASE("what cannot be read is refused by its line") {
       {"data-dir: \"a\\0b\"\n", "f.yml:1: invalid value for data-dir: it contains a NUL character"},
       {"name: a\ndata-dir: \x01\n", "f.yml:2: control characters are not allowed"},
       {"name: \"\\ud83d\"\n", "f.yml:1: found invalid Unicode character escape code"},
-      {"name: \xED\xA0\xBD\n", "f.yml:1: this is not text in UTF-8"},
+      {"name: \xED\xA0\xBD\n", "f.yml:1: the text is not valid UTF-8"},
       {"max-txn-ops: 1.5\n", "f.yml:1: invalid value \"1.5\""},
       {"max-txn-ops: 1e20\n", "f.yml:1: invalid value \"1e20\""},
       {"quota-backend-bytes: -inf\n", "f.yml:1: invalid value \"-inf\""},
-      {"peer-transport-security:\n  cert-file: a\n\tkey-file: b\n", "indent with spaces alone"},
-      {"name: caf\xE9\n", "f.yml:1: this is not text in UTF-8; save the file as UTF-8"},
-      {std::string_view("name: a\nb\0c", 11), "f.yml:2: this is not text"},
+      {"peer-transport-security:\n  cert-file: a\n\tkey-file: b\n", "indent with spaces, not tabs"},
+      {"name: caf\xE9\n", "f.yml:1: the text is not valid UTF-8; save the file as UTF-8"},
+      {std::string_view("name: a\nb\0c", 11), "f.yml:2: the text is not valid UTF-8"},
       {"listen-peer-urls: ftp://a:1\n", "f.yml:1: invalid value"},
       {"a: &a [*a, *a]\n", "f.yml:1"},
-      {"```yaml\nname: a\n```\n", "take out what the page around it has left"},
+      {"```yaml\nname: a\n```\n", "remove the Markdown code fence"},
       {"{\n  // the name\n  \"name\": \"a\"\n}\n", "begin a comment with #"},
       {"// the member\n{\n  \"name\": \"a\"\n}\n", "begin a comment with #"},
-      {"- name: a\n", "f.yml:1: these are no settings"},
+      {"- name: a\n", "f.yml:1: expected a map of settings"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);
@@ -186,7 +186,7 @@ TEST_CASE("what cannot be read is refused by its line") {
   }
 }
 
-TEST_CASE("references that would make a file endless are refused") {
+TEST_CASE("aliases that expand exponentially are rejected") {
   std::string text = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n";
   for (int i = 1; i < 9; ++i) {
     const std::string before = "*a" + std::to_string(i - 1);
@@ -194,7 +194,7 @@ TEST_CASE("references that would make a file endless are refused") {
     for (int j = 0; j < 9; ++j) text += ", " + before;
     text += "]\n";
   }
-  CHECK(said_by(text).find("this is too much for a configuration") != std::string::npos);
+  CHECK(said_by(text).find("the configuration is too large or too deeply nested") != std::string::npos);
 }
 
 TEST_CASE("files that would take much time or memory are refused") {
@@ -216,7 +216,8 @@ TEST_CASE("files that would take much time or memory are refused") {
       "%TAG !e! " + large + "\n---\na: [" + times(1000, "!e!a b,") + "]\n",
       times(1000, "%TAG !e! a\n"),
   };
-  for (const std::string& text : texts) CHECK(said_by(text).find("this is too much for a configuration") != std::string::npos);
+  for (const std::string& text : texts)
+    CHECK(said_by(text).find("the configuration is too large or too deeply nested") != std::string::npos);
   CHECK(said_by("host-whitelist: " + times(1001, "a,") + "\n").ends_with("it has more than 1000 items"));
 }
 
@@ -255,7 +256,7 @@ TEST_CASE("merge keys bring TLS settings, and a warning names those that are rep
   CHECK(parse_config("x-tls: &unused {client-cert-auth: true}\n", "f.yml")->has_unknown_keys);
   CHECK_EQ(warnings_of("<<: {client-transport-security: {client-cert-auth: true}}\nclient-transport-security: {cert-file: c}\n"),
            "f.yml:1: client-cert-auth has no effect, since line 2 replaces all of client-transport-security\n");
-  CHECK_EQ(warnings_of("name: a\n<<: {name: b}\n"), "f.yml:2: name is merged by a later <<, and this value counts, not that of line 1\n");
+  CHECK_EQ(warnings_of("name: a\n<<: {name: b}\n"), "f.yml:2: name is merged by a later <<; this value overrides the one on line 1\n");
   CHECK_EQ(said_by("PeerTLSInfo: {CRLFile: revoked, AllowedCN: ''}\n"), "--peer-crl-file=revoked ");
 }
 
@@ -281,26 +282,26 @@ TEST_CASE("values that etcd ignores or replaces in a file") {
             ->discovery.dns);
 }
 
-TEST_CASE("an unknown key is passed over, and told with what was probably meant") {
+TEST_CASE("an unknown key is ignored with a warning that suggests the intended key") {
   struct Case {
     std::string_view text, says;
   };
   const Case cases[] = {
       {"client-transport-security:\n  trusted-ca-flie: ca.crt\n",
-       "f.yml:2: unknown key trusted-ca-flie has no effect; is it trusted-ca-file?"},
+       "f.yml:2: unknown key trusted-ca-flie has no effect; did you mean trusted-ca-file?"},
       {"trusted-ca-file: ca.crt\n",
        "f.yml:1: unknown key trusted-ca-file has no effect; write it as trusted-ca-file in client-transport-security"},
       {"peer-cert-file: a\n", "write it as cert-file in peer-transport-security"},
-      {"data_dir: a\n", "is it data-dir?"},
-      {"listen-client-url: http://a:1\n", "is it listen-client-urls?"},
+      {"data_dir: a\n", "did you mean data-dir?"},
+      {"listen-client-url: http://a:1\n", "did you mean listen-client-urls?"},
       {"something-else-altogether: 1\n", "unknown key something-else-altogether has no effect\n"},
       {"peer-transport-security:\n  name: a\n", "unknown key name has no effect"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.text);
-    const std::string told = warnings_of(c.text);
-    CAPTURE(told);
-    CHECK(told.find(c.says) != std::string::npos);
+    const std::string warnings = warnings_of(c.text);
+    CAPTURE(warnings);
+    CHECK(warnings.find(c.says) != std::string::npos);
     CHECK(parse_config(c.text, "f.yml")->has_unknown_keys);
     CHECK_EQ(said_by(c.text), "");
   }
@@ -313,22 +314,22 @@ TEST_CASE("keys of earlier versions mean what their successors mean") {
   CHECK_EQ(
       said_by(text),
       "--compaction-sleep-interval=20ms --feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true,PriorityRequest=true --max-learners=3 ");
-  const std::string told = warnings_of(text);
-  CHECK(told.find("f.yml:1: key experimental-max-learners is called max-learners since etcd 3.6") != std::string::npos);
-  CHECK(told.find("f.yml:2: key experimental-initial-corrupt-check is called feature-gates InitialCorruptCheck=…") != std::string::npos);
-  CHECK(told.find("f.yml:6: key enable-v2 has no effect since etcd 3.6") != std::string::npos);
+  const std::string warnings = warnings_of(text);
+  CHECK(warnings.find("f.yml:1: key experimental-max-learners was renamed to max-learners in etcd 3.6") != std::string::npos);
+  CHECK(warnings.find("f.yml:2: key experimental-initial-corrupt-check was renamed to feature-gates InitialCorruptCheck=…") !=
+        std::string::npos);
+  CHECK(warnings.find("f.yml:6: key enable-v2 has no effect since etcd 3.6") != std::string::npos);
   CHECK_FALSE(parse_config(text, "f.yml")->has_unknown_keys);
 }
 
-TEST_CASE("what a careful reader would ask about is told") {
-  CHECK(warnings_of("name: a\nname: b\n").find("f.yml:2: name is there twice, and this value counts, not that of line 1") !=
-        std::string::npos);
+TEST_CASE("repeated keys and durations without a unit cause warnings") {
+  CHECK(warnings_of("name: a\nname: b\n").find("f.yml:2: name appears twice; this value overrides the one on line 1") != std::string::npos);
   CHECK_EQ(said_by("name: a\nname: b\n"), "--name=b ");
   CHECK(warnings_of("corrupt-check-time: 0\ngrpc-keepalive-min-time: 5\n").find("f.yml:2: grpc-keepalive-min-time is 5ns") !=
         std::string::npos);
 }
 
-TEST_CASE("every key of etcd's sample file is taken, and a member can start with it") {
+TEST_CASE("every key of etcd's sample file is accepted, and a member can start with it") {
   // Its keys and values, in its order.
   const std::string sample =
       "name: 'default'\ndata-dir:\nwal-dir:\nsnapshot-count: 10000\nheartbeat-interval: 100\nelection-timeout: 1000\nquota-backend-bytes: 0\n"
@@ -353,7 +354,7 @@ TEST_CASE("every key of etcd's sample file is taken, and a member can start with
   CHECK_FALSE(options->config.strict_reconfig_check);
 }
 
-TEST_CASE("with a file no other flag counts, and clients need not be told another address") {
+TEST_CASE("with a file, other flags are ignored and advertise-client-urls is optional") {
   Settings given;
   given.values["name"] = "a";
   CHECK_EQ(with_config_file(given)->get("name"), "a");
@@ -365,7 +366,7 @@ TEST_CASE("with a file no other flag counts, and clients need not be told anothe
   CHECK_EQ(make_options(*settings, "")->config.advertise_client_urls, std::vector<std::string>{"http://localhost:2379"});
 }
 
-TEST_CASE("a refusal that is about a flag names the line where it was set") {
+TEST_CASE("an error about a flag names the line that set it") {
   const Parsed<Settings> settings = parse_config("name: a\ninitial-cluster: a\n", "f.yml");
   const Parsed<Options> options = make_options(*settings, "");
   REQUIRE_FALSE(options.has_value());

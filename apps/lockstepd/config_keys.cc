@@ -91,7 +91,7 @@ constexpr std::string_view kObsolete[] = {
     "proxy-write-timeout",
 };
 
-// What a command says, and no file.
+// These flags exist only on the command line.
 constexpr std::string_view kNoKeys[] = {"check", "config-file", "help", "version"};
 
 bool has_no_key(const Flag& flag) {
@@ -100,7 +100,7 @@ bool has_no_key(const Flag& flag) {
          std::find(std::begin(kNoKeys), std::end(kNoKeys), flag.name) != std::end(kNoKeys);
 }
 
-// How many letters have to be put in, taken out, exchanged with the next one or written anew.
+// The edit distance: the number of insertions, deletions, substitutions and swaps of adjacent letters.
 std::size_t distance(std::string_view left, std::string_view right) {
   std::vector<std::vector<std::size_t>> rows(left.size() + 1, std::vector<std::size_t>(right.size() + 1));
   for (std::size_t i = 0; i <= left.size(); ++i) {
@@ -155,9 +155,9 @@ bool is_obsolete_key(std::string_view section, std::string_view key) {
 }
 
 std::string guess_of_key(std::string_view section, std::string_view key) {
-  if (key.size() > 100) return "";  // nothing is near, and it would take long to see
+  if (key.size() > 100) return "";  // no key is this long, and comparing would be slow
   const std::string here = base::lower(section);
-  // Somebody writes a flag's name, or forgets to indent.
+  // Common errors: the file uses a flag's name as the key, or the key is not indented.
   const std::string name = base::lower(key);
   for (const Key& known : kKeys) {
     if (known.section != here && (known.flag == name || known.name == name)) {
@@ -172,7 +172,7 @@ std::string guess_of_key(std::string_view section, std::string_view key) {
   }
   if (nearest.second == nullptr) return "";
   const bool is_here = nearest.second->section == here;
-  return "is it " + std::string(nearest.second->name) +
+  return "did you mean " + std::string(nearest.second->name) +
          (is_here                           ? ""
           : nearest.second->section.empty() ? " outside of " + here
                                             : " in " + std::string(nearest.second->section)) +

@@ -1,7 +1,7 @@
-// apps/lockstepd/config_keys.h: the keys of etcd's configuration file, and the flags that they stand for (behaviour reference §11.4, TLS reference
-// §1, discovery reference §1).
+// apps/lockstepd/config_keys.h: maps the keys of etcd's configuration file to flags (behaviour reference §11.4, TLS reference §1, discovery
+// reference §1).
 //
-// Most are named like their flag. Those of TLS, discovery and sockets stand in maps, and have shorter names there:
+// Most keys have the name of their flag. The keys for TLS, discovery and sockets are nested in maps and have shorter names:
 //
 //   client-transport-security:
 //     cert-file: server.crt          --cert-file
@@ -17,17 +17,17 @@
 
 namespace lockstepd {
 
-// `section` is the path of the map, `discovery-config.client`; empty for the outermost. Letter case means nothing.
-// null: no flag.
+// Returns the flag for a key, or null. `section` is the path of the enclosing map, such as `discovery-config.client`, and is empty at the
+// top level. Keys are case-insensitive.
 const Flag* flag_of_key(std::string_view section, std::string_view key);
-// Whether a map has this path.
+// Whether `path` names one of the known maps.
 bool is_section(std::string_view path);
-// ClientTLSInfo and PeerTLSInfo. A value there is never a list.
+// Whether `path` is ClientTLSInfo or PeerTLSInfo, whose values are never lists.
 bool is_go_section(std::string_view path);
-// Earlier versions of etcd had it, and this one passes over it.
+// Whether the key existed in earlier versions of etcd and is ignored by the current one.
 bool is_obsolete_key(std::string_view section, std::string_view key);
 
-// For an unknown key: what was probably meant, as a question; empty: nothing is near.
+// Returns a suggestion for an unknown key, or an empty string if no known key is similar.
 std::string guess_of_key(std::string_view section, std::string_view key);
 
 }  // namespace lockstepd

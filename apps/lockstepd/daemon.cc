@@ -101,7 +101,7 @@ base::Result<int> Daemon::run() {
   else recorder_.end({flight::EndKind::stopped, ""});
   const io::real::TurnLengths& turns = world_.loop().lengths();
   const std::string lengths = turns.to_text();
-  world_.world().observer.log(io::Level::info, "turns of the loop, by their length",
+  world_.world().observer.log(io::Level::info, "event loop turn durations",
                               {{"turns", lengths}, {"longest-us", std::chrono::duration_cast<std::chrono::microseconds>(turns.longest()).count()}});
   // The log and the jobs go dead before the member that waits for them is destroyed.
   world_.abandon();

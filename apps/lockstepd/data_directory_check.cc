@@ -58,17 +58,17 @@ class OwnPaths {
 };
 
 tl::unexpected<base::Error> holds_foreign(const fs::path& entry, const std::string& path, const std::string& why) {
-  return base::fail(base::Code::invalid, "data directory " + path + " holds \"" + entry.filename().string() + "\" and no log of lockstepd" +
-                                             why + "; name an empty one with --data-dir");
+  return base::fail(base::Code::invalid, "data directory " + path + " contains \"" + entry.filename().string() + "\" but no lockstepd WAL" +
+                                             why + "; set --data-dir to an empty directory");
 }
 
 // An entry of a directory that has no log yet.
 base::Status check_new_entry(const fs::path& entry, const std::string& path, const OwnPaths& own) {
   const std::string name = entry.filename();
   if (name == etcd::kUnfinishedRestore) {
-    return holds_foreign(entry, path, " (a restore was cut short: delete the directory, and restore again)");
+    return holds_foreign(entry, path, " (a restore was interrupted: delete the directory and restore again)");
   }
-  if (is_etcd_database(entry)) return holds_foreign(entry, path, " (it looks like a backup; `lockstep snapshot restore` takes it)");
+  if (is_etcd_database(entry)) return holds_foreign(entry, path, " (it looks like a backup; restore it with `lockstep snapshot restore`)");
   if (is_made_by_member(name) || is_marker(entry) || is_of_volume(name) || own.has_any_within(entry)) return {};
   // The member's own files show that this is the intended directory. Others come with them: rotated logs, a CA's key, an installer's notes.
   std::error_code error;
@@ -85,13 +85,13 @@ base::Status check_etcd_directory(const Options& options) {
     if (!log.empty() && fs::is_directory(member, error) && is_within(resolved_path(log), resolved_path(member))) return {};
   }
   return base::fail(base::Code::invalid, "data directory " + options.data_directory +
-                                             " holds \"member\", which looks like etcd's own; restore its snap/db into a new directory with "
+                                             " contains \"member\", which looks like etcd's own data; restore its snap/db into a new directory with "
                                              "`lockstep snapshot restore`, or move it elsewhere if you do not need it");
 }
 
 void warn_of_volume(const std::string& path, const std::vector<std::string>& names, std::vector<std::string>& warnings) {
   for (const std::string& name : names) {
-    if (is_of_volume(name)) warnings.push_back("data directory " + path + " holds \"" + name + "\", which is not lockstepd's; it is left alone");
+    if (is_of_volume(name)) warnings.push_back("data directory " + path + " contains \"" + name + "\", which lockstepd did not create and ignores");
   }
 }
 
@@ -101,7 +101,7 @@ base::Status check_entries(const Settings& settings, const Options& options, std
   const fs::file_status status = fs::status(path, error);
   if (!fs::exists(status)) return {};
   if (!fs::is_directory(status)) {
-    return base::fail(base::Code::invalid, "data directory " + path + " is not a directory; name another place with --data-dir");
+    return base::fail(base::Code::invalid, "data directory " + path + " is not a directory; choose another with --data-dir");
   }
   const base::Result<std::vector<std::string>> names = list_directory(path);
   if (!names) return base::fail(names.error().code, "data directory " + names.error().detail);
@@ -127,7 +127,7 @@ base::Result<std::vector<std::string>> prepare_data_directory(const Settings& se
   fs::create_directories(normal_path(options.data_directory).parent_path(), error);
   if (!error) return warnings;
   return base::fail(base::Code::io, "data directory " + options.data_directory + " cannot be created: " + error.message() +
-                                        "; name another place with --data-dir");
+                                        "; choose another with --data-dir");
 }
 
 base::Result<std::vector<std::string>> look_at_data_directory(const Settings& settings, const Options& options) {

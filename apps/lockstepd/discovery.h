@@ -1,4 +1,4 @@
-// apps/lockstepd/discovery.h: whoever finds the cluster of a new member, as the flags want it.
+// apps/lockstepd/discovery.h: creates the ClusterFinder (DNS or discovery service) that the flags select.
 #pragma once
 
 #include <memory>
@@ -13,19 +13,19 @@ namespace lockstepd {
 
 class Discovery {
  public:
-  // Both outlive it.
+  // `options` and `world` must outlive this object.
   Discovery(const DiscoveryOptions& options, io::real::RealWorld& world);
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
 
-  // Reads certificates. Before the finder is asked.
+  // Loads the TLS certificates. Call it before the finder is used.
   base::Status secure();
-  // null: the flags say who is in the cluster.
+  // Returns null if --initial-cluster lists the members.
   etcd::ClusterFinder* finder() { return finder_.get(); }
 
  private:
   const DiscoveryOptions& options_;
-  io::tls::SecureNetwork network_;  // with certificates of its own
+  io::tls::SecureNetwork network_;  // uses the --discovery-* certificates
   const io::World world_;
   std::unique_ptr<etcd::ClusterFinder> finder_;
 };

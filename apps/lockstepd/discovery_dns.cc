@@ -24,11 +24,10 @@ std::vector<std::string> system_addresses(const std::string& host) {
   return texts;
 }
 
-// One search, which remembers the addresses that it has asked for.
+// One search. It caches the addresses that it resolves.
 class Search {
  public:
-  Search(const std::string& name, const std::vector<std::string>& peer_urls, const DnsQuestions& questions)
-      : name_(name), questions_(questions) {
+  Search(const std::string& name, const std::vector<std::string>& peer_urls, const DnsLookups& lookups) : name_(name), lookups_(lookups) {
     for (const std::string& text : peer_urls) {
       if (base::Result<base::Url> url = base::parse_url(text)) own_urls_.push_back(std::move(*url));
     }
@@ -39,7 +38,7 @@ class Search {
     for (const ServiceRecord& record : records) {
       const std::string url = scheme + "://" + io::to_text(io::Address{record.target, record.port});
       if (addresses_of(record.target).empty()) {
-        findings_.notes.push_back("no address is known for " + record.target + ", and so nothing of " + url);
+        findings_.notes.push_back("cannot resolve " + record.target + "; skipping " + url);
         continue;
       }
       const base::Url* const own = own_url_at(record);
@@ -57,7 +56,7 @@ class Search {
     const bool has_any = !findings_.members.empty() || !mismatch_.empty();
     if (has_any && std::none_of(findings_.members.begin(), findings_.members.end(), is_self)) {
       findings_.why_not = "cannot find local etcd member \"" + name_ + "\" in SRV records: ";
-      findings_.why_not += mismatch_.empty() ? "none leads to an address and port of --initial-advertise-peer-urls" : mismatch_;
+      findings_.why_not += mismatch_.empty() ? "no record resolves to an address and port of --initial-advertise-peer-urls" : mismatch_;
     }
     return std::move(findings_);
   }
@@ -66,7 +65,7 @@ class Search {
  private:
   const std::vector<std::string>& addresses_of(const std::string& host) {
     const auto [found, is_new] = addresses_.try_emplace(host);
-    if (is_new) found->second = questions_.addresses(host);
+    if (is_new) found->second = lookups_.addresses(host);
     return found->second;
   }
 
@@ -80,7 +79,7 @@ class Search {
     return nullptr;
   }
 
-  // As --initial-cluster: a name that is repeated has another URL.
+  // As in --initial-cluster, a repeated name adds a URL to that member.
   void add_url(const std::string& name, const std::string& url) {
     std::vector<etcd::InitialMember>& members = findings_.members;
     const auto known = std::find_if(members.begin(), members.end(), [&name](const etcd::InitialMember& one) { return one.name == name; });
@@ -90,7 +89,7 @@ class Search {
   }
 
   const std::string& name_;
-  const DnsQuestions& questions_;
+  const DnsLookups& lookups_;
   std::vector<base::Url> own_urls_;
   std::map<std::string, std::vector<std::string>> addresses_;  // by host
   std::string mismatch_;
@@ -100,12 +99,12 @@ class Search {
 }  // namespace
 
 DnsFindings find_in_dns(const DnsDiscovery& where, const std::string& name, const std::vector<std::string>& peer_urls,
-                        const DnsQuestions& questions) {
-  Search search(name, peer_urls, questions);
+                        const DnsLookups& lookups) {
+  Search search(name, peer_urls, lookups);
   const std::string suffix = where.service.empty() ? "" : "-" + where.service;
   std::string failures;
   const auto ask = [&](const std::string& service) {
-    base::Result<std::vector<ServiceRecord>> records = questions.services(service_name(service + suffix, where.domain));
+    base::Result<std::vector<ServiceRecord>> records = lookups.services(service_name(service + suffix, where.domain));
     if (records) return std::move(*records);
     search.note(records.error().detail);
     failures += (failures.empty() ? "" : "; ") + records.error().detail;
@@ -113,7 +112,7 @@ DnsFindings find_in_dns(const DnsDiscovery& where, const std::string& name, cons
   };
   std::vector<ServiceRecord> secure = ask("etcd-server-ssl");
   std::vector<ServiceRecord> plain = ask("etcd-server");
-  // Who stands in both speaks what this member speaks.
+  // A member that is listed for both services is assumed to use this member's scheme.
   const bool is_secure =
       std::any_of(peer_urls.begin(), peer_urls.end(), [](const std::string& url) { return url.starts_with("https://"); });
   std::vector<ServiceRecord>& others = is_secure ? plain : secure;
@@ -127,7 +126,7 @@ DnsFindings find_in_dns(const DnsDiscovery& where, const std::string& name, cons
   DnsFindings findings = search.take();
   if (findings.members.empty() && findings.why_not.empty()) {
     findings.why_not = "error querying DNS SRV records for --discovery-srv " + where.domain + ": " +
-                       (failures.empty() ? "no target of them has an address" : failures);
+                       (failures.empty() ? "none of their targets resolves to an address" : failures);
   }
   return findings;
 }
@@ -151,7 +150,7 @@ void DnsFinder::find(const etcd::ServerConfig& self, etcd::FoundClusterListener&
     shared->findings.hand_over(find_in_dns(where, name, urls, {&look_up_service, &system_addresses}));
   };
   if (std::optional<io::real::Thread> thread = io::real::try_start_thread("discovery", search)) return thread->detach();
-  shared_->findings.hand_over(DnsFindings{{}, {}, "--discovery-srv " + where_.domain + ": the system has no thread for the look-up"});
+  shared_->findings.hand_over(DnsFindings{{}, {}, "--discovery-srv " + where_.domain + ": cannot start a thread for the DNS lookup"});
 }
 
 void DnsFinder::on_ready(std::uint32_t /*events*/) {

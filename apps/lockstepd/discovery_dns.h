@@ -1,6 +1,6 @@
-// apps/lockstepd/discovery_dns.h: a new member finds its cluster in DNS (--discovery-srv; discovery reference §2).
+// apps/lockstepd/discovery_dns.h: finds the members of a new cluster in DNS SRV records (--discovery-srv; discovery reference §2).
 //
-// The look-ups run on a thread that nobody waits for: the system's resolver may take its time, and cannot be interrupted.
+// The lookups run on a detached thread, because the system's resolver can be slow and cannot be interrupted.
 #pragma once
 
 #include <functional>
@@ -17,28 +17,28 @@ namespace lockstepd {
 
 struct DnsDiscovery {
   std::string domain;
-  std::string service;  // --discovery-srv-name, which the names of the services get
+  std::string service;  // --discovery-srv-name, a suffix of the service names
 };
 
-// Whom DNS is asked through; tests have their own.
-struct DnsQuestions {
+// The lookup functions. Tests replace them.
+struct DnsLookups {
   std::function<base::Result<std::vector<ServiceRecord>>(const std::string& name)> services = &look_up_service;
-  std::function<std::vector<std::string>(const std::string& host)> addresses;  // none: the name leads nowhere
+  std::function<std::vector<std::string>(const std::string& host)> addresses;  // empty if the name does not resolve
 };
 
 struct DnsFindings {
   std::vector<etcd::InitialMember> members;
   std::vector<std::string> notes;  // for the log
-  std::string why_not;             // when there are no members, or this one is not among them
+  std::string why_not;             // the error, if there are no members or this one is missing
 };
 
-// All members that the two services have, https and http: this one by its name, the others as `0`, `1`, ….
+// Returns the members listed for the https and http services. This member gets its own name, and the others are named `0`, `1`, and so on.
 DnsFindings find_in_dns(const DnsDiscovery& where, const std::string& name, const std::vector<std::string>& peer_urls,
-                        const DnsQuestions& questions);
+                        const DnsLookups& lookups);
 
 class DnsFinder final : public etcd::ClusterFinder, private io::real::Source {
  public:
-  // All references outlive it.
+  // `loop` and `observer` must outlive this object.
   DnsFinder(io::real::RealLoop& loop, io::Observer& observer, DnsDiscovery where);
   DnsFinder(const DnsFinder&) = delete;
   DnsFinder& operator=(const DnsFinder&) = delete;
@@ -48,7 +48,7 @@ class DnsFinder final : public etcd::ClusterFinder, private io::real::Source {
   void stop() override { listener_ = nullptr; }
 
  private:
-  struct Shared;  // with the thread
+  struct Shared;  // state shared with the lookup thread
 
   void on_ready(std::uint32_t events) override;
 

@@ -12,7 +12,7 @@ struct Records {
   std::map<std::string, std::vector<ServiceRecord>> services;
   std::map<std::string, std::vector<std::string>> hosts = {{"a.test", {"10.0.0.1"}}, {"b.test", {"10.0.0.2"}}, {"10.0.0.1", {"10.0.0.1"}}};
 
-  DnsQuestions questions() const {
+  DnsLookups lookups() const {
     return {[this](const std::string& name) -> base::Result<std::vector<ServiceRecord>> {
               const auto found = services.find(name);
               if (found == services.end()) return base::fail(base::Code::not_found, "lookup " + name + ": no such host");
@@ -24,7 +24,7 @@ struct Records {
             }};
   }
   DnsFindings find(const std::string& own_url, const std::string& service = "") const {
-    return find_in_dns({"test", service}, "me", {own_url}, questions());
+    return find_in_dns({"test", service}, "me", {own_url}, lookups());
   }
 };
 
@@ -48,7 +48,7 @@ TEST_CASE("the record of this member's address and port is this member") {
   CHECK(dns.find("http://a.test:9").why_not.starts_with("cannot find local etcd member \"me\" in SRV records"));
 }
 
-TEST_CASE("records of https and of http are joined, and a member in both speaks what this one speaks") {
+TEST_CASE("https and http records are merged, and a member listed in both uses this member's scheme") {
   Records dns;
   dns.services["_etcd-server-ssl-x._tcp.test"] = {{"a.test", 1}, {"b.test", 1}};
   dns.services["_etcd-server-x._tcp.test"] = {{"b.test", 2}};
@@ -58,7 +58,7 @@ TEST_CASE("records of https and of http are joined, and a member in both speaks 
   CHECK(text_of_members(dns.find("http://a.test:1", "x")) == "me=http://a.test:1,0=http://b.test:1");
 }
 
-TEST_CASE("a start that finds nothing in DNS says what it has asked for") {
+TEST_CASE("the error for missing SRV records lists the names that were queried") {
   Records dns;
   CHECK(dns.find("http://a.test:1").why_not ==
         "error querying DNS SRV records for --discovery-srv test: lookup _etcd-server-ssl._tcp.test: no such host; lookup "

@@ -16,11 +16,11 @@ namespace {
 
 tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
-// With a scheme or without: then TLS is spoken if any flag says something of it.
+// An endpoint without a scheme uses TLS if any of the discovery TLS flags is set.
 Parsed<io::Address> endpoint_of(std::string_view text, bool has_tls) {
   if (text.find(',') != std::string_view::npos && !text.starts_with("unix")) {
     return no_discovery("--discovery-endpoints: \"" + std::string(text) +
-                        "\" is one item of the list; write each endpoint as an item of its own");
+                        "\" is a single list item that contains a comma; write each endpoint as a separate item");
   }
   const bool has_scheme = text.find("://") != std::string_view::npos;
   const base::Result<base::Url> url = base::parse_url(has_scheme ? std::string(text) : "http://" + std::string(text));
@@ -88,7 +88,7 @@ Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std
   config.user = settings.get("discovery-user");
   config.password = settings.get("discovery-password");
   if (config.user.empty() != config.password.empty()) {
-    warnings.emplace_back("nobody logs in to the discovery service: that takes both --discovery-user and --discovery-password");
+    warnings.emplace_back("connecting to the discovery service without authentication; set both --discovery-user and --discovery-password");
   }
   return options;
 }
@@ -99,7 +99,8 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, 
   const std::string_view fallback = settings.get("discovery-fallback");
   if (fallback == "proxy") return no_discovery("v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
   if (!fallback.empty() && fallback != "exit") {
-    return refuse(ExitCode::bad_syntax, "invalid value \"" + std::string(fallback) + "\" for flag -discovery-fallback: it is exit");
+    return refuse(ExitCode::bad_syntax,
+                  "invalid value \"" + std::string(fallback) + "\" for flag -discovery-fallback: the only supported value is exit");
   }
   const bool has_endpoints = !settings.get("discovery-endpoints").empty();
   const bool has_dns = !settings.get("discovery-srv").empty();
@@ -121,7 +122,7 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, 
   DiscoveryOptions options;
   const std::string_view service = settings.get("discovery-srv-name");
   if (!service.empty() && !has_dns) {
-    // Without either, the member would begin a cluster of its own instead of the one that was meant.
+    // Without a domain or an initial cluster, the member would start a new cluster instead of joining the intended one.
     if (cluster.empty() && !has_log && settings.file.empty())
       return no_discovery("--discovery-srv-name needs --discovery-srv, which names the domain");
     warnings.emplace_back("--discovery-srv-name has no effect without --discovery-srv");
@@ -131,9 +132,9 @@ Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, 
 }
 
 std::string to_text(const DiscoveryOptions& options) {
-  if (options.dns) return "finds its cluster in DNS, by the services for " + options.dns->domain;
+  if (options.dns) return "discovers its cluster from the DNS SRV records of " + options.dns->domain;
   if (!options.registry) return "";
-  std::string text = "finds its cluster by the token " + options.registry->token + " at ";
+  std::string text = "discovers its cluster with the token " + options.registry->token + " at ";
   for (const io::Address& one : options.registry->endpoints) text += (text.ends_with(' ') ? "" : ",") + io::to_url(one);
   return text;
 }

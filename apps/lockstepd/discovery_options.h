@@ -1,4 +1,4 @@
-// apps/lockstepd/discovery_options.h: what the flags say of finding a cluster (discovery reference §1, §2).
+// apps/lockstepd/discovery_options.h: reads the flags for cluster discovery (discovery reference §1, §2).
 #pragma once
 
 #include <optional>
@@ -15,18 +15,19 @@ namespace lockstepd {
 
 inline constexpr std::string_view kDefaultInitialCluster = "default=http://localhost:2380";  // etcd's
 
-// At most one of both.
+// At most one of `registry` and `dns` is set.
 struct DiscoveryOptions {
   std::optional<etcd::RegisterConfig> registry;
-  std::optional<io::real::tls::Settings> registry_tls;  // where an endpoint asks for it
+  std::optional<io::real::tls::Settings> registry_tls;  // set if an endpoint uses TLS
   std::optional<DnsDiscovery> dns;
-  bool has_log = false;  // the member has run before, so the files of `registry_tls` need not exist any more
+  bool has_log = false;  // the member has run before, so the files of `registry_tls` need not exist
 };
 
-// Refuses what etcd refuses: two ways to find a cluster, a token without endpoints, or the other way round. `warnings` gets what has no effect.
+// Rejects what etcd rejects: two discovery methods, a token without endpoints, or endpoints without a token. Adds a warning for each
+// setting that has no effect.
 Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, std::vector<std::string>& warnings);
 
-// For people: `finds its cluster …`; empty: the flags say who is in it.
+// Describes the discovery method for --check. Returns an empty string if none is configured.
 std::string to_text(const DiscoveryOptions& options);
 
 }  // namespace lockstepd

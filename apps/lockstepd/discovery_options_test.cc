@@ -23,7 +23,7 @@ std::string refusal_of(const std::vector<std::string>& arguments) {
 
 }  // namespace
 
-TEST_CASE("a token and endpoints name the register of a cluster") {
+TEST_CASE("a token and endpoints configure the discovery service") {
   const Parsed<Options> options = options_with({kToken, "--discovery-endpoints=http://a:1, b:2,http://a:1", "--discovery-user=u",
                                                 "--discovery-password=p", "--discovery-request-timeout=7s", "--initial-cluster="});
   REQUIRE(options.has_value());
@@ -37,13 +37,13 @@ TEST_CASE("a token and endpoints name the register of a cluster") {
   CHECK(config.request_timeout == std::chrono::seconds(7));
   CHECK(config.dial_timeout == std::chrono::seconds(2));
   CHECK_FALSE(options->discovery.registry_tls.has_value());
-  CHECK(to_text(options->discovery) == "finds its cluster by the token t at http://a:1,http://b:2");
+  CHECK(to_text(options->discovery) == "discovers its cluster with the token t at http://a:1,http://b:2");
   const Parsed<Options> path = options_with({kToken, "--discovery-endpoints=unix:///run/etcd.sock"});
   REQUIRE(path.has_value());
   CHECK(path->discovery.registry->endpoints == std::vector<io::Address>{{"/run/etcd.sock", 0}});
 }
 
-TEST_CASE("endpoints speak TLS if their scheme says so, or a flag where they have none") {
+TEST_CASE("an endpoint uses TLS if its scheme is https, or if it has no scheme and a TLS flag is set") {
   const std::string endpoints = "--discovery-endpoints=http://a:1,https://b:2,c:3";
   const auto security = [](const Parsed<Options>& options, std::size_t at) {
     return options->discovery.registry->endpoints.at(at).security;
@@ -65,7 +65,7 @@ TEST_CASE("endpoints speak TLS if their scheme says so, or a flag where they hav
   }
 }
 
-TEST_CASE("there is one way to find a cluster") {
+TEST_CASE("only one discovery method may be set") {
   const std::string endpoints = "--discovery-endpoints=http://a:1";
   const std::string srv = "--discovery-srv=example.com";
   const std::string cluster = "--initial-cluster=default=http://localhost:2380";
@@ -85,7 +85,7 @@ TEST_CASE("there is one way to find a cluster") {
   CHECK(refusal_of({"--discovery-fallback=exit", srv}).empty());
 }
 
-TEST_CASE("members found in DNS show certificates for the domain, unless there is a file of authorities") {
+TEST_CASE("without a CA file, peers found in DNS must present certificates for the domain") {
   const std::vector<std::string> common = {"--discovery-srv=example.com", "--peer-cert-file=a.crt", "--peer-key-file=a.key"};
   const Parsed<Options> without = options_with(common);
   REQUIRE(without.has_value());

@@ -22,8 +22,8 @@ bool is_marker(const std::filesystem::path& path);
 // Creates the marker if it is missing, and makes it durable. Call it before the directory gets any data.
 base::Status write_marker(const io::real::DataDirectory& directory);
 
-// Fails, with what to do, if `path` is or contains etcd's database, WAL or raft snapshots. Follows links. Ignores backups with other names
-// than `db`, and the names of volume_names.h.
+// Fails with advice if `path` is or contains etcd's database, WAL or raft snapshots. Follows links. Ignores backups that are not named
+// `db`, and the names in volume_names.h.
 base::Status check_no_etcd_data(const std::filesystem::path& path);
 
 // Whether the file is a database or a backup of etcd, judged by its first bytes.

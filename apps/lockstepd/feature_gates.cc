@@ -65,7 +65,7 @@ std::string read_gates(std::string_view text, Named& named) {
     if (equals == std::string_view::npos) return "missing bool value for " + std::string(one);
     const std::string name(base::trimmed(one.substr(0, equals), " "));
     const std::optional<bool> value = parse_boolean(base::trimmed(one.substr(equals + 1), " "));
-    if (!value) return "invalid value in " + std::string(one) + ": it is true or false";
+    if (!value) return "invalid value in " + std::string(one) + ": expected true or false";
     if (!is_known(name)) return "unrecognized feature gate: " + name;
     named[name] = *value;
   }
@@ -103,8 +103,8 @@ Parsed<FeatureGates> parse_feature_gates(std::string_view text) {
     gates.all.push_back({std::string(gate.name), std::string(name_of_stage(gate.all)), is_on});
     if (value == gate.fallback || gate.support == Support::used) continue;
     const std::string setting = std::string(gate.name) + "=" + (value ? "true" : "false");
-    if (gate.support == Support::refused && own != named.end()) return refused_gate(setting + " is not supported yet: leave it out");
-    gates.warnings.push_back("feature gate " + setting + " has no effect here");
+    if (gate.support == Support::refused && own != named.end()) return refused_gate(setting + " is not supported; remove it");
+    gates.warnings.push_back("feature gate " + setting + " has no effect in lockstepd");
   }
   if (is_persistent && !gates.lease_checkpoint) {
     return refused_gate("enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint");

@@ -14,7 +14,7 @@ constexpr char32_t kNoCharacter = 0xFFFFFFFF;  // no character
 
 unsigned byte_at(std::string_view text, std::size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0U; }
 
-// Takes one character from the front of UTF-8. kNoCharacter: that is none.
+// Removes one UTF-8 character from the front of `text`. Returns kNoCharacter if the bytes are invalid.
 char32_t take_utf8(std::string_view& text) {
   const unsigned first = byte_at(text, 0);
   const std::size_t size = base::utf8_length(text);
@@ -25,7 +25,7 @@ char32_t take_utf8(std::string_view& text) {
   return character;
 }
 
-// Likewise of UTF-16; `low` is the place of the lower byte of two.
+// Like take_utf8(), for UTF-16. `low` is the offset of the low byte within a code unit.
 char32_t take_utf16(std::string_view& text, std::size_t low) {
   const auto unit = [&](std::size_t at) { return byte_at(text, at + low) | byte_at(text, at + 1 - low) << 8U; };
   if (text.size() < 2) return kNoCharacter;
@@ -70,7 +70,7 @@ base::Result<std::string> clean_text(std::string_view bytes) {
     const char32_t character = is_little || is_big ? take_utf16(bytes, is_little ? 0 : 1) : take_utf8(bytes);
     if (character == kNoCharacter || character == 0) {
       const auto line = 1 + std::count(out.begin(), out.end(), '\n');
-      return base::fail(base::Code::invalid, "line " + std::to_string(line) + ": this is not text in UTF-8; save the file as UTF-8");
+      return base::fail(base::Code::invalid, "line " + std::to_string(line) + ": the text is not valid UTF-8; save the file as UTF-8");
     }
     const bool is_second_half = std::exchange(is_behind_return, character == '\r') && character == '\n';
     const bool is_byte_order_mark = character == 0xFEFF && out.empty();

@@ -1,4 +1,4 @@
-// apps/lockstepd/file_text.h: text as people's editors save it, made clean.
+// apps/lockstepd/file_text.h: normalizes the encoding and line endings of a text file.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace lockstepd {
 
-// UTF-8 without a byte-order mark, with lines that end in `\n` alone. UTF-16 is recognised by its mark, or by the zero bytes between its letters.
-// `invalid`: another encoding, with the line.
+// Returns UTF-8 without a byte-order mark and with `\n` line endings. Recognizes UTF-16 by its byte-order mark or by the zero bytes between
+// its letters. For any other encoding it fails with `invalid` and the line number.
 base::Result<std::string> clean_text(std::string_view bytes);
 
 }  // namespace lockstepd

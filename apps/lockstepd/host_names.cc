@@ -27,7 +27,7 @@ void SystemHostNames::Waiting::on_resolved(base::Result<std::vector<io::real::So
     for (const io::real::SocketAddress& address : *addresses) hosts.push_back(address.address().host);
   }
   etcd::ResolvedHost& to = answer;
-  std::erase_if(names.waiting_, [this](const auto& one) { return one.get() == this; });  // this is gone
+  std::erase_if(names.waiting_, [this](const auto& one) { return one.get() == this; });  // destroys this object
   to.on_addresses(std::move(hosts));
 }
 

@@ -1,4 +1,4 @@
-// apps/lockstepd/host_names.h: the addresses of host names, from the system's resolver.
+// apps/lockstepd/host_names.h: resolves host names with the system's resolver.
 #pragma once
 
 #include <memory>

@@ -1,9 +1,9 @@
-// apps/lockstepd/log_directory.h: --wal-dir, a directory of its own for the log.
+// apps/lockstepd/log_directory.h: implements --wal-dir, which puts the WAL in a separate directory.
 //
-// In the data directory `wal` is then a symbolic link to it, the one that `lockstep snapshot restore --wal-dir` makes, too. So a member finds its
-// log without the flag as well, and a flag that names another place than the link is noticed.
+// `wal` in the data directory is then a symbolic link to that directory; `lockstep snapshot restore --wal-dir` creates the same link. So a
+// member finds its WAL even without the flag, and notices when the flag and the link disagree.
 //
-// Nothing is moved: where the log stands elsewhere, the start is refused with the command that moves it.
+// lockstepd never moves a WAL. If the WAL is in another place, the start fails with an error that gives the command to move it.
 #pragma once
 
 #include <string>
@@ -17,24 +17,25 @@ namespace lockstepd {
 // Whether a member creates this name in its data directory, besides `wal` and the marker (etcd_files.h).
 bool is_made_by_member(std::string_view name);
 
-// The directory that `wal` has to be a link to, absolute. Empty if --wal-dir needs no link: it is empty, names the data directory or its
-// `wal`, or names a place that cannot exist beside the member's files. Refuses a parent of the data directory.
+// Returns the absolute directory that `wal` must link to. Returns an empty string if no link is needed: --wal-dir is empty, names the data
+// directory or its `wal`, or names a path that cannot exist beside the member's files. Rejects a parent of the data directory.
 base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory);
 
 // Creates the directory and its parents where they are missing, and makes their names durable.
 base::Status make_log_directory(const std::string& directory);
 
-// Whether the member can have its log there, and what has to happen for that. Changes nothing.
+// Where the member's WAL is, and what must be done before the member can use it.
 struct LogPlace {
   std::string directory;    // absolute
-  bool has_log = false;     // of this member
-  bool needs_link = false;  // `wal` of the data directory leads there not yet
+  bool has_log = false;     // the directory contains this member's WAL
+  bool needs_link = false;  // `wal` in the data directory does not point there yet
 };
-// `log_directory` empty: the log is where `wal` leads. `invalid`, in one line that says what to do.
+// Checks the directory without changing anything. If `log_directory` is empty, the WAL is wherever `wal` points. Fails with `invalid` and
+// one line of advice.
 base::Result<LogPlace> look_at_log_directory(const std::string& data_directory, const std::string& log_directory);
 
-// Before the member opens its files, and while its data directory is locked: makes the directory and the link where they are missing. What is
-// returned keeps other processes out of the directory for as long as it lives. `log_directory` empty: it stands where `wal` leads.
+// Creates the directory and the link if they are missing. Call it with the data directory locked, before the member opens its files. The
+// returned descriptor locks the directory against other processes. If `log_directory` is empty, the WAL is wherever `wal` points.
 base::Result<io::real::Descriptor> use_log_directory(const std::string& data_directory, const std::string& log_directory);
 
 }  // namespace lockstepd

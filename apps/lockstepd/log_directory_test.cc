@@ -47,7 +47,7 @@ struct Places {
 
 }  // namespace
 
-TEST_CASE("a new member gets a directory for its log, and finds it again with the flag and without") {
+TEST_CASE("a new member gets a WAL directory, and finds it again with or without the flag") {
   const Places places;
   const auto place = look_at_log_directory(places.data, places.log);
   REQUIRE(place.has_value());
@@ -60,52 +60,52 @@ TEST_CASE("a new member gets a directory for its log, and finds it again with th
   CHECK(use_log_directory(places.data, "").has_value());
 }
 
-TEST_CASE("a log that stands elsewhere is moved by its owner, and nothing is lost before that") {
+TEST_CASE("a WAL in another place must be moved by the operator, and nothing is lost until then") {
   Places places;
   places.add_store();
   Places::add_log(places.data + "/wal");
-  CHECK(places.refusal() == "--wal-dir: the log of this member stands in " + places.data + "/wal; move it while no member runs: `mv " +
-                                places.data + "/wal " + places.log + "`, and start again");
-  // The mount point of a disk is there already.
+  CHECK(places.refusal() == "--wal-dir: the WAL of this member is in " + places.data + "/wal; stop the member, run `mv " + places.data +
+                                "/wal " + places.log + "`, and start it again");
+  // The mount point of the new disk already exists.
   fs::create_directories(places.log + "/lost+found");
   CHECK(places.refusal().find("`mv " + places.data + "/wal/* " + places.log + "/`") != std::string::npos);
   fs::rename(places.data + "/wal/0000000000000001.log", places.log + "/0000000000000001.log");
   places.use();
 
-  // To another disk, from there.
+  // Move it again, to a third disk.
   const std::string old = places.log;
   places.log = places.directory.path("other");
   CHECK(places.refusal().find("`mv " + old + " " + places.log + "`") != std::string::npos);
   fs::rename(old, places.log);
-  CHECK(use_log_directory(places.data, "").error().detail.find("the log of this member is missing") != std::string::npos);
+  CHECK(use_log_directory(places.data, "").error().detail.find("the WAL of this member is missing") != std::string::npos);
   places.use();
 }
 
-TEST_CASE("a disk that is not mounted is no new beginning") {
+TEST_CASE("a member whose WAL disk is not mounted does not start a new WAL") {
   const Places places;
   places.use();
   Places::add_log(places.log);
   places.add_store();
   places.use();
   fs::rename(places.log, places.log + ".away");
-  CHECK(use_log_directory(places.data, "").error().detail.find("the log of this member is missing: there is none in " + places.log) !=
+  CHECK(use_log_directory(places.data, "").error().detail.find("the WAL of this member is missing: there is none in " + places.log) !=
         std::string::npos);
   fs::create_directory(places.log);
-  CHECK(use_log_directory(places.data, "").error().detail.find("mount the disk of the log") != std::string::npos);
-  CHECK(places.refusal().find("the log of this member is missing") != std::string::npos);
+  CHECK(use_log_directory(places.data, "").error().detail.find("mount the WAL's disk") != std::string::npos);
+  CHECK(places.refusal().find("the WAL of this member is missing") != std::string::npos);
   CHECK(fs::is_empty(places.log));
 }
 
-TEST_CASE("a directory that is somebody else's is refused") {
+TEST_CASE("a directory with another member's WAL or with other files is rejected") {
   const Places places;
   Places::add_log(places.log);
-  CHECK(places.refusal().find("holds the log of another member") != std::string::npos);
+  CHECK(places.refusal().find("contains the WAL of another member") != std::string::npos);
   std::ofstream(places.log + "/notes.txt") << "x";
-  CHECK(places.refusal().find("holds \"notes.txt\", which is no log of lockstepd") != std::string::npos);
+  CHECK(places.refusal().find("contains \"notes.txt\", which is not a lockstepd WAL file") != std::string::npos);
   places.add_store();
   Places::add_log(places.data + "/wal");
   fs::remove(places.log + "/notes.txt");
-  CHECK(places.refusal().find("there is a log in") != std::string::npos);
+  CHECK(places.refusal().find("there is a WAL in") != std::string::npos);
   fs::remove_all(places.log);
   std::ofstream(places.log) << "x";
   CHECK(places.refusal().find("is not a directory") != std::string::npos);

@@ -35,7 +35,7 @@ bool has(const std::vector<std::string>& outputs, std::string_view output) {
   return std::find(outputs.begin(), outputs.end(), output) != outputs.end();
 }
 
-// Each once, in the order in which etcd shows them.
+// Removes duplicates and sorts the outputs, as etcd does.
 std::vector<std::string> outputs_of(std::vector<std::string> outputs) {
   std::erase(outputs, "");
   if (outputs.empty()) outputs.emplace_back(kDefault);
@@ -58,9 +58,9 @@ std::string text_of(const nlohmann::json& value) { return value.is_structured() 
 
 Parsed<std::uint64_t> whole_number(const std::string& key, const nlohmann::json& value) {
   if (value.is_null()) return std::uint64_t{0};
-  if (!value.is_number_integer()) return refused_log(std::string(kInvalid) + key + " is a whole number, not " + text_of(value));
-  // etcd takes a size below 0, and writes nothing then.
-  if (!value.is_number_unsigned()) return refused_log(std::string(kInvalid) + key + " cannot be below 0");
+  if (!value.is_number_integer()) return refused_log(std::string(kInvalid) + key + " must be a whole number, not " + text_of(value));
+  // etcd accepts a negative size, and then writes nothing.
+  if (!value.is_number_unsigned()) return refused_log(std::string(kInvalid) + key + " must not be negative");
   return value.get<std::uint64_t>();
 }
 
@@ -68,15 +68,15 @@ Parsed<io::real::LogRotation> read_rotation(std::string_view text) {
   constexpr std::uint64_t kMegabyte = 1U << 20U;
   constexpr std::uint64_t kMegabytesMax = UINT64_MAX / kMegabyte;
   const nlohmann::json json = nlohmann::json::parse(text, nullptr, false);
-  if (json.is_discarded()) return refused_log("improperly formatted log rotation config: it is no JSON");
+  if (json.is_discarded()) return refused_log("improperly formatted log rotation config: --log-rotation-config-json is not valid JSON");
   io::real::LogRotation rotation;
   if (json.is_null()) return rotation;
-  if (!json.is_object()) return refused_log(std::string(kInvalid) + R"(it looks like {"maxsize": 100, "maxbackups": 5})");
+  if (!json.is_object()) return refused_log(std::string(kInvalid) + R"(expected an object such as {"maxsize": 100, "maxbackups": 5})");
   for (const auto& [name, value] : json.items()) {
     const std::string key = base::lower(name);
     if (key == "localtime" || key == "compress") {
       if (!value.is_boolean() && !value.is_null())
-        return refused_log(std::string(kInvalid) + key + " is true or false, not " + text_of(value));
+        return refused_log(std::string(kInvalid) + key + " must be true or false, not " + text_of(value));
       (key == "compress" ? rotation.compresses : rotation.uses_local_time) = value.is_boolean() && value.get<bool>();
     } else if (key == "maxsize" || key == "maxage" || key == "maxbackups") {
       const Parsed<std::uint64_t> number = whole_number(key, value);
@@ -131,7 +131,7 @@ base::Status look_at_log(const LogOptions& options) {
     if (!std::filesystem::exists(output, error)) {
       place = std::filesystem::path(output).parent_path().string();
       if (place.empty()) place = ".";
-      if (options.rotation && !std::filesystem::exists(place, error)) continue;  // it will be made
+      if (options.rotation && !std::filesystem::exists(place, error)) continue;  // rotation creates the directory
     } else if (std::filesystem::is_directory(output, error)) {
       return base::fail(io::real::sink_error(output, EISDIR));
     }
@@ -151,7 +151,8 @@ base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& op
     } else if (is_stream(output)) {
       targets.push_back(std::make_unique<io::real::LogDescriptor>(output == kStdout ? STDOUT_FILENO : STDERR_FILENO));
     } else {
-      // Opening a FIFO waits for a reader. If it has none yet, this process stands in until it exits, and the pipe buffers the first lines.
+      // Opening a FIFO blocks until it has a reader. If it has none yet, this process holds the read end until it exits, and the pipe
+      // buffers the first lines.
       constexpr int kAtOnce = O_NONBLOCK | O_CLOEXEC | O_NOCTTY;
       const io::real::Descriptor probe(::open(output.c_str(), O_WRONLY | kAtOnce));
       if (!probe.is_open() && errno == ENXIO) static_cast<void>(::open(output.c_str(), O_RDONLY | kAtOnce));

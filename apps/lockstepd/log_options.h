@@ -1,4 +1,4 @@
-// apps/lockstepd/log_options.h: where the log goes and how it looks there (behaviour reference §11.1, §11.8).
+// apps/lockstepd/log_options.h: reads the logging flags and opens the log outputs (behaviour reference §11.1, §11.8).
 #pragma once
 
 #include <memory>
@@ -15,18 +15,18 @@
 namespace lockstepd {
 
 struct LogOptions {
-  std::vector<std::string> outputs = {"default"};  // each once
+  std::vector<std::string> outputs = {"default"};  // without duplicates
   io::real::LogFormat format = io::real::LogFormat::json;
-  std::optional<io::real::LogRotation> rotation;          // of the only file
-  std::shared_ptr<io::real::LogWriter> writer = nullptr;  // once it is open
+  std::optional<io::real::LogRotation> rotation;          // requires a single log file
+  std::shared_ptr<io::real::LogWriter> writer = nullptr;  // null until the log is opened
 };
 
-// Refuses in etcd's words.
+// Rejects invalid settings with etcd's error messages.
 Parsed<LogOptions> read_log(const Settings& settings);
 
 bool has_log_files(const LogOptions& options);
 
-// Whether the log could be opened, as far as one can tell without making a file.
+// Checks that the log files could be opened, as far as that is possible without creating them.
 base::Status look_at_log(const LogOptions& options);
 base::Result<std::shared_ptr<io::real::LogWriter>> open_log(const LogOptions& options);
 

@@ -19,7 +19,7 @@ Parsed<LogOptions> log_of(const std::vector<std::string>& arguments) {
   return read_log(*settings);
 }
 
-TEST_CASE("lines go to stderr as JSON unless something else is said") {
+TEST_CASE("by default, log lines go to stderr as JSON") {
   const auto log = log_of({});
   REQUIRE(log);
   CHECK(log->outputs == std::vector<std::string>{"default"});
@@ -66,7 +66,7 @@ TEST_CASE("the keys of rotation are those of etcd's library") {
   CHECK_FALSE(plain->rotation->compresses);
 }
 
-TEST_CASE("what a log cannot be is refused in etcd's words") {
+TEST_CASE("invalid log settings are rejected with etcd's messages") {
   struct Case {
     std::vector<std::string> arguments;
     std::string_view says;
@@ -84,13 +84,15 @@ TEST_CASE("what a log cannot be is refused in etcd's words") {
       {{"--logger=glog"}, "unknown logger option \"glog\""},
       {{rotated}, kOneFile},
       {{rotated, "--log-outputs=a.log,b.log"}, kOneFile},
-      {{rotated, file, "--log-rotation-config-json={"}, "improperly formatted log rotation config: it is no JSON"},
+      {{rotated, file, "--log-rotation-config-json={"},
+       "improperly formatted log rotation config: --log-rotation-config-json is not valid JSON"},
       {{rotated, file, "--log-rotation-config-json=[]"},
-       "invalid log rotation config: it looks like {\"maxsize\": 100, \"maxbackups\": 5}"},
+       "invalid log rotation config: expected an object such as {\"maxsize\": 100, \"maxbackups\": 5}"},
       {{rotated, file, R"(--log-rotation-config-json={"maxsize": "1"})"},
-       "invalid log rotation config: maxsize is a whole number, not \"1\""},
-      {{rotated, file, R"(--log-rotation-config-json={"maxage": -1})"}, "invalid log rotation config: maxage cannot be below 0"},
-      {{rotated, file, R"(--log-rotation-config-json={"compress": 1})"}, "invalid log rotation config: compress is true or false, not 1"},
+       "invalid log rotation config: maxsize must be a whole number, not \"1\""},
+      {{rotated, file, R"(--log-rotation-config-json={"maxage": -1})"}, "invalid log rotation config: maxage must not be negative"},
+      {{rotated, file, R"(--log-rotation-config-json={"compress": 1})"},
+       "invalid log rotation config: compress must be true or false, not 1"},
   };
   for (const Case& c : cases) {
     const auto refused = log_of(c.arguments);
@@ -100,7 +102,7 @@ TEST_CASE("what a log cannot be is refused in etcd's words") {
   }
 }
 
-TEST_CASE("a look finds a log that cannot be opened, and makes nothing") {
+TEST_CASE("the check finds a log file that cannot be opened, and creates nothing") {
   const io::real::TestDirectory directory;
   LogOptions options;
   options.outputs = {directory.path("new.log")};
@@ -112,7 +114,7 @@ TEST_CASE("a look finds a log that cannot be opened, and makes nothing") {
   CHECK(refused.error().detail == "open sink \"" + options.outputs[0] + "\": open " + options.outputs[0] + ": no such file or directory");
   CHECK(open_log(options).error().detail == refused.error().detail);
   options.rotation.emplace();
-  CHECK(look_at_log(options).has_value());  // its folder will be made
+  CHECK(look_at_log(options).has_value());  // rotation creates the directory
   options.outputs = {directory.path()};
   CHECK(look_at_log(options).error().detail.ends_with("is a directory"));
 }

@@ -21,7 +21,7 @@ std::uint64_t physical_bytes(const std::string& root) {
   return UINT64_MAX;
 }
 
-// The least that a group or one above it may have. `max`, or a file that is not there, sets no limit.
+// Returns the lowest limit of a cgroup and its ancestors. `max` or a missing file means no limit.
 std::uint64_t limit_of_group(const std::string& mount, std::string path, const std::string& name) {
   std::uint64_t least = UINT64_MAX;
   for (;;) {
@@ -34,7 +34,7 @@ std::uint64_t limit_of_group(const std::string& mount, std::string path, const s
   }
 }
 
-// In a container the path may be that of the host; then the root of the mount is the group.
+// In a container, the path may be the host's. The root of the mount is then the container's cgroup.
 std::uint64_t container_bytes(const std::string& root) {
   std::uint64_t least = UINT64_MAX;
   std::ifstream file(root + "proc/self/cgroup");

@@ -1,4 +1,4 @@
-// apps/lockstepd/machine_memory.h: how much memory there is for the daemon.
+// apps/lockstepd/machine_memory.h: finds out how much memory is available to the daemon.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,8 @@
 
 namespace lockstepd {
 
-// What the machine has, or its container if that may have less (cgroup v1 and v2, with the groups above). Files are looked for below
-// `root`. 0: nothing says so.
+// Returns the machine's memory, or the cgroup limit if that is lower (v1 or v2, including parent cgroups). Reads /proc and /sys below
+// `root`. Returns 0 if the amount is unknown.
 std::uint64_t machine_memory_bytes(const std::string& root = "/");
 
 }  // namespace lockstepd

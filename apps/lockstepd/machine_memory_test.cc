@@ -33,7 +33,7 @@ std::uint64_t memory_with(const Files& files) {
 
 }  // namespace
 
-TEST_CASE("the memory is that of the machine, or of the container if that may have less") {
+TEST_CASE("the available memory is the machine's, or the container's limit if that is lower") {
   constexpr std::uint64_t kMachine = 8'192'000'000;
   const std::pair<std::string, std::string> in_v2 = {"proc/self/cgroup", "0::/a/b\n"};
   const std::pair<std::string, std::string> in_v1 = {"proc/self/cgroup", "9:cpu,memory:/a\n2:name=systemd:/a\n0::/a\n"};

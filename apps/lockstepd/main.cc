@@ -87,7 +87,7 @@ int run(const std::vector<std::string>& arguments) {
     const Parsed<std::string> text = check(*settings, *options);
     if (!text) return refused(text.error());
     std::fputs(text->c_str(), stdout);
-    if (settings->has_unknown_keys) return refused({ExitCode::failed, settings->file + " has unknown keys, which a start would pass over"});
+    if (settings->has_unknown_keys) return refused({ExitCode::failed, settings->file + " has unknown keys, which lockstepd would ignore at startup"});
     return static_cast<int>(ExitCode::success);
   }
   base::Result<std::shared_ptr<io::real::LogWriter>> log = open_log(options->log);
@@ -98,7 +98,7 @@ int run(const std::vector<std::string>& arguments) {
   if (!warnings) return failed(warnings.error());
   options->warnings.insert(options->warnings.end(), warnings->begin(), warnings->end());
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(options->data_directory);
-  if (!directory) return failed({directory.error().code, directory.error().detail + "; name another place with --data-dir"});
+  if (!directory) return failed({directory.error().code, directory.error().detail + "; choose another directory with --data-dir"});
 
   const base::Result<io::real::Descriptor> log_directory = use_log_directory(options->data_directory, options->log_directory);
   if (!log_directory) return failed(log_directory.error());

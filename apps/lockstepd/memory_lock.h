@@ -1,12 +1,12 @@
-// apps/lockstepd/memory_lock.h: --memory-mlock.
+// apps/lockstepd/memory_lock.h: implements --memory-mlock.
 #pragma once
 
 #include "core/base/result.h"
 
 namespace lockstepd {
 
-// From now on what this process has in its memory stays there: the keys, the caches, and the program. The system takes none of it out to swap
-// space. `invalid` where it may not lock as much as it will need, since it would then end for want of memory later on.
+// Locks all current and future memory of the process (keys, caches and code), so that it is never swapped out. Fails with `invalid` if the
+// amount of locked memory is limited, because the process would later run out of memory.
 base::Status lock_memory();
 
 }  // namespace lockstepd

@@ -71,7 +71,7 @@ Parsed<std::vector<io::Address>> addresses_of(const Settings& settings, std::str
   for (const base::Url& url : urls_of(settings, flag)) {
     base::Result<io::Address> address = listen_address(url, security);
     if (address && security == io::Security::members && io::is_unix_socket(*address)) {
-      return failed("--" + std::string(flag) + ": members reach each other by http and https, and not by " + url.text);
+      return failed("--" + std::string(flag) + ": peer URLs must use http or https, not " + url.text);
     }
     if (!address) return failed("--" + std::string(flag) + ": " + address.error().detail);
     const auto known = std::find_if(addresses.begin(), addresses.end(), [&](const io::Address& other) { return is_same_place(other, *address); });
@@ -121,7 +121,7 @@ Parsed<std::vector<std::string>> advertised(const Settings& settings, std::strin
   }
   const std::vector<base::Url> urls = urls_of(settings, advertise_flag);
   for (const base::Url& url : urls) {
-    if (url.host.empty()) return failed("--" + std::string(advertise_flag) + ": nobody can be reached at " + url.text + ": name a host");
+    if (url.host.empty()) return failed("--" + std::string(advertise_flag) + ": the URL " + url.text + " has no host; add this member's address");
   }
   return texts_of(urls);
 }
@@ -190,7 +190,7 @@ Parsed<bool> fill_cluster(const Settings& settings, bool has_log, Options& optio
   }
   Parsed<std::vector<etcd::InitialMember>> members = parse_initial_cluster(cluster);
   if (!members && !has_log) return tl::unexpected(members.error());
-  if (!members) options.warnings.push_back("ignored, since the member has data: " + members.error().text);
+  if (!members) options.warnings.push_back("ignored because the member already has data: " + members.error().text);
   // If the log turns out to be empty, validate_bootstrap() refuses a cluster without members.
   config.initial_cluster = members.value_or(std::vector<etcd::InitialMember>());
   return true;
@@ -215,7 +215,7 @@ Parsed<bool> fill_limits(const Settings& settings, Options& options) {
   // Larger than any sensible time; what is sensible is etcd::validate()'s to say, this only keeps the product small.
   constexpr std::uint64_t kMillisecondsMax = 1'000'000'000;
   for (const std::string_view flag : {"heartbeat-interval", "election-timeout"}) {
-    if (count_of(settings, flag) > kMillisecondsMax) return failed("--" + std::string(flag) + " is too long: it counts milliseconds");
+    if (count_of(settings, flag) > kMillisecondsMax) return failed("--" + std::string(flag) + " is too long: the unit is milliseconds");
   }
   config.heartbeat_interval = std::chrono::milliseconds(count_of(settings, "heartbeat-interval"));
   config.election_timeout = std::chrono::milliseconds(count_of(settings, "election-timeout"));
@@ -229,8 +229,8 @@ Parsed<bool> fill_limits(const Settings& settings, Options& options) {
   if (config.quota_backend_bytes == 0 && settings.is_set("quota-backend-bytes")) config.quota_backend_bytes = etcd::kQuotaBytesDefault;
   config.memory_limit_bytes = count_of(settings, "memory-limit");
   if (config.memory_limit_bytes > 0 && config.memory_limit_bytes < kMemoryLimitMin) {
-    return failed("--memory-limit " + std::to_string(config.memory_limit_bytes) + " is too little: it counts bytes, at least " +
-                  std::to_string(kMemoryLimitMin));
+    return failed("--memory-limit of " + std::to_string(config.memory_limit_bytes) +
+                  " bytes is too small: use at least 64MiB, or 0 for the default");
   }
   config.has_json_gateway = boolean_of(settings, "enable-grpc-gateway");
   const Parsed<FeatureGates> gates = parse_feature_gates(settings.get("feature-gates"));
@@ -284,7 +284,7 @@ void fill_machine(const Settings& settings, Options& options) {
   options.shares_ports = boolean_of(settings, "socket-reuse-port");
   options.locks_memory = boolean_of(settings, "memory-mlock");
   options.skips_syncs = boolean_of(settings, "unsafe-no-fsync");
-  if (options.skips_syncs) options.warnings.push_back("--unsafe-no-fsync: a crash of this machine may lose what was acknowledged, or break the data");
+  if (options.skips_syncs) options.warnings.push_back("--unsafe-no-fsync: a crash of this machine can lose acknowledged writes or corrupt the data");
 }
 
 Parsed<bool> fill_flight(const Settings& settings, Options& options) {
@@ -294,8 +294,8 @@ Parsed<bool> fill_flight(const Settings& settings, Options& options) {
   if (options.flight_directory.empty()) options.flight_directory = options.data_directory + "/" + flight::kShelfName;
   else if (options.flight_bytes == 0) options.warnings.emplace_back("--flight-recorder-dir: nothing is recorded without --flight-recorder-bytes");
   if (options.flight_bytes == 0 || options.flight_bytes >= kFlightBytesMin) return true;
-  return failed("--flight-recorder-bytes " + std::to_string(options.flight_bytes) + " is too little: it counts bytes, at least " +
-                std::to_string(kFlightBytesMin));
+  return failed("--flight-recorder-bytes of " + std::to_string(options.flight_bytes) +
+                " bytes is too small: use at least 1MiB, or 0 to disable recording");
 }
 
 // What etcd looks at first (behaviour reference §11.8).
@@ -316,7 +316,7 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   options.warnings = settings.warnings;
   if (const auto filled = fill_log(settings, options); !filled) return tl::unexpected(filled.error());
   options.config.name = settings.get("name");
-  if (options.config.name.empty()) return failed("--name is empty: give the member a name, or leave it out");
+  if (options.config.name.empty()) return failed("--name is empty: give the member a name, or remove the flag");
   options.data_directory = settings.get("data-dir");
   if (options.data_directory.empty()) options.data_directory = options.config.name + ".etcd";
   options.log_directory = settings.get("wal-dir");
@@ -345,7 +345,7 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   }
   for (const auto& [name, value] : settings.values) {
     if (find_flag(name)->support == Support::accepted && !is_default(*find_flag(name), value)) {
-      options.warnings.push_back("flag --" + name + " has no effect here (" + std::string(find_flag(name)->help) + ")");
+      options.warnings.push_back("flag --" + name + " has no effect (" + std::string(find_flag(name)->help) + ")");
     }
   }
   return options;
@@ -356,7 +356,7 @@ void use_memory_of(std::uint64_t machine_bytes, Options& options) {
   if (limit == 0) {
     limit = machine_bytes - machine_bytes / 4;
   } else if (machine_bytes > 0 && limit > machine_bytes) {
-    options.warnings.push_back("--memory-limit " + std::to_string(limit) + " is more than the " + std::to_string(machine_bytes) +
+    options.warnings.push_back("--memory-limit of " + std::to_string(limit) + " bytes is more than the " + std::to_string(machine_bytes) +
                                " bytes that this machine or its container has");
   }
 }

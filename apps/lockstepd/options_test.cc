@@ -69,7 +69,7 @@ TEST_CASE("feature gates are named one by one") {
     std::string_view why;
   };
   constexpr Case cases[] = {
-      {"--feature-gates=SetMemberLocalAddr=true", "--feature-gates: SetMemberLocalAddr=true is not supported yet: leave it out"},
+      {"--feature-gates=SetMemberLocalAddr=true", "--feature-gates: SetMemberLocalAddr=true is not supported; remove it"},
       {"--feature-gates=LeaseCheckpointPersist=true",
        "--feature-gates: enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint"},
   };
@@ -193,7 +193,7 @@ TEST_CASE("a member may use three quarters of the machine's memory unless it is 
   CHECK(told->warnings[0].find("more than the 4000 bytes") != std::string::npos);
   const auto megabytes = options({"--memory-limit=512"});
   REQUIRE_FALSE(megabytes.has_value());
-  CHECK(megabytes.error().text == "--memory-limit 512 is too little: it counts bytes, at least 67108864");
+  CHECK(megabytes.error().text == "--memory-limit of 512 bytes is too small: use at least 64MiB, or 0 for the default");
 }
 
 TEST_CASE("the pace of compaction is etcd's unless it is said, and 0 says nothing") {

@@ -17,7 +17,7 @@
 namespace lockstepd {
 namespace {
 
-// Linux 6.2 and later says how many there are. With others they are counted, which takes a microsecond for each.
+// Linux 6.2 and later report the count as the size of the directory. Otherwise count the entries, at about a microsecond each.
 std::uint64_t descriptors_in(const std::string& folder) {
   struct stat about {};
   if (stat(folder.c_str(), &about) == 0 && about.st_size > 0 && folder.starts_with("/proc/"))
@@ -45,8 +45,8 @@ double boot_time(const std::string& path) {
   return 0;
 }
 
-// Two lines tell of IP: `IpExt: InNoRoutes … InOctets OutOctets …` and `IpExt: 0 … 123 456 …`.
-void read_network(const std::string& path, etcd::ProcessStats& figures) {
+// The IP statistics are on two lines: `IpExt: InNoRoutes … InOctets OutOctets …` and `IpExt: 0 … 123 456 …`.
+void read_network(const std::string& path, etcd::ProcessStats& stats) {
   constexpr std::string_view kIp = "IpExt:";
   std::ifstream file(path);
   std::string names;
@@ -59,33 +59,33 @@ void read_network(const std::string& path, etcd::ProcessStats& figures) {
   std::string name;
   std::string value;
   while (name_words >> name && value_words >> value) {
-    if (name == "InOctets") figures.received_bytes = std::strtoull(value.c_str(), nullptr, 10);
-    if (name == "OutOctets") figures.sent_bytes = std::strtoull(value.c_str(), nullptr, 10);
+    if (name == "InOctets") stats.received_bytes = std::strtoull(value.c_str(), nullptr, 10);
+    if (name == "OutOctets") stats.sent_bytes = std::strtoull(value.c_str(), nullptr, 10);
   }
 }
 
-// The log may have a disk of its own: there `wal` is a link.
-void read_room(const std::string& data_directory, etcd::ProcessStats& figures) {
+// The WAL may be on a separate disk, behind the link `wal`. Reports the disk with less free space.
+void read_disk_space(const std::string& data_directory, etcd::ProcessStats& stats) {
   if (data_directory.empty()) return;
   for (const std::string& folder : {data_directory, data_directory + "/wal"}) {
     struct statvfs about {};
     if (statvfs(folder.c_str(), &about) != 0) continue;
     const std::uint64_t free_bytes = std::uint64_t{about.f_bavail} * about.f_frsize;
-    if (figures.disk_bytes != 0 && free_bytes >= figures.disk_free_bytes) continue;
-    figures.disk_bytes = std::uint64_t{about.f_blocks} * about.f_frsize;
-    figures.disk_free_bytes = free_bytes;
+    if (stats.disk_bytes != 0 && free_bytes >= stats.disk_free_bytes) continue;
+    stats.disk_bytes = std::uint64_t{about.f_blocks} * about.f_frsize;
+    stats.disk_free_bytes = free_bytes;
   }
 }
 
 }  // namespace
 
 etcd::ProcessStats ProcessFiles::look() {
-  etcd::ProcessStats figures;
+  etcd::ProcessStats stats;
   if (!boot_time_) boot_time_ = boot_time(root_ + "stat");
   std::ifstream file(root_ + "self/stat");
   std::string line;
   std::getline(file, line);
-  // The name of the program stands in brackets, and may hold any of them.
+  // The program name is in parentheses and may itself contain parentheses.
   std::istringstream fields(line.substr(line.rfind(')') == std::string::npos ? line.size() : line.rfind(')') + 1));
   const double ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
   const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
@@ -93,20 +93,20 @@ etcd::ProcessStats ProcessFiles::look() {
   for (int number = 3; fields >> field; ++number) {  // proc_pid_stat(5)
     if (field.find_first_not_of("0123456789") != std::string::npos) continue;
     const std::uint64_t value = std::stoull(field);
-    if (number == 14 || number == 15) figures.cpu_seconds += static_cast<double>(value) / ticks;
-    if (number == 20) figures.threads = value;
-    if (number == 22) figures.began = *boot_time_ + static_cast<double>(value) / ticks;
-    if (number == 23) figures.virtual_bytes = value;
-    if (number == 24) figures.resident_bytes = value * page_bytes;
+    if (number == 14 || number == 15) stats.cpu_seconds += static_cast<double>(value) / ticks;
+    if (number == 20) stats.threads = value;
+    if (number == 22) stats.began = *boot_time_ + static_cast<double>(value) / ticks;
+    if (number == 23) stats.virtual_bytes = value;
+    if (number == 24) stats.resident_bytes = value * page_bytes;
     if (number == 24) break;
   }
-  figures.descriptors = descriptors_in(root_ + "self/fd");
-  read_network(root_ + "self/net/netstat", figures);
-  figures.descriptors_max = limit_of(RLIMIT_NOFILE);
-  figures.processors = std::thread::hardware_concurrency();
-  figures.virtual_bytes_max = limit_of(RLIMIT_AS);
-  read_room(data_directory_, figures);
-  return figures;
+  stats.descriptors = descriptors_in(root_ + "self/fd");
+  read_network(root_ + "self/net/netstat", stats);
+  stats.descriptors_max = limit_of(RLIMIT_NOFILE);
+  stats.processors = std::thread::hardware_concurrency();
+  stats.virtual_bytes_max = limit_of(RLIMIT_AS);
+  read_disk_space(data_directory_, stats);
+  return stats;
 }
 
 }  // namespace lockstepd

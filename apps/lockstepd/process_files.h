@@ -1,4 +1,4 @@
-// apps/lockstepd/process_files.h: what the kernel tells of this process in /proc, and of the disk that it writes to.
+// apps/lockstepd/process_files.h: reads process statistics from /proc, and the free space of the member's disks.
 #pragma once
 
 #include <optional>
@@ -11,16 +11,16 @@ namespace lockstepd {
 
 class ProcessFiles final : public etcd::ProcessMonitor {
  public:
-  // Files below it are read; a test has its own. Without a data directory nothing is told of disks.
+  // Reads the files below `root`, which tests replace. Without a data directory, it reports no disk statistics.
   explicit ProcessFiles(std::string root = "/proc/", std::string data_directory = {})
       : root_(std::move(root)), data_directory_(std::move(data_directory)) {}
-  // What cannot be read is 0.
+  // A value that cannot be read is 0.
   etcd::ProcessStats look() override;
 
  private:
   const std::string root_;
   const std::string data_directory_;
-  std::optional<double> boot_time_;  // of the machine, once it was read
+  std::optional<double> boot_time_;  // of the machine; cached
 };
 
 }  // namespace lockstepd

@@ -15,13 +15,13 @@ namespace lockstepd {
 void ProcessTools::set_log_level(io::Level level) {
   io::real::RealObserver& observer = world_.observer();
   const io::Level before = observer.level();
-  // Whoever hears either of them hears of the change.
+  // Lower the level for this one message, so that the change is always logged.
   observer.set_level(std::min({before, level, io::Level::info}));
   observer.log(io::Level::info, "log level changed", {{"from", io::real::level_text(before)}, {"to", io::real::level_text(level)}});
   observer.set_level(level);
 }
 
-// Anybody may read it: passwords are left out.
+// The endpoint needs no authentication, so passwords are redacted.
 std::vector<std::string> ProcessTools::command_line() const {
   std::vector<std::string> words;
   std::ifstream file("/proc/self/cmdline", std::ios::binary);

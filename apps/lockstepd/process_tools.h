@@ -1,4 +1,4 @@
-// apps/lockstepd/process_tools.h: what this process tells below /debug/, and its log level.
+// apps/lockstepd/process_tools.h: the daemon's implementation of the /debug/ endpoints and of runtime changes to the log level.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace lockstepd {
 
 class ProcessTools final : public etcd::ProcessTools {
  public:
-  // It outlives this.
+  // `world` must outlive this object.
   explicit ProcessTools(io::real::RealWorld& world) : world_(world) {}
 
   io::Level log_level() const override { return world_.observer().level(); }

@@ -27,7 +27,7 @@ flight::Head head_of(const Settings& settings, const std::string& default_host, 
   }
   for (auto& [name, value] : head.flags) {
     if (name.ends_with("password") && !value.empty()) value = "blanked";
-    // A provider without keys: the witness has what each token said.
+    // The replay uses a token provider without keys, because the replay hook has recorded the claims of each token.
     if (name == "auth-token" && !value.starts_with("simple")) value.clear();
   }
   return head;
@@ -35,7 +35,7 @@ flight::Head head_of(const Settings& settings, const std::string& default_host, 
 
 base::Result<etcd::ServerConfig> config_of(const flight::Head& head) {
   const auto refused = [](const Refusal& why) {
-    return base::fail(base::Code::invalid, "its flags are not those of this build: " + why.text);
+    return base::fail(base::Code::invalid, "this build does not accept the recorded flags: " + why.text);
   };
   std::vector<std::string> arguments;
   arguments.reserve(head.flags.size());

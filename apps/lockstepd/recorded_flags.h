@@ -1,4 +1,4 @@
-// apps/lockstepd/recorded_flags.h: a member's settings in the head of its flight recording, and back.
+// apps/lockstepd/recorded_flags.h: stores a member's settings in the header of its flight recording, and restores them for a replay.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,10 @@
 
 namespace lockstepd {
 
-// Without passwords, and without files that a replay would have to read.
+// Omits passwords, and key files that a replay would have to read.
 flight::Head head_of(const Settings& settings, const std::string& default_host, std::uint64_t machine_memory_bytes);
 
-// As the recorded member had it, but that it signs no tokens.
+// Returns the configuration of the recorded member, except that it cannot sign tokens.
 base::Result<etcd::ServerConfig> config_of(const flight::Head& head);
 
 }  // namespace lockstepd

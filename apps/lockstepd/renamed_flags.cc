@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kPrefix = "experimental-";
 
-// These lost the prefix, and nothing else.
+// These flags only lost the prefix.
 constexpr std::string_view kKept[] = {
     "bootstrap-defrag-threshold-megabytes",
     "compact-hash-check-time",

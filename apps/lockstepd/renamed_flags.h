@@ -1,4 +1,4 @@
-// apps/lockstepd/renamed_flags.h: flags of etcd 3.4 to 3.6 whose names began with `experimental-`.
+// apps/lockstepd/renamed_flags.h: maps the `experimental-` flags of etcd 3.4 to 3.6 to their current names.
 #pragma once
 
 #include <optional>
@@ -11,14 +11,14 @@ namespace lockstepd {
 
 struct Successor {
   const Flag* flag;
-  std::string_view gate;  // of --feature-gates, and then the earlier flag is a boolean; empty: both take the same values
+  std::string_view gate;  // if set, the old flag is a boolean that became this feature gate
 
   std::string value_of(const std::string& earlier) const { return gate.empty() ? earlier : std::string(gate) + "=" + earlier; }
-  // As an operator has to write it.
+  // The new spelling, for messages.
   std::string to_text() const { return std::string(flag->name) + (gate.empty() ? "" : " " + std::string(gate) + "=…"); }
 };
 
-// nullopt: no flag of any version had this name, or it has it still.
+// Returns nullopt unless `earlier` is the old name of a renamed flag.
 std::optional<Successor> successor_of(std::string_view earlier);
 
 }  // namespace lockstepd

@@ -1,4 +1,4 @@
-// apps/lockstepd/service_records.h: where DNS says that a service is (SRV, RFC 2782).
+// apps/lockstepd/service_records.h: looks up DNS SRV records (RFC 2782).
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,14 @@ struct ServiceRecord {
   friend bool operator==(const ServiceRecord&, const ServiceRecord&) = default;
 };
 
-// Of the service `etcd-server` for the domain `example.com`: `_etcd-server._tcp.example.com`.
+// For the service `etcd-server` and the domain `example.com`, returns `_etcd-server._tcp.example.com`.
 std::string service_name(const std::string& service, const std::string& domain);
 
-// Asks the name servers of /etc/resolv.conf, and waits for them: never on the loop. By priority, target and port; not_found: there are none.
+// Queries the name servers in /etc/resolv.conf. It blocks, so never call it on the event loop. Sorts the records by priority, target and
+// port. Fails with `not_found` if there are none.
 base::Result<std::vector<ServiceRecord>> look_up_service(const std::string& name);
 
-// Of an answer as it comes from the network. `damaged`: it is none.
+// Parses a DNS response in wire format. Fails with `damaged` if it is malformed.
 base::Result<std::vector<ServiceRecord>> parse_service_answer(std::span<const unsigned char> answer);
 
 }  // namespace lockstepd

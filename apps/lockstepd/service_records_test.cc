@@ -25,16 +25,16 @@ base::Result<std::vector<ServiceRecord>> parsed(const std::string& answer) {
 
 }  // namespace
 
-TEST_CASE("an answer of a name server has places of a service") {
+TEST_CASE("an SRV response yields the targets of a service") {
   const std::string data = "\x00\x0a\x00\x05\x09\x4c\x02m1\xc0\x17"s;  // priority 10, weight 5, port 2380, m1.test
   const auto records = parsed(answer_with('\x21', data));
   REQUIRE(records.has_value());
   CHECK(*records == std::vector<ServiceRecord>{{"m1.test", 2380, 10, 5}});
-  CHECK(parsed(answer_with('\x21', "\x00\x00\x00\x00\x00\x00\x00"s))->empty());  // not there, decidedly
+  CHECK(parsed(answer_with('\x21', "\x00\x00\x00\x00\x00\x00\x00"s))->empty());  // the target `.` means no service
   CHECK(parsed(answer_with('\x01', "\x7f\x00\x00\x01"s))->empty());              // another kind of record
 }
 
-TEST_CASE("an answer that is cut short or wrong is refused") {
+TEST_CASE("a truncated or malformed response is rejected") {
   const std::string whole = answer_with('\x21', "\x00\x0a\x00\x05\x09\x4c\x02m1\xc0\x17"s);
   for (std::size_t size = 0; size < whole.size(); ++size) {
     CAPTURE(size);

@@ -27,7 +27,7 @@ base::Result<std::string> read_small_file(const std::string& path) {
     pollfd wanted{file.get(), POLLIN, 0};
     const int ready = left.count() > 0 ? ::poll(&wanted, 1, static_cast<int>(left.count())) : 0;
     if (ready == 0) {
-      return base::fail(base::Code::io, "its input did not end within " + std::to_string(kTimeout.count()) + " s; name a regular file");
+      return base::fail(base::Code::io, "the input did not end within " + std::to_string(kTimeout.count()) + " s; use a regular file");
     }
     std::array<char, 16384> part{};
     const ssize_t count = ready > 0 ? ::read(file.get(), part.data(), part.size()) : -1;
@@ -35,7 +35,7 @@ base::Result<std::string> read_small_file(const std::string& path) {
     if (count > 0) bytes.append(part.data(), static_cast<std::size_t>(count));
     else if (errno != EINTR && errno != EAGAIN) return base::fail(base::Code::io, std::strerror(errno));
   }
-  return base::fail(base::Code::invalid, "it has more than 1 MiB");
+  return base::fail(base::Code::invalid, "the file is larger than 1 MiB");
 }
 
 }  // namespace lockstepd

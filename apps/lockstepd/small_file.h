@@ -7,8 +7,8 @@
 
 namespace lockstepd {
 
-// At most 1 MiB. Pipes work, as in `--config-file <(command)`, if their writer finishes within a few seconds.
-// The error has the reason alone, without the path.
+// Reads at most 1 MiB. Pipes work, as in `--config-file <(command)`, if their writer finishes within a few seconds. The error gives the
+// reason without the path.
 base::Result<std::string> read_small_file(const std::string& path);
 
 }  // namespace lockstepd

@@ -1,4 +1,4 @@
-// What people write in flags and variables means what it means to etcd 3.7.1.
+// Values of flags and variables mean the same as in etcd 3.7.1.
 #include <doctest/doctest.h>
 
 #include <chrono>
@@ -16,7 +16,7 @@ namespace {
 struct Spelling {
   std::string_view flag;
   std::string_view value;
-  std::string_view meaning;  // as meaning_of() has it; for a value that is refused, `!` and a part of the text
+  std::string_view meaning;  // as meaning_of() returns it; for a rejected value, `!` and part of the error
 };
 
 std::string joined(const std::vector<std::string>& texts) {
@@ -44,7 +44,7 @@ std::string milliseconds(base::Duration duration) {
 
 std::string yes_or_no(bool value) { return value ? "yes" : "no"; }
 
-// What the member makes of the flag.
+// Describes the flag's effect on the options.
 std::string meaning_of(const Options& options, std::string_view flag) {
   const etcd::ServerConfig& config = options.config;
   if (flag == "initial-cluster") return members(config);
@@ -70,7 +70,7 @@ std::string meaning_of(const Options& options, std::string_view flag) {
   if (flag == "strict-reconfig-check") return yes_or_no(config.strict_reconfig_check);
   if (flag == "log-level") return std::to_string(static_cast<int>(options.log_level));
   if (flag == "feature-gates") return yes_or_no(config.lease_checkpoint) + " " + std::to_string(options.warnings.size());
-  return std::to_string(options.warnings.size());  // of one without effect: whether that is said
+  return std::to_string(options.warnings.size());  // for an ignored flag: whether there is a warning
 }
 
 constexpr Spelling kSpellings[] = {
@@ -95,10 +95,10 @@ constexpr Spelling kSpellings[] = {
     {"listen-peer-urls", "Http://localhost:7,http://localhost:7", "127.0.0.1:7"},
     {"listen-peer-urls", "http://127.0.0.1:7,", "!URL scheme must be"},
     {"listen-peer-urls", "http://:7", "!expected IP in URL for binding"},
-    {"listen-peer-urls", "http://a b:7", "!a blank inside"},
+    {"listen-peer-urls", "http://a b:7", "!contains white space"},
     {"advertise-client-urls", "HTTP://a:1,http://a:1,https://b:2", "http://a:1 https://b:2"},
-    {"advertise-client-urls", "http://:2379", "!nobody can be reached at http://:2379"},
-    {"initial-advertise-peer-urls", "http://:2380", "!nobody can be reached at http://:2380"},
+    {"advertise-client-urls", "http://:2379", "!the URL http://:2379 has no host"},
+    {"initial-advertise-peer-urls", "http://:2380", "!the URL http://:2380 has no host"},
     // Numbers, as Go's package flag reads them.
     {"heartbeat-interval", "16", "16"},
     {"heartbeat-interval", "0x10", "16"},
@@ -168,7 +168,7 @@ constexpr Spelling kSpellings[] = {
     {"log-level", "panic", "4"},
     {"log-level", "dpanic", "4"},
     {"log-level", "FATAL", "4"},
-    {"log-level", "loud", "!it is debug, info, warn, error, panic or fatal"},
+    {"log-level", "loud", "!expected debug, info, warn, error, panic or fatal"},
     // Feature gates: LeaseCheckpoint, and how many warnings.
     {"feature-gates", "LeaseCheckpoint=true", "yes 0"},
     {"feature-gates", " LeaseCheckpoint = T ,,LeaseCheckpointPersist=1,", "yes 0"},
@@ -182,7 +182,7 @@ constexpr Spelling kSpellings[] = {
     {"feature-gates", "LeaseCheckpoint", "!missing bool value for LeaseCheckpoint"},
     {"feature-gates", "LeaseCheckpoint=yes", "!invalid value"},
     {"feature-gates", "leasecheckpoint=true", "!unrecognized feature gate: leasecheckpoint"},
-    // What has no effect is taken in any spelling, and said if it is not the default.
+    // An ignored flag accepts any spelling, and causes a warning unless it has its default.
     {"v2-deprecation", "write-only", "0"},
     {"v2-deprecation", "gone", "1"},
     {"v2-deprecation", "write-only,write-only-drop-data", "1"},
@@ -193,11 +193,11 @@ constexpr Spelling kSpellings[] = {
     {"snapshot-count", "0x2710", "0"},
     {"snapshot-count", "5000", "1"},
     {"backend-batch-limit", "-1", "1"},
-    // What is not there may be turned off in any spelling.
+    // A feature can be turned off in any spelling.
     {"client-cert-auth", "F", "0"},
 };
 
-// `--listen-…` flags want an advertised URL beside them.
+// --listen-client-urls requires --advertise-client-urls.
 std::vector<std::string> company_of(std::string_view flag) {
   return flag == "listen-client-urls" ? std::vector<std::string>{"--advertise-client-urls=http://a:1"} : std::vector<std::string>{};
 }
@@ -261,7 +261,7 @@ TEST_CASE("no value of any flag reaches an assertion") {
   }
 }
 
-TEST_CASE("a list of URLs without any leaves the default in force, or what the flag said before") {
+TEST_CASE("an empty list of URLs keeps the default, or the flag's earlier value") {
   const Parsed<Options> empty =
       read({"--listen-client-urls=", "--listen-peer-urls=", "--advertise-client-urls=", "--initial-advertise-peer-urls="}, {});
   REQUIRE(empty.has_value());

@@ -9,7 +9,7 @@ namespace lockstepd {
 
 namespace {
 
-// The next message comes long before this one's time is over: a busy machine must not end the member.
+// The extension is much longer than the interval, so that a busy machine does not make systemd kill the member.
 constexpr std::string_view kExtension = "EXTEND_TIMEOUT_USEC=60000000";
 constexpr base::Duration kInterval = std::chrono::seconds(10);
 

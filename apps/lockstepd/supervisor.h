@@ -1,7 +1,7 @@
-// apps/lockstepd/supervisor.h: tells systemd, when it started us and wants to know, how far the member is (sd_notify(3)).
+// apps/lockstepd/supervisor.h: reports the member's state to systemd, if systemd started it with Type=notify (sd_notify(3)).
 //
-// A member may take long to start: it reads its store, or waits for the others. Systemd ends a start that takes longer than its limit,
-// unless it hears again and again that the member is still at it. A stop has an end of its own, and may be cut short without loss.
+// A start can take long, because the member reads its store or waits for its peers. systemd aborts a start that exceeds its timeout, so the
+// member extends that timeout periodically. A stop needs no extension: it has its own deadline, and interrupting it loses no data.
 #pragma once
 
 #include <string_view>

@@ -16,7 +16,7 @@ namespace {
 
 using TlsSettings = io::real::tls::Settings;
 
-// The flags of one side, and the words that etcd has for it.
+// The flag names for clients or for peers, and etcd's word for that side.
 struct Names {
   std::string_view side;
   std::string_view prefix;  // of most flags
@@ -50,7 +50,7 @@ std::string in_brackets(const std::vector<std::string>& names) {
   return text + "]";
 }
 
-// Of the versions and cipher suites, which both sides have in common.
+// Reads the TLS versions and cipher suites, which apply to both clients and peers.
 Parsed<TlsSettings> read_common(const Settings& settings, bool needs_http2) {
   constexpr std::string_view k12 = "TLS1.2";
   constexpr std::string_view k13 = "TLS1.3";
@@ -106,9 +106,10 @@ Parsed<bool> check_side(const TlsSettings& side) {
   return true;
 }
 
-// A member without an https peer listener may still dial https peers that are added later. etcd then reads its own certificate and the CA file,
-// and with --peer-auto-tls not even that. What etcd does not read is used here if it can be, and never ends the start.
-void drop_unusable(TlsSettings& side, bool signs_itself, std::vector<std::string>& warnings) {
+// A member without an https peer listener may still connect to https peers that are added later. etcd then reads only its own certificate
+// and the CA file, and with --peer-auto-tls not even those. lockstepd uses the other files if they are readable, but never fails to start
+// over them.
+void drop_unusable(TlsSettings& side, bool is_self_signed, std::vector<std::string>& warnings) {
   const auto is_readable = [](const std::string& file) { return ::access(file.c_str(), R_OK) == 0; };
   const auto warn = [&warnings](const std::string& what) { warnings.push_back("ignoring " + what + ": no peer listener uses TLS"); };
   side.revocation_file.clear();  // only for accepted connections
@@ -118,7 +119,7 @@ void drop_unusable(TlsSettings& side, bool signs_itself, std::vector<std::string
     warn("--peer-client-cert-file and --peer-client-key-file, which cannot both be read");
     side.dialling = {};
   }
-  if (signs_itself && !side.trusted_ca_file.empty() && !is_readable(side.trusted_ca_file)) {
+  if (is_self_signed && !side.trusted_ca_file.empty() && !is_readable(side.trusted_ca_file)) {
     warn("--peer-trusted-ca-file, which cannot be read");
     side.trusted_ca_file.clear();
   }
@@ -132,7 +133,7 @@ bool restricts_callers(const TlsSettings& side) {
 
 bool is_secure(const io::Address& address) { return address.security != io::Security::none; }
 
-// Without those for metrics.
+// Excludes the metrics listeners.
 std::vector<io::Address> addresses_of_clients(const etcd::ServerConfig& config) {
   std::vector<io::Address> all = config.listen_client;
   all.insert(all.end(), config.listen_http.begin(), config.listen_http.end());
@@ -146,9 +147,9 @@ bool has_secure_member(const etcd::ServerConfig& config) {
   });
 }
 
-// For a member that makes its certificate itself. Nothing else that was said of this side has an effect.
-Parsed<SelfSigned> sign_itself(const Settings& settings, const std::vector<io::Address>& listen, const std::string& directory,
-                               TlsSettings& side) {
+// Configures a self-signed certificate. Of the side's other settings, only the TLS versions and cipher suites are kept.
+Parsed<SelfSigned> use_self_signed(const Settings& settings, const std::vector<io::Address>& listen, const std::string& directory,
+                                   TlsSettings& side) {
   SelfSigned wanted{directory, {}, 0};
   constexpr std::uint64_t kYearsMax = 1000;
   wanted.years = static_cast<int>(std::min(parse_count(settings.get("self-signed-cert-validity")).value_or(0), kYearsMax));
@@ -190,7 +191,7 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const etcd::ServerConfig& 
         warnings.push_back("--" + std::string(names.prefix) + "auto-tls: no " + std::string(names.side) +
                            " certificate is checked; ignoring the trusted CA, client cert auth, CRL and allowed names");
       }
-      Parsed<SelfSigned> wanted = sign_itself(settings, listen, data_directory + "/fixtures/" + std::string(names.side), side);
+      Parsed<SelfSigned> wanted = use_self_signed(settings, listen, data_directory + "/fixtures/" + std::string(names.side), side);
       if (!wanted) return tl::unexpected(wanted.error());
       options.self_signed.push_back(std::move(*wanted));
     }
@@ -220,7 +221,7 @@ Parsed<TlsOptions> read_tls(const Settings& settings, const etcd::ServerConfig& 
     if (!is_used) continue;
     const bool has_names = !side.admission.common_names.empty() || !side.admission.host_names.empty();
     if (is_wanted && has_names && !side.demands_certificates && side.trusted_ca_file.empty()) {
-      warnings.push_back("the allowed names of " + std::string(names.side) + " certificates restrict no caller without --" +
+      warnings.push_back("the allowed names for " + std::string(names.side) + " certificates are not enforced without --" +
                          std::string(names.prefix) + "trusted-ca-file");
     }
     if (has_secure_metrics) {

@@ -1,4 +1,4 @@
-// apps/lockstepd/tls_options.h: what the flags say of TLS (TLS reference §1 to §4, §6).
+// apps/lockstepd/tls_options.h: reads the TLS flags (TLS reference §1 to §4, §6).
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace lockstepd {
 
-// Certificates that the member makes for itself at its first start.
+// A certificate that the member generates at its first start.
 struct SelfSigned {
   std::string directory;
   std::vector<std::string> hosts;
@@ -19,15 +19,15 @@ struct SelfSigned {
 };
 
 struct TlsOptions {
-  // Nothing: no address asks for it, and no flag says anything of it.
+  // Each is unset if no URL and no flag requires TLS for that side.
   std::optional<io::real::tls::Settings> clients;
   std::optional<io::real::tls::Settings> members;
-  std::optional<io::real::tls::Settings> monitors;  // as clients, for an address of --listen-metrics-urls
+  std::optional<io::real::tls::Settings> monitors;  // the client settings, for --listen-metrics-urls
   std::vector<SelfSigned> self_signed;
 };
 
-// Refuses what contradicts itself, and an address of https without a certificate. `config` has the addresses already, and `warnings` gets what
-// has no effect.
+// Rejects contradictory settings, and an https listener without a certificate. `config` must already contain the listen addresses. Adds a
+// warning for each setting that has no effect.
 Parsed<TlsOptions> read_tls(const Settings& settings, const etcd::ServerConfig& config, const std::string& data_directory,
                             std::vector<std::string>& warnings);
 

@@ -24,7 +24,7 @@ const std::vector<std::string> kFiles = {"--cert-file=c", "--key-file=k", "--pee
 
 }  // namespace
 
-TEST_CASE("each side has its own certificates, and what both have in common") {
+TEST_CASE("clients and peers have separate certificates, and share the TLS versions") {
   const auto options =
       options_of(with(with(kSecure, kFiles), {"--trusted-ca-file=ca", "--client-crl-file=crl", "--client-cert-allowed-hostname=x,y,x",
                                               "--peer-cert-allowed-cn=m", "--peer-client-cert-auth", "--tls-min-version=TLS1.3"}));
@@ -46,17 +46,17 @@ TEST_CASE("each side has its own certificates, and what both have in common") {
   CHECK(options->warnings.empty());
 }
 
-TEST_CASE("a member without a word of TLS has none, and one that only dials others by https has some") {
+TEST_CASE("a member without TLS flags uses no TLS, unless a peer has an https URL") {
   CHECK_FALSE(options_of({})->tls.clients.has_value());
   CHECK_FALSE(options_of({})->tls.members.has_value());
   CHECK(options_of({"--initial-cluster=default=http://localhost:2380,b=https://b:1"})->tls.members.has_value());
   const auto unused = options_of(kFiles);
   REQUIRE(unused.has_value());
   CHECK_EQ(unused->warnings.size(), 2);
-  CHECK(unused->tls.members.has_value());  // for members that are dialled by https later
+  CHECK(unused->tls.members.has_value());  // for https peers that are added later
 }
 
-TEST_CASE("a member makes its own certificates where it has none") {
+TEST_CASE("a member generates self-signed certificates unless it is given some") {
   const auto options =
       options_of(with(kSecure, {"--data-dir=d", "--auto-tls", "--peer-auto-tls", "--trusted-ca-file=ca", "--self-signed-cert-validity=2"}));
   REQUIRE(options.has_value());
@@ -93,7 +93,7 @@ TEST_CASE("http and https of one address share a port for clients") {
   CHECK_FALSE(options_of(with(kFiles, {"--listen-peer-urls=http://127.0.0.1:1,https://127.0.0.1:1"})).has_value());
 }
 
-TEST_CASE("what contradicts itself is refused in etcd's words") {
+TEST_CASE("contradictory TLS settings are rejected with etcd's messages") {
   struct Case {
     std::vector<std::string> arguments;
     std::string_view says;

@@ -26,11 +26,11 @@ tl::unexpected<Refusal> refused_tracing(std::string text) { return refuse(ExitCo
 Parsed<etcd::TracingConfig> read_tracing(const Settings& settings) {
   etcd::TracingConfig tracing;
   tracing.is_enabled = parse_boolean(settings.get("enable-distributed-tracing")) == true;
-  if (!tracing.is_enabled) return tracing;  // whatever else is said, as with etcd
+  if (!tracing.is_enabled) return tracing;  // like etcd, ignore the other tracing flags
   const std::int64_t rate = parse_number(settings.get("distributed-tracing-sampling-rate")).value_or(0);
   if (rate < 0 || rate > kMillion) {
     const std::string why = rate < 0 ? "tracing sampling rate must be positive" : "tracing sampling rate must be less than 1000000";
-    return refused_tracing("distributed tracing configurition is not valid: (" + why + ")");  // etcd's letters
+    return refused_tracing("distributed tracing configurition is not valid: (" + why + ")");  // the misspelling is etcd's
   }
   tracing.samples_per_million = static_cast<std::uint32_t>(rate);
   const std::string address(settings.get("distributed-tracing-address"));

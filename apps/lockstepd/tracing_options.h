@@ -1,4 +1,4 @@
-// apps/lockstepd/tracing_options.h: what the flags say of slow requests, profiles and traces (behaviour reference §11.1).
+// apps/lockstepd/tracing_options.h: reads the flags for slow-request warnings, profiling and tracing (behaviour reference §11.1).
 #pragma once
 
 #include "apps/lockstepd/command_line.h"

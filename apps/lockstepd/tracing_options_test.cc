@@ -27,7 +27,7 @@ TEST_CASE("slow requests, profiles and traces have etcd's defaults") {
   CHECK(insight({"--enable-pprof"})->has_profiles);
 }
 
-TEST_CASE("traces go where they are told to") {
+TEST_CASE("the tracing flags configure the collector") {
   const auto config =
       insight({"--enable-distributed-tracing", "--distributed-tracing-address=[::1]:55", "--distributed-tracing-service-name=store",
                "--distributed-tracing-instance-id=m1", "--distributed-tracing-sampling-rate=10000"});
@@ -39,7 +39,7 @@ TEST_CASE("traces go where they are told to") {
   CHECK(config->tracing.samples_per_million == 10000);
 }
 
-TEST_CASE("what is wrong with traces is refused in etcd's words, if there are to be any") {
+TEST_CASE("invalid tracing flags are rejected with etcd's messages, but only if tracing is enabled") {
   struct Case {
     std::string argument;
     std::string_view says;

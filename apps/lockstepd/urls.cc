@@ -21,7 +21,7 @@ constexpr std::string_view kUrlBlanks = " \t\n\v\f\r";
 
 base::Result<base::Url> read_url(std::string_view text) {
   std::string url(base::trimmed(text));
-  if (url.find_first_of(kUrlBlanks) != std::string::npos) return base::fail(Code::invalid, "URL has a blank inside: " + url);
+  if (url.find_first_of(kUrlBlanks) != std::string::npos) return base::fail(Code::invalid, "URL contains white space: " + url);
   const std::size_t scheme_end = std::min(url.find("://"), url.size());
   for (std::size_t i = 0; i < scheme_end; ++i) {
     if (url[i] >= 'A' && url[i] <= 'Z') url[i] = static_cast<char>(url[i] - 'A' + 'a');
@@ -54,10 +54,10 @@ base::Result<io::Address> listen_address(const base::Url& url, io::Security secu
   if (url.scheme != "https" && url.scheme != "unixs") security = io::Security::none;
   if (url.scheme.starts_with("unix")) {
     constexpr std::size_t kPathBytesMax = 107;
-    if (url.host.empty() || url.host.ends_with('/')) return base::fail(Code::invalid, "URL names no file for the socket: " + url.text);
+    if (url.host.empty() || url.host.ends_with('/')) return base::fail(Code::invalid, "URL has no file name for the unix socket: " + url.text);
     // With a slash it cannot be taken for the name of a host.
     std::string path = (url.host.find('/') == std::string::npos ? "./" : "") + url.host;
-    if (path.size() > kPathBytesMax) return base::fail(Code::invalid, "the path of a unix socket may have 107 bytes: " + url.text);
+    if (path.size() > kPathBytesMax) return base::fail(Code::invalid, "the path of a unix socket must not exceed 107 bytes: " + url.text);
     return io::Address{std::move(path), 0, security};
   }
   // A name could mean another address tomorrow; localhost always means the same.

@@ -19,8 +19,8 @@ TEST_CASE("a member listens on addresses, and on localhost") {
       {"http://example.com:1", "", "expected IP in URL for binding"},
       {"http://:1", "", "expected IP in URL for binding"},
       {"https://localhost:1", "127.0.0.1", ""},
-      {"unix://", "", "URL names no file for the socket"},
-      {"unix:///run/", "", "URL names no file for the socket"},
+      {"unix://", "", "URL has no file name for the unix socket"},
+      {"unix:///run/", "", "URL has no file name for the unix socket"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.url);
@@ -60,5 +60,5 @@ TEST_CASE("a unix socket is known by its path, which is no host's name") {
   }
   const auto too_long = listen_address(*base::parse_url("unix:///" + std::string(107, 'x')), io::Security::none);
   REQUIRE_FALSE(too_long.has_value());
-  CHECK(too_long.error().detail.starts_with("the path of a unix socket may have 107 bytes"));
+  CHECK(too_long.error().detail.starts_with("the path of a unix socket must not exceed 107 bytes"));
 }

@@ -19,7 +19,7 @@ void add_section(std::string& text, Support support, std::string_view title) {
     if (!flag.fallback.empty() && flag.kind != Kind::boolean) line += " '" + std::string(flag.fallback) + "'";
     if (flag.kind == Kind::boolean) line += "=" + std::string(flag.fallback);
     if (line.size() < 50) line.resize(50, ' ');
-    text += line + "  " + std::string(flag.help) + '\n';
+    text += line + (support == Support::accepted ? "  ignored: " : "  ") + std::string(flag.help) + '\n';
   }
 }
 
@@ -31,11 +31,12 @@ std::string help_text() {
       "\n"
       "usage: lockstepd [flags]\n"
       "\n"
-      "Flags take one or two dashes, and their value behind a space or `=` (booleans: `=` only). Each may be\n"
-      "given as a variable instead: --data-dir is ETCD_DATA_DIR. The value shown is the default.\n";
+      "Flags take one or two dashes. A value follows a space or `=`; a boolean value must follow `=`.\n"
+      "You can also set each flag with an environment variable, such as ETCD_DATA_DIR for --data-dir.\n"
+      "Durations take a unit, as in 100ms, 5s or 1h30m. The value shown after a flag is its default.\n";
   add_section(text, Support::used, "Flags:");
-  add_section(text, Support::accepted, "Accepted without effect:");
-  add_section(text, Support::refused, "Not supported yet; refused unless they have their default value:");
+  add_section(text, Support::accepted, "Accepted without effect, for compatibility with etcd:");
+  add_section(text, Support::refused, "Not supported; any value other than the default is an error:");
   return text;
 }
 

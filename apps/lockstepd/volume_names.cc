@@ -7,7 +7,7 @@ namespace lockstepd {
 
 namespace {
 
-// A file system, its quota, and what the charts for etcd write down between two starts.
+// Created by file systems, by disk quotas, and by the Helm charts for etcd.
 constexpr std::array<std::string_view, 8> kOfVolumes = {"lost+found",  "aquota.user", "aquota.group",    "quota.user",
                                                         "quota.group", "member_id",   "new_member_envs", "member_removal.log"};
 constexpr std::array<std::string_view, 11> kOfHomes = {".bashrc", ".bash_history", ".bash_logout", ".bash_profile", ".profile", ".zshrc",

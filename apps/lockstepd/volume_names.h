@@ -1,7 +1,7 @@
-// apps/lockstepd/volume_names.h: what stands in a data directory and is nobody's data.
+// apps/lockstepd/volume_names.h: recognizes entries in a data directory that belong to the volume, not to the member.
 //
-// A volume of its own is often the data directory itself, and storage puts names of its own into its root, or into any folder: `lost+found`,
-// `.snapshot`, `.nfs0000…`. Charts keep notes about the member there.
+// The data directory is often the root of a dedicated volume. Storage systems create their own entries there or in any directory, such as
+// `lost+found`, `.snapshot` and `.nfs0000…`. Helm charts keep notes about the member there.
 #pragma once
 
 #include <string>
@@ -12,13 +12,14 @@
 
 namespace lockstepd {
 
-// Storage puts this name there, or a chart does. Not a dot file that marks a home or a source tree: that would be the wrong directory.
+// Whether a storage system or a chart creates this name. Dot files that indicate a home directory or a source tree do not count, because
+// they suggest a wrong --data-dir.
 bool is_of_volume(std::string_view name);
 
-// The files of a member without such names. They stand in `wal/` as well, where the log would take them for damage.
+// A disk whose listings omit those names. They also appear in `wal/`, where the WAL would treat them as damage.
 class VolumeDisk final : public io::ForwardingDisk {
  public:
-  // `disk` outlives it.
+  // `disk` must outlive this object.
   explicit VolumeDisk(io::Disk& disk) : ForwardingDisk(disk) {}
 
   base::Result<std::vector<std::string>> list(std::string_view directory) override;

@@ -21,7 +21,7 @@ constexpr std::size_t kExpandedBytesMax = 8U << 20U;
 constexpr std::size_t kNodeBytes = 256;
 constexpr std::size_t kDepthMax = 100;
 constexpr std::size_t kTagDirectivesMax = 100;  // libyaml compares each with all others
-constexpr std::string_view kTooMuch = "this is too much for a configuration";
+constexpr std::string_view kTooMuch = "the configuration is too large or too deeply nested";
 
 std::string_view view_of(const yaml_char_t* text) { return text == nullptr ? "" : reinterpret_cast<const char*>(text); }
 
@@ -45,7 +45,7 @@ class YamlParser {
     if (event_.type == YAML_DOCUMENT_START_EVENT) {
       if (!next() || !read_node(root, 0) || !next()) return std::nullopt;
       if (root.kind != Setting::Kind::map && root.kind != Setting::Kind::nothing) {
-        fail(root.line, "these are no settings of the form `key: value`");
+        fail(root.line, "expected a map of settings");
         return std::nullopt;
       }
       find_rest();
@@ -81,7 +81,8 @@ class YamlParser {
       const std::string_view before = text_.substr(0, parser_.problem_offset);
       return fail(1 + static_cast<std::size_t>(std::count(before.begin(), before.end(), '\n')), problem);
     }
-    if (problem == "found unexpected end of stream") return fail(parser_.context_mark.line + 1, "a quote begins here that does not end");
+    if (problem == "found unexpected end of stream")
+      return fail(parser_.context_mark.line + 1, "the quoted string that starts here is not closed");
     const bool is_noticed_late = problem == "could not find expected ':'";
     return fail((is_noticed_late ? parser_.context_mark : parser_.problem_mark).line + 1, problem);
   }
@@ -165,7 +166,7 @@ class YamlParser {
       Setting key;
       Setting value;
       if (!read_node(key, depth + 1)) return false;
-      if (key.kind != Setting::Kind::text) return fail(key.line, "a key has to be a word");
+      if (key.kind != Setting::Kind::text) return fail(key.line, "a key must be a plain string");
       if (with_ascii_punctuation(key.text) != key.text) needs_ascii_ = true;
       if (!next() || !read_node(value, depth + 1)) return false;
       value.key = std::move(key.text);
@@ -208,7 +209,7 @@ class YamlParser {
   Document document_;
   std::map<std::string, std::optional<Setting>> anchors_;  // nullopt: its node has not ended yet
   std::size_t expanded_bytes_ = 0;
-  bool needs_ascii_ = false;  // typographic characters stand for quotes or white space
+  bool needs_ascii_ = false;  // typographic characters are used as quotes or white space
   std::size_t error_line_ = 0;
   std::string error_;
 };
@@ -218,21 +219,21 @@ std::string_view line_in(std::string_view text, std::size_t number) {
   return text.substr(0, text.find('\n'));
 }
 
-// What people mostly did to such a line; empty: something else.
+// Returns advice for the most common errors in such a line, or an empty string.
 std::string hint_for(std::string_view line) {
   const std::string_view word = line.substr(std::min(line.find_first_not_of(" \t"), line.size()));
   const std::size_t end = word.find_first_of(":= \t");
-  if (line.find('\t') < line.find_first_not_of(" \t")) return "indent with spaces alone";
-  if (word.starts_with("```")) return "take out what the page around it has left";
+  if (line.find('\t') < line.find_first_not_of(" \t")) return "indent with spaces, not tabs";
+  if (word.starts_with("```")) return "remove the Markdown code fence";
   if (word.starts_with("//") || word.starts_with("/*")) return "begin a comment with #";
   if (end == std::string_view::npos) return "";
-  if (word[end] == '=') return "write `key: value`; a file of variables is for the environment, as in EnvironmentFile= of systemd";
-  if (word[end] == ':' && end + 1 < word.size() && word[end + 1] != ' ' && word[end + 1] != '\t') return "write a space behind the colon";
+  if (word[end] == '=') return "write `key: value`; KEY=value lines belong in an environment file, such as systemd's EnvironmentFile=";
+  if (word[end] == ':' && end + 1 < word.size() && word[end + 1] != ' ' && word[end + 1] != '\t') return "add a space after the colon";
   return "";
 }
 
 tl::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, const std::string& what) {
-  // The parser may notice only on the line behind.
+  // The parser may notice an error one line late.
   std::string hint = hint_for(line_in(text, line));
   if (hint.empty() && line > 1) hint = hint_for(line_in(text, line - 1));
   if (hint.empty() && text.starts_with("//")) hint = hint_for(line_in(text, 1));
@@ -241,7 +242,8 @@ tl::unexpected<base::Error> fail_at(const std::string& text, std::size_t line, c
 
 }  // namespace
 
-// The text as it is comes first, so a valid file keeps every character of its values. Then each repair is tried once, if the error calls for it.
+// Parses the unchanged text first, so a valid file keeps every character of its values. Then tries each repair once, if it matches the
+// error.
 base::Result<Document> parse_yaml(const std::string& text) {
   struct Repair {
     std::string_view error;  // a part of it
@@ -254,7 +256,7 @@ base::Result<Document> parse_yaml(const std::string& text) {
   std::string repaired = text;
   bool has_replaced_text = false;
   std::optional<Document> document;
-  std::size_t error_line = 0;  // of the attempt that came furthest
+  std::size_t error_line = 0;  // of the attempt that got furthest
   std::string error;
   for (bool has_changed = true; has_changed;) {
     YamlParser parser(repaired);

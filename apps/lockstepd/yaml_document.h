@@ -1,4 +1,4 @@
-// apps/lockstepd/yaml_document.h: the first document of a YAML or JSON text, as plain values with their lines.
+// apps/lockstepd/yaml_document.h: parses the first document of a YAML or JSON text into plain values with line numbers.
 #pragma once
 
 #include <cstddef>
@@ -14,13 +14,13 @@ namespace lockstepd {
 struct Setting {
   enum class Kind : std::uint8_t { nothing, text, list, map };
 
-  std::string key;  // of a map
+  std::string key;  // set for an entry of a map
   std::size_t line = 0;
   Kind kind = Kind::nothing;
-  std::string text = {};            // quotes and escapes are undone
-  std::vector<Setting> parts = {};  // a key may come twice: the last one counts, as in etcd
-  std::string anchor = {};          // that is defined here
-  bool is_merged = false;           // a merge key (<<) has put it into its map
+  std::string text = {};            // unquoted and unescaped
+  std::vector<Setting> parts = {};  // a key may repeat: the last one wins, as in etcd
+  std::string anchor = {};          // the anchor defined on this node
+  bool is_merged = false;           // added to its map by a merge key (<<)
 };
 
 struct Document {
@@ -31,7 +31,8 @@ struct Document {
   bool has_replaced_text = false;  // with_ascii_punctuation() was applied (yaml_repairs.h)
 };
 
-// Time and memory are limited for any text. Requires: `text` is clean (file_text.h). The error begins with the line.
+// Takes limited time and memory for any input. Requires: `text` comes from clean_text() (file_text.h). An error starts with the line
+// number.
 base::Result<Document> parse_yaml(const std::string& text);
 
 }  // namespace lockstepd
