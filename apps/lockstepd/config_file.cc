@@ -55,7 +55,7 @@ std::string value_for(Kind kind, std::string_view text) {
     if (is_any_of(value, {"yes", "y", "on", "true"})) return "true";
     if (is_any_of(value, {"no", "n", "off", "false"})) return "false";
   }
-  if (kind != Kind::count && kind != Kind::count32 && kind != Kind::number && kind != Kind::duration) return value;
+  if (kind != Kind::count && kind != Kind::count32 && kind != Kind::size && kind != Kind::number && kind != Kind::duration) return value;
   const std::optional<std::string> number = whole_number_of(value);
   return number ? *number + (kind == Kind::duration ? "ns" : "") : value;
 }

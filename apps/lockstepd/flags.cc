@@ -52,8 +52,8 @@ constexpr Flag kFlags[] = {
      "lockstepd releases free pages gradually; in etcd, the free megabytes that trigger a defragmentation at startup"},
     {"memory-mlock", Kind::boolean, Support::used, "false",
      "lock the member's memory in RAM so that it is never swapped out; requires an unlimited memlock limit or CAP_IPC_LOCK"},
-    {"memory-limit", Kind::count, Support::used, "0",
-     "memory that the member may use, in bytes; near the limit, client requests wait or are rejected; "
+    {"memory-limit", Kind::size, Support::used, "0",
+     "memory that the member may use, in bytes or with a unit (1G, 512MiB); near the limit, client requests wait or are rejected; "
      "at least 64MiB; 0: 75% of the machine's or container's memory (not an etcd flag)"},
     {"max-txn-ops", Kind::count, Support::used, "128", "maximum number of operations in a transaction"},
     {"socket-reuse-port", Kind::boolean, Support::used, "false",
@@ -206,8 +206,8 @@ constexpr Flag kFlags[] = {
      "take effect"},
     {"config-file", Kind::text, Support::used, "",
      "path of a YAML or JSON file with all settings; if set, all other flags and ETCD_* variables are ignored, except --check"},
-    {"flight-recorder-bytes", Kind::count, Support::used, "0",
-     "record the member's input for `lockstep replay` until the recording reaches this size, in bytes; "
+    {"flight-recorder-bytes", Kind::size, Support::used, "0",
+     "record the member's input for `lockstep replay` until the recording reaches this size, in bytes or with a unit (1G, 512MiB); "
      "at least 1MiB; 0: disabled (not an etcd flag)"},
     {"flight-recorder-dir", Kind::text, Support::used, "",
      "directory for flight recordings; default: flight/ in the data directory (not an etcd flag)"},
@@ -250,6 +250,7 @@ std::string fault_in(Kind kind, std::string_view value) {
     case Kind::boolean: return parse_boolean(value) ? "" : "parse error, expected true or false";
     case Kind::count: return parse_count(value) ? "" : std::string(kNoCount) + std::to_string(UINT64_MAX);
     case Kind::count32: return parse_count(value).value_or(UINT64_MAX) <= UINT32_MAX ? "" : std::string(kNoCount) + std::to_string(UINT32_MAX);
+    case Kind::size: return parse_size(value) ? "" : "parse error, expected a size such as 1073741824, 1G or 512MiB";
     case Kind::number: return parse_number(value) ? "" : "parse error, expected a whole number";
     case Kind::duration: return parse_duration(value) ? "" : "parse error, expected a duration such as 100ms or 1h30m";
     case Kind::text:
@@ -276,6 +277,7 @@ bool is_same_value(Kind kind, std::string_view left, std::string_view right) {
     case Kind::boolean: return parse_boolean(left) == parse_boolean(right);
     case Kind::count:
     case Kind::count32: return parse_count(left) == parse_count(right);
+    case Kind::size: return parse_size(left) == parse_size(right);
     case Kind::number: return parse_number(left) == parse_number(right);
     case Kind::duration: return parse_duration(left) == parse_duration(right);
     case Kind::level: return parse_level(left) == parse_level(right);
@@ -335,6 +337,8 @@ Parsed<std::string> check_value(const Flag& flag, std::string value, Origin orig
     const std::string where = is_flag ? "--" + std::string(flag.name) : name_at(flag, origin);
     return refuse(ExitCode::failed, where + " is not supported (" + std::string(flag.help) + "); remove it");
   }
+  // Flight recordings store the settings, and builds that know no units must be able to replay them.
+  if (flag.kind == Kind::size && !parse_count(value)) return std::to_string(parse_size(value).value_or(0));
   return value;
 }
 

@@ -14,6 +14,7 @@ enum class Kind : std::uint8_t {
   boolean,   // `--flag` alone means true; `--flag value` is not understood, by etcd's rule
   count,     // an unsigned number, as Go writes it: 16, 0x10, 1_000
   count32,   // one of 32 bits
+  size,      // bytes, as a count or with a unit: 1G, 512MiB. Only for flags that etcd does not have
   number,    // a signed one
   duration,  // as Go writes it: 100ms, 1h30m
   text,
@@ -60,6 +61,7 @@ std::string add_value(const Flag& flag, std::string earlier, std::string value);
 
 // Refuses a value that is not of the flag's kind, and any but the default of a refused one. An empty text, which is what templates make of
 // a setting that nobody gave, asks for no feature.
+// A size with a unit is returned as a number of bytes.
 Parsed<std::string> check_value(const Flag& flag, std::string value, Origin origin);
 
 }  // namespace lockstepd

@@ -4,7 +4,7 @@ flags_lib = static_library('lockstepd_flags', 'log_options.cc', 'tracing_options
   implicit_include_directories: false, dependencies: [base_dep, io_dep, io_real_dep, tls_dep, etcd_dep, cxxopts_dep, yaml_dep])
 flags_dep = declare_dependency(link_with: flags_lib, include_directories: root_inc, dependencies: [base_dep, io_dep, io_real_dep, tls_dep, etcd_dep])
 
-test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_options_test.cc', 'discovery_dns_test.cc', 'discovery_options_test.cc', 'service_records_test.cc', 'auth_options_test.cc', 'command_line_test.cc', 'compaction_options_test.cc', 'config_file_test.cc', 'tls_options_test.cc', 'log_directory_test.cc', 'machine_memory_test.cc', 'options_test.cc', 'process_files_test.cc', 'spellings_test.cc', 'urls_test.cc', 'values_test.cc',
+test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_options_test.cc', 'discovery_dns_test.cc', 'discovery_options_test.cc', 'service_records_test.cc', 'auth_options_test.cc', 'command_line_test.cc', 'compaction_options_test.cc', 'config_file_test.cc', 'tls_options_test.cc', 'log_directory_test.cc', 'machine_memory_test.cc', 'options_test.cc', 'process_files_test.cc', 'size_flags_test.cc', 'spellings_test.cc', 'urls_test.cc', 'values_test.cc',
   implicit_include_directories: false, dependencies: [flags_dep, test_dep]))
 
 # Sanitizers bring an allocator of their own.

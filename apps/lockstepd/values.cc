@@ -5,6 +5,7 @@
 #include <limits>
 #include <string>
 
+#include "core/base/byte_size.h"
 #include "core/base/text.h"
 
 namespace lockstepd {
@@ -108,6 +109,14 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
   const std::optional<std::uint64_t> size = parse_count(text);
   if (!size || *size > kMax + (is_negative ? 1 : 0)) return std::nullopt;
   return static_cast<std::int64_t>(is_negative ? 0 - *size : *size);
+}
+
+std::optional<std::uint64_t> parse_size(std::string_view text) {
+  // Digits alone are always a count. Otherwise 09 would be decimal although 010 is octal.
+  const std::optional<std::uint64_t> count = parse_count(text);
+  if (count || std::all_of(text.begin(), text.end(), is_digit)) return count;
+  const base::Result<std::uint64_t> bytes = base::parse_byte_size(text);
+  return bytes ? std::optional(*bytes) : std::nullopt;
 }
 
 std::optional<base::Duration> parse_duration(std::string_view text) {

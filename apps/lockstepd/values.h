@@ -17,6 +17,8 @@ std::optional<bool> parse_boolean(std::string_view text);        // Go's strconv
 // Go's strconv.ParseUint and ParseInt with base 0: 16, 0x10, 0o20, 020 and 0b1_0000 are the same number.
 std::optional<std::uint64_t> parse_count(std::string_view text);
 std::optional<std::int64_t> parse_number(std::string_view text);
+// A number of bytes: what parse_count() accepts, or a decimal number with a unit, such as 1G or 512MiB (core/base/byte_size.h).
+std::optional<std::uint64_t> parse_size(std::string_view text);
 // Go's time.ParseDuration: a sign, then numbers with units ns, us, ms, s, m, h, such as 1h30m or 1.5s; or 0.
 std::optional<base::Duration> parse_duration(std::string_view text);
 
