@@ -1,4 +1,4 @@
-// In what members differ that should have it in common: versions and clocks.
+// Rules for what should be the same on all members: versions and clocks.
 #include <map>
 
 #include "apps/lockstep/client/format.h"
@@ -9,7 +9,7 @@ namespace lockstep {
 
 namespace {
 
-// Clocks are read from headers with whole seconds: each may seem to be half of one off, and the way back takes time.
+// Clocks are read from HTTP Date headers, which have whole seconds. Each reading can be off by half a second, plus the network delay.
 constexpr double kClocksApart = 2;
 
 void judge_versions(const ClusterFacts& facts, Findings& findings) {
@@ -22,10 +22,10 @@ void judge_versions(const ClusterFacts& facts, Findings& findings) {
   seen.reserve(names.size());
   for (const auto& [version, members] : names) seen.push_back(version + ": " + joined(members));
   findings.push_back({Cause::versions_differ,
-                      "The members have different versions",
+                      "The members run different versions",
                       {},
                       joined(seen, "; "),
-                      "Finish the upgrade, one member after the other. Until then nothing new can be used",
+                      "Finish the upgrade, one member at a time. New features are unavailable until all members are upgraded",
                       {command(facts, "endpoint status -w table", all_endpoints(facts))}});
 }
 
@@ -33,10 +33,10 @@ void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || member.answer->status.downgrade.empty()) continue;
     return findings.push_back({Cause::downgrade,
-                               "The cluster is on its way back to version " + member.answer->status.downgrade,
+                               "The cluster is being downgraded to version " + member.answer->status.downgrade,
                                {},
-                               "a downgrade is enabled, and " + name_of(member.listed) + " has " + member.answer->status.version,
-                               "Go on with it, or end it",
+                               "a downgrade is enabled, and " + name_of(member.listed) + " runs " + member.answer->status.version,
+                               "Finish the downgrade, or cancel it",
                                {command(facts, "downgrade cancel")}});
   }
 }
@@ -45,13 +45,13 @@ void judge_level(const ClusterFacts& facts, Findings& findings) {
   const std::uint32_t newest = etcd::to_number(etcd::kNewestLevel);
   for (const MemberFacts& member : facts.members) {
     if (!member.answer) continue;
-    const std::optional<double> level = member.answer->figures.value("lockstep_feature_level");
+    const std::optional<double> level = member.answer->metrics.value("lockstep_feature_level");
     if (!level || *level >= newest) continue;
     return findings.push_back({Cause::earlier_level,
-                               "The cluster does not use all that this version can do",
+                               "The cluster does not use all features of this version",
                                {},
-                               format("it is at the feature level %.0f, and this tool knows %u", *level, newest),
-                               "Upgrade the members that have an earlier version. The level rises by itself once the last one is there",
+                               format("the cluster is at feature level %.0f, and this tool supports level %u", *level, newest),
+                               "Upgrade the members that run an earlier version. The level then rises automatically",
                                {}});
   }
 }
@@ -72,9 +72,9 @@ void judge_clocks(const ClusterFacts& facts, Findings& findings) {
   findings.push_back({Cause::clocks_differ,
                       format("The clocks of %s and %s are %.0f s apart", ahead.c_str(), behind.c_str(), apart),
                       {ahead, behind},
-                      format("against the clock here: %s %+.0f s, %s %+.0f s", ahead.c_str(), *latest->answer->clock_offset, behind.c_str(),
-                             *earliest->answer->clock_offset),
-                      "Have their machines follow a time server. Certificates, signed tokens and logs rely on it",
+                      format("offset from this machine's clock: %s %+.0f s, %s %+.0f s", ahead.c_str(), *latest->answer->clock_offset,
+                             behind.c_str(), *earliest->answer->clock_offset),
+                      "Synchronize the clocks of their machines with NTP. Certificates, JWTs and log timestamps depend on the time",
                       {"timedatectl status", "systemctl enable --now systemd-timesyncd"}});
 }
 

@@ -15,7 +15,7 @@ namespace lockstep {
 
 namespace {
 
-// Addresses, paths, sizes and times. Whatever is not here may be a secret, of this version or of a later one.
+// Addresses, paths, sizes and times. Any other flag may contain a secret, in this version or a later one.
 constexpr std::string_view kHarmless[] = {
     "name",
     "data-dir",
@@ -87,7 +87,7 @@ bool is_harmless(std::string_view name) { return std::find(std::begin(kHarmless)
 
 tl::unexpected<base::Error> bundle_error(const std::string& path) {
   const int error = errno;
-  const std::string why = error == EEXIST ? "there is something already, and it stays as it is: choose another name" : std::strerror(error);
+  const std::string why = error == EEXIST ? "the file already exists; choose another name" : std::strerror(error);
   return base::fail(error == EEXIST ? base::Code::invalid : base::Code::io, path + ": " + why);
 }
 
@@ -97,13 +97,13 @@ std::string harmless_flags(const std::vector<std::string>& command_line) {
   std::string out;
   for (std::size_t i = 1; i < command_line.size(); ++i) {
     std::string_view word = command_line[i];
-    if (!word.starts_with('-')) continue;  // a value, or nothing that is known
+    if (!word.starts_with('-')) continue;  // a value or a stray argument
     word.remove_prefix(std::min(word.find_first_not_of('-'), word.size()));
     const std::size_t equals = word.find('=');
     const std::string_view name = word.substr(0, equals);
     std::string value = equals == std::string_view::npos ? "" : std::string(word.substr(equals));
     if (value.empty() && i + 1 < command_line.size() && !command_line[i + 1].starts_with('-')) value = "=" + command_line[i + 1];
-    // Nor is a name that nobody knows: it may be a value that begins with a dash.
+    // Redact an unknown name too, because it may be a value that starts with a dash.
     const bool is_known = is_harmless(name);
     out.append("--").append(is_known ? name : "…").append(is_known ? value : "").append("\n");
   }

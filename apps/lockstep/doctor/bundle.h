@@ -1,6 +1,6 @@
-// apps/lockstep/doctor/bundle.h: what a second person needs to look at a cluster, in one file.
+// apps/lockstep/doctor/bundle.h: writes a support bundle, one archive with the diagnostics of a cluster.
 //
-// Nothing in it comes from the keys of the cluster. Of the members' command lines only such flags are told that hold no secret.
+// The bundle contains no keys or values. From the members' command lines it includes only flags that cannot contain a secret.
 #pragma once
 
 #include <string>
@@ -16,17 +16,17 @@ namespace lockstep {
 
 std::vector<TarFile> bundle_of(const ClusterFacts& facts, const Findings& findings);
 
-// `--name=a`, one a line. Of a flag that is not known to be harmless the value is left out.
+// Returns one flag per line, as `--name=a`. A flag that is not known to be harmless is redacted.
 std::string harmless_flags(const std::vector<std::string>& command_line);
 
-// FILE.tar.gz, which was not there before.
+// A new FILE.tar.gz. It never overwrites an existing file.
 class BundleFile {
  public:
-  // Before the cluster is asked: a name that is taken is found at once.
+  // Call it before querying the cluster, so that an existing file is reported immediately.
   static base::Result<BundleFile> create(const std::string& path);
   BundleFile(BundleFile&&) = default;
   BundleFile& operator=(BundleFile&&) = delete;
-  // Takes it away again unless it was written.
+  // Removes the file unless write() succeeded.
   ~BundleFile();
 
   base::Status write(const std::vector<TarFile>& files, std::int64_t time);
@@ -35,7 +35,7 @@ class BundleFile {
   BundleFile(std::string path, io::real::Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
 
   std::string path_;
-  io::real::Descriptor file_;  // closed: it was written, or moved from
+  io::real::Descriptor file_;  // closed after write() or a move
 };
 
 }  // namespace lockstep

@@ -11,7 +11,7 @@ namespace lockstep {
 
 namespace {
 
-// Whether two texts lead to one address: `http://` may be left out.
+// Whether two URLs name the same address. `http://` is optional.
 bool is_same_url(const std::string& one, const std::string& other) {
   if (one == other) return true;
   const std::optional<io::Address> a = parse_address(one);
@@ -19,9 +19,9 @@ bool is_same_url(const std::string& one, const std::string& other) {
   return a && b && *a == *b;
 }
 
-// Figures come from the addresses that have pages; where several do, from the one that was named.
-bool tells_more(const ProbeResult& one, const ProbeResult& other) {
-  if (one.figures.is_empty() != other.figures.is_empty()) return other.figures.is_empty();
+// Prefers an endpoint that serves metrics, and then one that the operator named.
+bool is_preferred(const ProbeResult& one, const ProbeResult& other) {
+  if (one.metrics.is_empty() != other.metrics.is_empty()) return other.metrics.is_empty();
   return one.is_given && !other.is_given;
 }
 
@@ -30,7 +30,7 @@ MemberFacts facts_of(const ListedMember& listed, const std::vector<ProbeResult>&
   facts.listed = listed;
   for (const ProbeResult& answer : answers) {
     if (answer.failure.empty() && answer.status.member == listed.id) {
-      if (!facts.answer || tells_more(answer, *facts.answer)) facts.answer = answer;
+      if (!facts.answer || is_preferred(answer, *facts.answer)) facts.answer = answer;
       continue;
     }
     const bool is_its = std::any_of(listed.client_urls.begin(), listed.client_urls.end(),
@@ -56,24 +56,24 @@ std::vector<MemberFacts> members_of(const std::vector<ProbeResult>& answers) {
 
 std::vector<MemberFacts> members_without_list(const std::vector<ProbeResult>& answers) {
   std::vector<MemberFacts> members;
-  bool is_anybody_there = false;
+  bool has_response = false;
   for (const ProbeResult& answer : answers) {
     MemberFacts member;
     member.listed = {answer.status.member, answer.url, {}, {answer.url}, answer.status.is_learner};
     if (answer.failure.empty()) member.answer = answer;
     else member.silent = {answer};
-    is_anybody_there = is_anybody_there || member.answer;
+    has_response = has_response || member.answer;
     members.push_back(std::move(member));
   }
-  return is_anybody_there ? members : std::vector<MemberFacts>();
+  return has_response ? members : std::vector<MemberFacts>();
 }
 
-std::optional<StatusFacts> status_in(const Metrics& figures) {
-  const auto count = [&figures](std::string_view name) {
-    return static_cast<std::uint64_t>(std::max(figures.value(name).value_or(0), 0.0));
+std::optional<StatusFacts> status_in(const Metrics& metrics) {
+  const auto count = [&metrics](std::string_view name) {
+    return static_cast<std::uint64_t>(std::max(metrics.value(name).value_or(0), 0.0));
   };
-  const auto label = [&figures](std::string_view name, std::string_view of) {
-    const std::vector<Metrics::Sample>& samples = figures.all(name);
+  const auto label = [&metrics](std::string_view name, std::string_view of) {
+    const std::vector<Metrics::Sample>& samples = metrics.all(name);
     return samples.empty() ? std::string() : std::string(samples[0].label(of));
   };
   const auto number = [](const std::string& text) {
@@ -93,7 +93,7 @@ std::optional<StatusFacts> status_in(const Metrics& figures) {
   status.used_bytes = count("etcd_mvcc_db_total_size_in_use_in_bytes");
   status.quota_bytes = static_cast<std::int64_t>(count("etcd_server_quota_backend_bytes"));
   status.is_learner = count("etcd_server_is_learner") > 0;
-  for (const Metrics::Sample& alarm : figures.all("etcd_debugging_server_alarms")) {
+  for (const Metrics::Sample& alarm : metrics.all("etcd_debugging_server_alarms")) {
     if (alarm.value <= 0) continue;
     status.errors.push_back("memberID:" + std::to_string(number(std::string(alarm.label("server_id")))) +
                             " alarm:" + std::string(alarm.label("alarm_type")));

@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/facts.h: what is known of a cluster when it is judged. Who judges asks nobody.
+// apps/lockstep/doctor/facts.h: the data collected from a cluster. The rules read only this data and send no requests.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace lockstep {
 
-// A member as others list it.
+// A member as it appears in MemberList.
 struct ListedMember {
   std::uint64_t id = 0;
   std::string name;  // empty: it has never started
@@ -20,78 +20,78 @@ struct ListedMember {
   bool is_learner = false;
 };
 
-// Of a leader that somebody follows, and whose id he does not tell.
+// Stands in for the leader's id when a member reports that it has a leader but not which one.
 inline constexpr std::uint64_t kSomeLeader = UINT64_MAX;
 
-// What a member says of itself by way of Status.
+// A member's response to Status.
 struct StatusFacts {
   std::uint64_t cluster = 0;
   std::uint64_t member = 0;
   std::int64_t revision = 0;
   std::string version;
-  std::uint64_t leader = 0;  // 0: it knows none
+  std::uint64_t leader = 0;  // 0: no leader
   std::uint64_t term = 0;
   std::uint64_t committed = 0;  // raft's indexes
   std::uint64_t applied = 0;
-  std::uint64_t store_bytes = 0;  // of the file
-  std::uint64_t used_bytes = 0;   // of them
-  std::int64_t quota_bytes = 0;   // 0: it says none
+  std::uint64_t store_bytes = 0;  // size of the store's file
+  std::uint64_t used_bytes = 0;   // the part of it that is in use
+  std::int64_t quota_bytes = 0;   // 0: not reported
   bool is_learner = false;
-  std::string downgrade;  // the version to which the cluster goes back; empty: it does not
+  std::string downgrade;  // the target version of a downgrade in progress, if any
   std::vector<std::string> errors;
 };
 
-// What came from one address.
+// The results of probing one endpoint.
 struct ProbeResult {
   std::string url;
-  bool is_given = false;    // by who asks; otherwise a member is said to answer there
-  std::string failure;      // why nobody answers; empty: somebody does
-  bool is_mute = false;     // connections are taken, and nothing comes
-  bool is_taken = false;    // or something else than etcd would say
-  bool wants_user = false;  // it tells nothing but figures to whoever has not logged in
+  bool is_given = false;    // the operator named it; otherwise a member advertises it
+  std::string failure;      // why the probe failed; empty on success
+  bool is_mute = false;     // accepts connections but sends nothing
+  bool is_taken = false;    // a server responds, but not with etcd's protocol
+  bool wants_user = false;  // only the metrics are available without a login
   StatusFacts status;
   std::vector<ListedMember> members;
-  std::optional<bool> has_auth;  // whether users have to log in
-  std::string login_failure;     // why the user who asks may not
+  std::optional<bool> has_auth;  // whether authentication is enabled
+  std::string login_failure;     // why the login failed
 
-  std::string pages_failure;  // why there are no figures; empty: there are
+  std::string pages_failure;  // why /metrics could not be read; empty on success
   std::string metrics_page;
-  Metrics figures;
+  Metrics metrics;
   std::vector<std::string> command_line;
-  bool has_profiles = false;           // anybody may look into the process
-  std::optional<double> clock_offset;  // of its clock to the one here, in seconds; within one second
+  bool has_profiles = false;           // /debug/pprof/ is open
+  std::optional<double> clock_offset;  // seconds ahead of the local clock, accurate to one second
   std::vector<io::real::tls::Validity> certificates;
 };
 
-// A member with all that is known of it.
+// Everything that is known about one member.
 struct MemberFacts {
   ListedMember listed;
-  std::optional<ProbeResult> answer;  // its own, by whatever address
-  std::vector<ProbeResult> silent;    // its addresses where nobody answers
-  std::vector<ProbeResult> foreign;   // its addresses where another member answers
+  std::optional<ProbeResult> answer;  // its own response, from any endpoint
+  std::vector<ProbeResult> silent;    // its client URLs that do not respond
+  std::vector<ProbeResult> foreign;   // its client URLs where another member responds
 
   bool is_started() const { return !listed.name.empty(); }
 };
 
 struct ClusterFacts {
-  std::vector<MemberFacts> members;  // as the one lists them who has applied most; empty: nobody answers
-  bool has_list = true;              // or nobody may see who belongs to the cluster: these are the addresses that were named
-  std::vector<ProbeResult> answers;  // all of them
+  std::vector<MemberFacts> members;  // as listed by the member that has applied most; empty if none responds
+  bool has_list = true;              // false: MemberList was denied, so `members` are the given endpoints
+  std::vector<ProbeResult> answers;  // of all endpoints
   std::int64_t now = 0;              // seconds since 1970
   std::vector<io::real::tls::Validity> own_certificates;
-  bool shows_certificate = false;  // to members
-  std::string tool;                // what is typed to ask this cluster again, without endpoints: `etcdctl --cacert=…`
+  bool shows_certificate = false;  // this tool presents a client certificate
+  std::string tool;                // the start of suggested commands, without endpoints: `etcdctl --cacert=…`
 };
 
-// Who belongs to the cluster, and what each of them has said. Empty: nobody lists them.
+// Returns the cluster's members with their responses. The result is empty if no endpoint returned a member list.
 std::vector<MemberFacts> members_of(const std::vector<ProbeResult>& answers);
-// One for each address. Empty: nobody answers.
+// Returns one member per endpoint. The result is empty if no endpoint responded.
 std::vector<MemberFacts> members_without_list(const std::vector<ProbeResult>& answers);
 
-// The same as Status tells, as far as a page of metrics has it.
-std::optional<StatusFacts> status_in(const Metrics& figures);
+// Derives the fields of Status from a member's metrics, as far as they are available there.
+std::optional<StatusFacts> status_in(const Metrics& metrics);
 
-// How it is called here: by its name, or by its id where it has none.
+// The member's name, or its id if it has no name.
 std::string name_of(const ListedMember& member);
 std::string hex(std::uint64_t id);
 

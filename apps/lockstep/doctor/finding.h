@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/finding.h: what is wrong, where it was seen, and what to do.
+// apps/lockstep/doctor/finding.h: one problem that the doctor found, with its evidence and advice.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,12 @@ namespace lockstep {
 
 enum class Severity : std::uint8_t {
   broken,   // clients cannot write, or data is in danger
-  at_risk,  // it serves, and will not for long, or one more failure is too many
+  at_risk,  // the cluster serves, but will soon fail or cannot tolerate another failure
   advice,   // nothing is wrong
 };
 std::string_view to_text(Severity severity);
 
-// The worst first: findings are told in this order, and what causes others stands before them.
+// Findings are reported in this order: the most severe first, and causes before their effects.
 enum class Cause : std::uint8_t {
   // broken
   certificate_ended,
@@ -61,11 +61,11 @@ Severity severity_of(Cause cause);
 
 struct Finding {
   Cause cause{};
-  std::string what = {};                   // one sentence, without its end
+  std::string what = {};                   // one sentence, without the final period
   std::vector<std::string> members = {};   // empty: it is about the cluster
-  std::string seen = {};                   // the figures that say so
-  std::string todo = {};                   // in words
-  std::vector<std::string> commands = {};  // to be typed, one after the other
+  std::string seen = {};                   // the evidence
+  std::string todo = {};                   // the advice
+  std::vector<std::string> commands = {};  // shell commands to run, in order
 };
 using Findings = std::vector<Finding>;
 

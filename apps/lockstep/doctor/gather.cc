@@ -12,19 +12,19 @@ namespace lockstep {
 
 namespace {
 
-// A server may claim anything. No cluster has as many.
+// Limits how many endpoints a server can make us probe. No real cluster has this many.
 constexpr std::size_t kAddressesMax = 64;
 constexpr base::Duration kLook = std::chrono::milliseconds(20);
-// After it a group that can elect a leader has one.
+// A cluster that can elect a leader does so within this time.
 constexpr base::Duration kElection = std::chrono::seconds(3);
 
 class Gathering {
  public:
-  Gathering(BenchWorld& world, const GatherOptions& question, io::tls::Side& pages) : world_(world), question_(question), pages_(pages) {
-    login_.use(question.user);
-    has_plain_ = std::any_of(question.endpoints.begin(), question.endpoints.end(),
+  Gathering(BenchWorld& world, const GatherOptions& options, io::tls::Side& pages) : world_(world), options_(options), pages_(pages) {
+    login_.use(options.user);
+    has_plain_ = std::any_of(options.endpoints.begin(), options.endpoints.end(),
                              [](const io::Address& address) { return address.security == io::Security::none; });
-    for (const io::Address& address : question.endpoints) ask(address, true);
+    for (const io::Address& address : options.endpoints) ask(address, true);
   }
 
   base::Status perform() {
@@ -48,9 +48,9 @@ class Gathering {
     const bool is_known =
         std::any_of(probes_.begin(), probes_.end(), [&address](const auto& probe) { return probe->address() == address; });
     if (is_known || probes_.size() >= kAddressesMax) return;
-    // What was said in secret is not told in the clear to whoever is listed.
+    // If all given endpoints use TLS, do not send the token in plain text to a discovered endpoint.
     const bool may_have_token = is_given || has_plain_ || address.security != io::Security::none;
-    probes_.push_back(std::make_unique<Probe>(world_, pages_, login_, address, is_given, may_have_token, question_.patience));
+    probes_.push_back(std::make_unique<Probe>(world_, pages_, login_, address, is_given, may_have_token, options_.timeouts));
   }
 
   void ask_the_others() {
@@ -66,14 +66,14 @@ class Gathering {
   }
 
   BenchWorld& world_;
-  const GatherOptions& question_;
+  const GatherOptions& options_;
   io::tls::Side& pages_;
   Login login_;
-  bool has_plain_ = false;  // the operator has named an address without TLS
+  bool has_plain_ = false;  // the operator named an endpoint without TLS
   std::vector<std::unique_ptr<Probe>> probes_;
 };
 
-// Nobody knows a leader, and there are enough to elect one.
+// Whether no member has a leader although a quorum responds.
 bool may_be_electing(const std::vector<MemberFacts>& members) {
   std::size_t voters = 0;
   std::size_t answering = 0;
@@ -95,16 +95,16 @@ base::Status wait(BenchWorld& world, base::Duration time) {
   return {};
 }
 
-// With certificates for pages, whose handshakes may still be under way when all is over.
-class AskingWorld {
+// A world plus the TLS state for HTTP requests, whose handshakes may still be running at destruction.
+class ProbingWorld {
  public:
-  explicit AskingWorld(io::real::tls::Settings for_pages) {
+  explicit ProbingWorld(io::real::tls::Settings for_pages) {
     for_pages.offers_http2 = false;
     pages_.emplace("client", std::make_shared<io::real::tls::Credentials>(std::move(for_pages)), bench_.real().world().workers);
   }
-  ~AskingWorld() { bench_.real().abandon(); }
-  AskingWorld(const AskingWorld&) = delete;
-  AskingWorld& operator=(const AskingWorld&) = delete;
+  ~ProbingWorld() { bench_.real().abandon(); }
+  ProbingWorld(const ProbingWorld&) = delete;
+  ProbingWorld& operator=(const ProbingWorld&) = delete;
 
   BenchWorld& bench() { return bench_; }
   io::tls::Side& pages() { return *pages_; }
@@ -116,25 +116,25 @@ class AskingWorld {
 
 }  // namespace
 
-base::Result<ClusterFacts> gather(const GatherOptions& question) {
-  AskingWorld asking(question.tls);
+base::Result<ClusterFacts> gather(const GatherOptions& options) {
+  ProbingWorld asking(options.tls);
   BenchWorld& world = asking.bench();
-  if (const base::Status secured = world.secure(question.tls); !secured) return base::fail(secured.error());
+  if (const base::Status secured = world.secure(options.tls); !secured) return base::fail(secured.error());
   ClusterFacts facts;
   for (bool is_second = false;; is_second = true) {
-    Gathering gathering(world, question, asking.pages());
+    Gathering gathering(world, options, asking.pages());
     if (const base::Status done = gathering.perform(); !done) return base::fail(done.error());
     facts.answers = gathering.take_answers();
     facts.members = members_of(facts.answers);
     facts.has_list = !facts.members.empty();
     if (!facts.has_list) facts.members = members_without_list(facts.answers);
-    // That is no illness.
+    // An election in progress is not a problem, so wait for it and probe again.
     if (is_second || !may_be_electing(facts.members)) break;
     if (const base::Status waited = wait(world, kElection); !waited) return base::fail(waited.error());
   }
   facts.now = world.world().clock.wall_now().nanoseconds / 1000000000;
-  if (question.tls.own.is_given()) {
-    const auto own = io::real::tls::read_certificates(question.tls.own.certificate_file);
+  if (options.tls.own.is_given()) {
+    const auto own = io::real::tls::read_certificates(options.tls.own.certificate_file);
     if (!own) return base::fail(own.error());
     for (const io::real::tls::X509Ptr& certificate : *own) facts.own_certificates.push_back(io::real::tls::validity_of(*certificate));
     facts.shows_certificate = true;

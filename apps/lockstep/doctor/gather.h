@@ -1,7 +1,7 @@
-// apps/lockstep/doctor/gather.h: asks a cluster, beginning with the addresses that somebody has typed.
+// apps/lockstep/doctor/gather.h: collects the facts about a cluster, starting from the endpoints that the operator gave.
 //
-// All are asked side by side. Whoever answers lists the members, and those that nobody has typed are asked, too. A dead address costs one
-// timeout, and so does a second round of them.
+// All endpoints are probed concurrently. Each response lists the members, and their client URLs are then probed too. Dead endpoints cost
+// one timeout among the given endpoints and one more among the discovered ones.
 #pragma once
 
 #include <string>
@@ -20,10 +20,10 @@ struct GatherOptions {
   std::vector<io::Address> endpoints;
   io::real::tls::Settings tls;
   User user;
-  Timeouts patience;
+  Timeouts timeouts;
 };
 
-// Fails where the operator interrupts, or the files for TLS are no good.
-base::Result<ClusterFacts> gather(const GatherOptions& question);
+// Fails if the operator interrupts it or the TLS files are invalid.
+base::Result<ClusterFacts> gather(const GatherOptions& options);
 
 }  // namespace lockstep

@@ -30,7 +30,7 @@ std::optional<std::int64_t> date_in(std::string_view head) {
 
 }  // namespace
 
-HttpResult page_in(std::string_view answer) {
+HttpResult parse_http_response(std::string_view answer) {
   constexpr std::string_view kBegin = "HTTP/1.";
   constexpr std::string_view kHeadEnd = "\r\n\r\n";
   const std::size_t head_end = answer.find(kHeadEnd);
@@ -45,7 +45,7 @@ HttpResult page_in(std::string_view answer) {
 
 HttpFetch::HttpFetch(const io::World& world, io::tls::Side& secure, const io::Address& address, std::string_view path) : world_(world) {
   const std::string host = io::is_unix_socket(address) ? "localhost" : io::to_text(address);
-  question_.append("GET ").append(path).append(" HTTP/1.0\r\nHost: ").append(host).append("\r\n\r\n");
+  request_.append("GET ").append(path).append(" HTTP/1.0\r\nHost: ").append(host).append("\r\n\r\n");
   const io::Address plain{address.host, address.port};
   if (address.security == io::Security::none) {
     stream_ = world_.network.connect(plain, *this);
@@ -66,7 +66,7 @@ void HttpFetch::on_secured() {
 
 void HttpFetch::on_writable() {
   is_connected_ = true;
-  if (!question_.empty() && !is_over_) question_.erase(0, stream_->write(base::as_bytes(question_)));
+  if (!request_.empty() && !is_over_) request_.erase(0, stream_->write(base::as_bytes(request_)));
 }
 
 void HttpFetch::on_readable() {
@@ -74,25 +74,25 @@ void HttpFetch::on_readable() {
   std::array<char, 64U << 10U> buffer;  // NOLINT(cppcoreguidelines-pro-type-member-init): it is read into
   const io::ReadResult result = stream_->read(std::as_writable_bytes(std::span(buffer)));
   received_.append(buffer.data(), result.count);
-  if (received_.size() > kPageBytesMax) return end("a page that does not end");
+  if (received_.size() > kPageBytesMax) return end("the HTTP response is larger than 64 MiB");
   if (result.finished) finish();
 }
 
-// Whoever has said everything may close in a hurry.
+// A server may reset the connection after it has sent the whole response.
 void HttpFetch::on_closed(const base::Error& why) {
   if (is_over_) return;
-  if (page_in(received_).status == 0) return end(why.detail);
+  if (parse_http_response(received_).status == 0) return end(why.detail);
   finish();
 }
 
 void HttpFetch::finish() {
-  page_ = page_in(received_);
-  if (page_.status == 0) return end("no answer by HTTP");
+  page_ = parse_http_response(received_);
+  if (page_.status == 0) return end("no HTTP response");
   if (page_.date) {
-    constexpr double kHalfSecond = 0.5;  // the mean of what the text leaves out
+    constexpr double kHalfSecond = 0.5;  // the average error of a truncated timestamp
     clock_offset_ = static_cast<double>(*page_.date) + kHalfSecond - static_cast<double>(world_.clock.wall_now().nanoseconds) / 1e9;
   }
-  end(page_.status == 200 ? "" : "answered with the status " + std::to_string(page_.status));
+  end(page_.status == 200 ? "" : "HTTP status " + std::to_string(page_.status));
 }
 
 void HttpFetch::end(std::string failure) {

@@ -1,8 +1,8 @@
-// apps/lockstep/doctor/http_fetch.h: one page of a member, and what comes with it: its clock, and its certificates.
+// apps/lockstep/doctor/http_fetch.h: fetches one HTTP endpoint of a member, and records the member's clock and certificates.
 //
 //   connecting -> receiving -> over
 //
-// By HTTP/1.0, since there the end of the connection is that of the page.
+// It uses HTTP/1.0, where the response ends when the connection closes.
 #pragma once
 
 #include <memory>
@@ -18,26 +18,27 @@
 
 namespace lockstep {
 
-// An answer as it came.
+// A parsed HTTP response.
 struct HttpResult {
-  int status = 0;  // 0: this is none
+  int status = 0;  // 0: not an HTTP response
   std::string body;
   std::optional<std::int64_t> date;  // seconds since 1970
 };
-HttpResult page_in(std::string_view answer);
+HttpResult parse_http_response(std::string_view answer);
 
 class HttpFetch final : private io::StreamHandler, private io::tls::HandshakeListener {
  public:
-  // Reaches out at once. `world` knows no TLS; where the address wants it, `secure` has the certificates, which are OpenSSL's. Both outlive it.
+  // Starts connecting immediately. `world` has no TLS; for a TLS address, `secure` provides the OpenSSL credentials. Both must outlive this
+  // object.
   HttpFetch(const io::World& world, io::tls::Side& secure, const io::Address& address, std::string_view path);
 
   bool is_over() const { return is_over_; }
-  // The other side has taken the connection.
+  // Whether the server accepted the connection.
   bool is_connected() const { return is_connected_ || (handshake_ != nullptr && handshake_->session() != nullptr); }
   // Requires: is_over().
   const HttpResult& page() const { return page_; }
-  const std::string& failure() const { return failure_; }  // empty: there is a page
-  // How far its clock is ahead of the one here, in seconds. A second is the smallest that it tells.
+  const std::string& failure() const { return failure_; }  // empty on success
+  // How far the server's clock is ahead of the local one, in seconds. The Date header has a resolution of one second.
   std::optional<double> clock_offset() const { return clock_offset_; }
   const std::vector<io::real::tls::Validity>& certificates() const { return certificates_; }
 
@@ -52,9 +53,9 @@ class HttpFetch final : private io::StreamHandler, private io::tls::HandshakeLis
   void end(std::string failure);
 
   const io::World& world_;
-  std::string question_;  // of which this much is not sent yet
+  std::string request_;  // the unsent part of the request
   std::string received_;
-  std::unique_ptr<io::tls::Handshake> handshake_;  // null: there is none, or it has become the stream
+  std::unique_ptr<io::tls::Handshake> handshake_;  // null without TLS, or after it has become the stream
   std::unique_ptr<io::Stream> stream_;
   bool is_connected_ = false;
   bool is_over_ = false;

@@ -1,4 +1,4 @@
-// Certificates, and who may come in.
+// Rules for certificates and access control.
 #include <algorithm>
 #include <array>
 #include <ctime>
@@ -15,9 +15,10 @@ using io::real::tls::Validity;
 
 constexpr std::int64_t kDay = 86400;
 constexpr std::int64_t kDaysLeftMin = 14;
-// Some live for a day only, and are exchanged each hour: they end soon when a fifth of their time is left.
+// Some certificates are valid for one day and renewed hourly. So a certificate expires soon only when less than a fifth of its lifetime is
+// left.
 constexpr std::int64_t kLifeShare = 5;
-constexpr std::string_view kEnded = "certificate has expired";
+constexpr std::string_view kExpired = "certificate has expired";
 
 std::string day_text(std::int64_t time) {
   const std::time_t seconds = time;
@@ -37,29 +38,29 @@ void judge_one(const ClusterFacts& facts, const Validity& one, const std::string
                std::string_view todo, Findings& findings) {
   const std::int64_t left = one.ends - facts.now;
   if (one.ends == 0 || left >= std::min(kDaysLeftMin * kDay, (one.ends - one.begins) / kLifeShare)) return;
-  const std::string seen = "`" + one.name + "` is good until " + day_text(one.ends);
+  const std::string seen = "`" + one.name + "` is valid until " + day_text(one.ends);
   const bool has_ended = left <= 0;
   findings.push_back({has_ended ? Cause::certificate_ended : Cause::certificate_ends,
-                      has_ended ? "A certificate " + whose + " has ended" : "A certificate " + whose + " ends in " + left_text(left),
+                      has_ended ? "A certificate " + whose + " has expired" : "A certificate " + whose + " expires in " + left_text(left),
                       members,
                       seen,
                       std::string(todo),
                       {}});
 }
 
-// A handshake that failed for it says so, and shows nothing else.
+// An expired certificate fails the handshake, so the error message is the only evidence.
 void judge_failures(const ClusterFacts& facts, Findings& findings) {
   std::vector<std::string> seen;
   for (const ProbeResult& answer : facts.answers) {
-    if (answer.failure.find(kEnded) != std::string::npos) seen.push_back(answer.url + ": " + answer.failure);
+    if (answer.failure.find(kExpired) != std::string::npos) seen.push_back(answer.url + ": " + answer.failure);
   }
   if (seen.empty()) return;
   findings.push_back(
       {Cause::certificate_ended,
-       "A member shows a certificate that has ended: clients refuse it",
+       "A member's certificate has expired, so clients reject it",
        {},
        joined(seen, "; "),
-       "Issue a new one, and put it in the place of its --cert-file and --key-file. No restart is needed: the next connection has it",
+       "Issue a new certificate and replace the member's --cert-file and --key-file. New connections use it without a restart",
        {}});
 }
 
@@ -74,24 +75,24 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
     if (has_no_users) open.push_back(url);
     const bool is_plain = url.starts_with("http://");
     if (member.answer->has_profiles) pages.push_back(url + "/debug/pprof/");
-    else if (is_plain && !has_no_users && !member.answer->figures.is_empty()) pages.push_back(url + "/metrics");
+    else if (is_plain && !has_no_users && !member.answer->metrics.is_empty()) pages.push_back(url + "/metrics");
   }
   if (!open.empty()) {
-    findings.push_back(
-        {Cause::open_to_all,
-         "Whoever reaches the members may read and delete everything",
-         {},
-         "authentication is off, and no certificate was asked for at " + joined(open),
-         "Let only clients reach these ports; or start members with --client-cert-auth and --trusted-ca-file, or enable users",
-         {command(facts, "auth enable")}});
+    findings.push_back({Cause::open_to_all,
+                        "Anyone who can reach the members can read and delete all keys",
+                        {},
+                        "authentication is disabled, and no client certificate is required at " + joined(open),
+                        "Restrict these ports to your clients, start the members with --client-cert-auth and --trusted-ca-file, or "
+                        "enable authentication",
+                        {command(facts, "auth enable")}});
   }
   if (!pages.empty()) {
     findings.push_back(
         {Cause::open_pages,
-         "Pages about the processes are open to whoever reaches them",
+         "Profiling or metrics endpoints are open to anyone who can reach the members",
          {},
          joined(pages),
-         "Leave out --enable-pprof, and serve figures at --listen-metrics-urls on an address that only your monitoring reaches",
+         "Remove --enable-pprof, and serve metrics with --listen-metrics-urls on an address that only your monitoring can reach",
          {}});
   }
 }
@@ -104,14 +105,13 @@ void judge_certificates(const ClusterFacts& facts, Findings& findings) {
     if (!member.answer) continue;
     const std::string name = name_of(member.listed);
     for (const Validity& one : member.answer->certificates) {
-      judge_one(
-          facts, one, "of " + name, {name},
-          "Issue a new one, and put it in the place of its --cert-file and --key-file. No restart is needed: the next connection has it",
-          findings);
+      judge_one(facts, one, "of " + name, {name},
+                "Issue a new certificate and replace the member's --cert-file and --key-file. New connections use it without a restart",
+                findings);
     }
   }
   for (const Validity& one : facts.own_certificates) {
-    judge_one(facts, one, "that this tool shows", {}, "Issue a new one for --cert and --key", findings);
+    judge_one(facts, one, "that this tool presents", {}, "Issue a new certificate for --cert and --key", findings);
   }
 }
 
@@ -119,10 +119,10 @@ void judge_listeners(const ClusterFacts& facts, Findings& findings) {
   judge_open(facts, findings);
   if (!facts.has_list && !facts.members.empty()) {
     findings.push_back({Cause::user_needed,
-                        "Authentication is on: without a user only the figures of the named members can be seen",
+                        "Authentication is enabled: without a user, only the metrics of the given endpoints can be checked",
                         {},
-                        "nobody lists the members",
-                        "Name a user, and all members where nobody can log in for want of a leader",
+                        "no endpoint returned the member list",
+                        "Pass --user. A login needs a leader, so if the cluster has none, pass the endpoints of all members",
                         {"lockstep doctor ENDPOINTS --user NAME:PASSWORD"}});
   }
   std::set<std::string> failures;
@@ -130,7 +130,7 @@ void judge_listeners(const ClusterFacts& facts, Findings& findings) {
     if (!answer.login_failure.empty()) failures.insert(answer.login_failure);
   }
   for (const std::string& failure : failures) {
-    findings.push_back({Cause::login_refused, "The user could not log in", {}, failure, "Look at --user and --password", {}});
+    findings.push_back({Cause::login_refused, "The user could not log in", {}, failure, "Check --user and --password", {}});
   }
 }
 

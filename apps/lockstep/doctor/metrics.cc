@@ -18,7 +18,7 @@ std::optional<double> number_in(std::string_view text) {
   return value;
 }
 
-// `a="b",c="d"}`, of which the rest stays. False: it makes no sense.
+// Removes `a="b",c="d"}` from the front of `text`. Returns false if it is malformed.
 bool take_labels(std::string_view& text, Metrics::Sample& sample) {
   while (!text.starts_with('}')) {
     const std::size_t equals = text.find("=\"");
@@ -61,7 +61,7 @@ Metrics::Metrics(std::string_view page) {
     Sample sample;
     if (has_labels && (!take_labels(line, sample) || !line.starts_with(' '))) continue;
     if (has_labels) line.remove_prefix(1);
-    const std::optional<double> value = number_in(line.substr(0, line.find(' ')));  // behind it a time may stand
+    const std::optional<double> value = number_in(line.substr(0, line.find(' ')));  // a timestamp may follow
     if (!value) continue;
     sample.value = *value;
     samples_[name].push_back(std::move(sample));
@@ -86,7 +86,7 @@ double Metrics::sum(std::string_view name) const {
 }
 
 Metrics::Slow Metrics::slower_than(double seconds, std::string_view histogram, std::string_view label, std::string_view value) const {
-  std::map<double, double> counts;  // of what took no longer
+  std::map<double, double> counts;  // cumulative, by upper boundary
   for (const Sample& sample : all(std::string(histogram) + "_bucket")) {
     if (!label.empty() && sample.label(label) != value) continue;
     if (const std::optional<double> bound = number_in(sample.label("le"))) counts[*bound] += sample.value;

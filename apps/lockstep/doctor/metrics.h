@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/metrics.h: a page of metrics (Prometheus's text format 0.0.4), and what can be asked of it.
+// apps/lockstep/doctor/metrics.h: parses and queries metrics in the Prometheus text format 0.0.4.
 #pragma once
 
 #include <map>
@@ -14,27 +14,27 @@ class Metrics {
   struct Sample {
     std::map<std::string, std::string, std::less<>> labels;
     double value = 0;
-    std::string_view label(std::string_view name) const;  // empty: it has none of that name
+    std::string_view label(std::string_view name) const;  // empty if the label is absent
   };
 
   Metrics() = default;
-  // Lines that make no sense are passed over.
+  // Ignores malformed lines.
   explicit Metrics(std::string_view page);
 
   bool is_empty() const { return samples_.empty(); }
   const std::vector<Sample>& all(std::string_view name) const;
-  // Of the first sample.
+  // The value of the first sample with this name.
   std::optional<double> value(std::string_view name) const;
   double sum(std::string_view name) const;
 
-  // How many of what a histogram counts were slower than the first of its bounds that is not below `seconds`.
+  // The observations of a histogram above its first bucket boundary that is at least `seconds`.
   struct Slow {
-    double count = 0;  // of all
+    double count = 0;  // all observations
     double slower = 0;
-    double seconds = 0;  // that bound
+    double seconds = 0;  // that boundary
     double share() const { return count == 0 ? 0 : slower / count; }
   };
-  // With a `label`, of those samples whose label has this value.
+  // If `label` is given, counts only the samples in which it has `value`.
   Slow slower_than(double seconds, std::string_view histogram, std::string_view label = {}, std::string_view value = {}) const;
 
  private:

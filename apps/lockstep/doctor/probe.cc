@@ -20,7 +20,7 @@ std::optional<Message> parsed(const std::string& bytes) {
   return message;
 }
 
-// For want of a user, or of one who may.
+// Whether the request failed for lack of a user or of permission.
 bool is_refused(const rpc::Status& status) {
   return status.code == rpc::StatusCode::permission_denied || status.code == rpc::StatusCode::unauthenticated ||
          status.code == rpc::StatusCode::invalid_argument;
@@ -42,17 +42,17 @@ std::vector<std::string> words_in(const std::string& page) {
 }  // namespace
 
 Probe::Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Address& address, bool is_given, bool may_have_token,
-             const Timeouts& patience)
+             const Timeouts& timeouts)
     : world_(world),
       address_(address),
-      patience_(patience),
-      deadline_(world.world().clock.now() + patience.command),
+      timeouts_(timeouts),
+      deadline_(world.world().clock.now() + timeouts.command),
       may_have_token_(may_have_token),
       login_(login),
       metrics_(world.real().world(), pages, address, "/metrics"),
       variables_(world.real().world(), pages, address, "/debug/vars"),
       profiles_(world.real().world(), pages, address, "/debug/pprof/"),
-      channel_(world.world(), address, {.connect_timeout = std::min(patience.dial, patience.command)}, this) {
+      channel_(world.world(), address, {.connect_timeout = std::min(timeouts.dial, timeouts.command)}, this) {
   answer_.url = io::to_url(address);
   answer_.is_given = is_given;
   ask();
@@ -114,36 +114,36 @@ void Probe::on_asked() {
   answer_.wants_user = true;
   answer_.has_auth = true;
   stage_ = Stage::pages;
-  if (has_token_ || !login_.has_user() || !answer_.is_given) return take_members();  // which some tell everybody
+  if (has_token_ || !login_.has_user() || !answer_.is_given) return take_members();  // some servers list members without a login
   stage_ = Stage::logging_in;
   login_call_.start(channel_, deadline_, logged_in_);
 }
 
 void Probe::take_status() {
-  const std::optional<etcdserverpb::StatusResponse> said = parsed<etcdserverpb::StatusResponse>(status_.message);
-  if (!said) return;
+  const std::optional<etcdserverpb::StatusResponse> response = parsed<etcdserverpb::StatusResponse>(status_.message);
+  if (!response) return;
   StatusFacts& status = answer_.status;
-  status.cluster = said->header().cluster_id();
-  status.member = said->header().member_id();
-  status.revision = said->header().revision();
-  status.version = said->version();
-  status.leader = said->leader();
-  status.term = said->raftterm();
-  status.committed = said->raftindex();
-  status.applied = said->raftappliedindex();
-  status.store_bytes = natural(said->dbsize());
-  status.used_bytes = natural(said->dbsizeinuse());
-  status.quota_bytes = said->dbsizequota();
-  status.is_learner = said->islearner();
-  if (said->downgradeinfo().enabled()) status.downgrade = said->downgradeinfo().targetversion();
-  status.errors.assign(said->errors().begin(), said->errors().end());
+  status.cluster = response->header().cluster_id();
+  status.member = response->header().member_id();
+  status.revision = response->header().revision();
+  status.version = response->version();
+  status.leader = response->leader();
+  status.term = response->raftterm();
+  status.committed = response->raftindex();
+  status.applied = response->raftappliedindex();
+  status.store_bytes = natural(response->dbsize());
+  status.used_bytes = natural(response->dbsizeinuse());
+  status.quota_bytes = response->dbsizequota();
+  status.is_learner = response->islearner();
+  if (response->downgradeinfo().enabled()) status.downgrade = response->downgradeinfo().targetversion();
+  status.errors.assign(response->errors().begin(), response->errors().end());
 }
 
 void Probe::take_members() {
   if (!members_.is_answered()) return;
-  const std::optional<etcdserverpb::MemberListResponse> said = parsed<etcdserverpb::MemberListResponse>(members_.message);
-  if (!said) return;
-  for (const etcdserverpb::Member& member : said->members()) {
+  const std::optional<etcdserverpb::MemberListResponse> response = parsed<etcdserverpb::MemberListResponse>(members_.message);
+  if (!response) return;
+  for (const etcdserverpb::Member& member : response->members()) {
     answer_.members.push_back({member.id(),
                                member.name(),
                                {member.peerurls().begin(), member.peerurls().end()},
@@ -152,28 +152,28 @@ void Probe::take_members() {
   }
 }
 
-// A leader that has lost the others cannot tell, and does not know yet that it has.
+// A leader that has lost quorum but has not noticed yet cannot respond to this request, so use the shorter timeout.
 void Probe::ask_for_users() {
   stage_ = Stage::users;
-  const base::Instant soon = std::min(deadline_, world_.world().clock.now() + patience_.dial);
+  const base::Instant soon = std::min(deadline_, world_.world().clock.now() + timeouts_.dial);
   channel_.unary("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest().SerializeAsString(),
                  {soon, has_token_ ? login_.options().metadata : decltype(rpc::CallOptions::metadata)()}, users_);
 }
 
-// etcd tells only who may look after users. A refusal for that is an answer, too.
+// etcd responds only to users who may manage users. A denial also shows that authentication is enabled.
 void Probe::take_users() {
   if (users_.is_answered()) {
-    if (const auto said = parsed<etcdserverpb::AuthStatusResponse>(users_.message)) answer_.has_auth = said->enabled();
+    if (const auto response = parsed<etcdserverpb::AuthStatusResponse>(users_.message)) answer_.has_auth = response->enabled();
   } else if (is_refused(*users_.status)) {
     answer_.has_auth = true;
   }
 }
 
 void Probe::take_pages() {
-  answer_.pages_failure = metrics_.is_over() ? metrics_.failure() : "no answer in time";
+  answer_.pages_failure = metrics_.is_over() ? metrics_.failure() : "timed out";
   if (answer_.pages_failure.empty()) {
     answer_.metrics_page = metrics_.page().body;
-    answer_.figures = Metrics(answer_.metrics_page);
+    answer_.metrics = Metrics(answer_.metrics_page);
   }
   if (variables_.is_over() && variables_.failure().empty()) answer_.command_line = words_in(variables_.page().body);
   answer_.has_profiles = profiles_.is_over() && profiles_.failure().empty();
@@ -188,7 +188,7 @@ void Probe::finish() {
   const bool is_there = status_.is_answered() || answer_.wants_user;
   if (is_there) take_pages();
   if (!status_.is_answered()) {
-    if (const std::optional<StatusFacts> status = status_in(answer_.figures)) answer_.status = *status;
+    if (const std::optional<StatusFacts> status = status_in(answer_.metrics)) answer_.status = *status;
   }
   if (answer_.status.member != 0) return;
   answer_.failure = why_not();
@@ -198,8 +198,8 @@ void Probe::finish() {
 }
 
 std::string Probe::why_not() const {
-  if (answer_.wants_user) return "tells nothing without a user";
-  if (status_.is_answered()) return "answers, and not as etcd does";
+  if (answer_.wants_user) return "requires authentication";
+  if (status_.is_answered()) return "responds, but not like an etcd server";
   if (disconnected_) {
     const std::string known = "connect " + io::to_text(address_) + ": ";
     return disconnected_->starts_with(known) ? disconnected_->substr(known.size()) : *disconnected_;

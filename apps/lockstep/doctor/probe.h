@@ -1,9 +1,9 @@
-// apps/lockstep/doctor/probe.h: everything that is asked at one address.
+// apps/lockstep/doctor/probe.h: sends all of the doctor's requests to one endpoint.
 //
 //   asking (-> logging in -> asking) -> users -> pages -> over
 //
-// Status and MemberList come first, and beside them three pages. Nothing of it needs a majority but to log in and to ask whether one has to.
-// Nothing changes the cluster.
+// The probe sends Status and MemberList first, and fetches three HTTP endpoints concurrently. Only the login and AuthStatus need a quorum.
+// No request modifies the cluster.
 #pragma once
 
 #include <memory>
@@ -19,33 +19,33 @@
 namespace lockstep {
 
 struct Timeouts {
-  base::Duration dial = std::chrono::seconds(2);     // until the other side has said its first word
-  base::Duration command = std::chrono::seconds(5);  // until it has answered
+  base::Duration dial = std::chrono::seconds(2);     // until the server's first bytes
+  base::Duration command = std::chrono::seconds(5);  // until the response
 };
 
 class Probe final : private rpc::ChannelListener {
  public:
-  // `world`, `pages` and `login` outlive it. `is_given`: the operator has named the address, so it may see the password. Others get the token that
-  // `login` has, where they `may_have_token`.
+  // `world`, `pages` and `login` must outlive the probe. `is_given` means that the operator named the address; only such an address
+  // receives the password. Other addresses receive the token of `login` if `may_have_token` is set.
   Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Address& address, bool is_given, bool may_have_token,
-        const Timeouts& patience);
+        const Timeouts& timeouts);
 
-  // After each turn of the loop: takes the next step, where one is due.
+  // Call it after each turn of the event loop. It moves to the next stage when the current one is complete.
   void advance();
   bool is_over() const { return stage_ == Stage::over; }
   const io::Address& address() const { return address_; }
-  // Who belongs to the cluster; empty: nobody has said it yet.
+  // The cluster's members; empty until MemberList has succeeded.
   const std::vector<ListedMember>& members() const { return answer_.members; }
   // Requires: is_over().
   ProbeResult take_answer() { return std::move(answer_); }
 
  private:
   struct Call final : rpc::ClientCall {
-    void on_message(std::string_view said) override { message = said; }
+    void on_message(std::string_view response) override { message = response; }
     void on_status(const rpc::Status& how) override { status = how; }
     bool is_answered() const { return status && status->code == rpc::StatusCode::ok; }
     std::string message;
-    std::optional<rpc::Status> status;  // nothing: it is under way, or was not made
+    std::optional<rpc::Status> status;  // unset while the call is pending or not started
   };
   struct LoggedIn final : io::Completion {
     void complete(base::Status how) override { status = std::move(how); }
@@ -69,7 +69,7 @@ class Probe final : private rpc::ChannelListener {
 
   BenchWorld& world_;
   const io::Address address_;
-  const Timeouts patience_;
+  const Timeouts timeouts_;
   const base::Instant deadline_;
   const bool may_have_token_;
   ProbeResult answer_;
@@ -82,11 +82,11 @@ class Probe final : private rpc::ChannelListener {
   Call members_;
   Call users_;
   Stage stage_ = Stage::asking;
-  bool has_token_ = false;  // was sent with the questions
+  bool has_token_ = false;  // the requests carried a token
   HttpFetch metrics_;
   HttpFetch variables_;
   HttpFetch profiles_;
-  rpc::Channel channel_;  // goes first: it has the calls
+  rpc::Channel channel_;  // destroyed first, because it refers to the calls
 };
 
 }  // namespace lockstep

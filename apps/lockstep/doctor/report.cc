@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kColumns = 110;
 constexpr std::string_view kIndent = "          ";
 constexpr std::string_view kLookedAt =
-    "who answers and leads, votes, alarms, quotas, disks, links, descriptors, versions, clocks, certificates";
+    "availability, leader, voters, alarms, quotas, disks, peer connections, file descriptors, versions, clocks, certificates";
 
 std::string_view colour_of(Severity severity) {
   switch (severity) {
@@ -27,7 +27,7 @@ std::string coloured(std::string_view text, std::string_view colour, bool has_co
   return has_colours ? std::string(colour) + std::string(text) + "\x1b[0m" : std::string(text);
 }
 
-// A name may hold what moves the cursor or hides a line.
+// Escapes control characters, with which a name could move the cursor or hide a line.
 std::string printable(std::string_view text) {
   std::string out;
   for (const char letter : text) {
@@ -38,7 +38,7 @@ std::string printable(std::string_view text) {
   return out;
 }
 
-// `seen` and the text, in lines of a terminal's width.
+// Formats a label such as `seen` and its text, wrapped to the width of a terminal.
 std::string paragraph(std::string_view title, const std::string& text) {
   std::string line = "   " + std::string(title);
   line.resize(kIndent.size(), ' ');
@@ -76,7 +76,7 @@ std::string leader_name(const ClusterFacts& facts) {
   for (const MemberFacts& member : facts.members) {
     if (member.answer && member.answer->status.leader == member.listed.id) return name_of(member.listed);
   }
-  return "somebody who is not seen from here";
+  return "not visible from here";
 }
 
 std::string verdict(const ClusterFacts& facts, const Findings& findings, bool has_colours) {
@@ -86,20 +86,20 @@ std::string verdict(const ClusterFacts& facts, const Findings& findings, bool ha
     return coloured(text, colour_of(severity), has_colours) + "\n";
   }
   const std::size_t count = facts.members.size();
-  return printable(format("healthy: %zu member%s, %s leads", count, count == 1 ? "" : "s", leader_name(facts).c_str())) + "\n";
+  return printable(format("healthy: %zu member%s, the leader is %s", count, count == 1 ? "" : "s", leader_name(facts).c_str())) + "\n";
 }
 
-// Who was asked, and what could not be seen.
+// Lists the endpoints that were probed, and the checks that were skipped.
 std::string scope(const ClusterFacts& facts) {
-  std::string out = "\nLooked at " + std::string(kLookedAt) + ".\n";
+  std::string out = "\nChecked " + std::string(kLookedAt) + ".\n";
   std::vector<std::string> given;
   std::vector<std::string> found;
   for (const ProbeResult& answer : facts.answers) (answer.is_given ? given : found).push_back(answer.url);
-  out += "Asked " + printable(joined(given)) + (found.empty() ? "" : "; and, as listed there, " + printable(joined(found))) + ".\n";
+  out += "Queried " + printable(joined(given)) + (found.empty() ? "" : " and, from the member list, " + printable(joined(found))) + ".\n";
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || member.answer->pages_failure.empty()) continue;
-    out += printable("Without the figures of " + name_of(member.listed) + " (" + member.answer->url +
-                     "/metrics: " + member.answer->pages_failure + "): its disk, links and descriptors were not seen.") +
+    out += printable("Could not read the metrics of " + name_of(member.listed) + " (" + member.answer->url + "/metrics: " +
+                     member.answer->pages_failure + "), so its disk, peer connections and file descriptors were not checked.") +
            "\n";
   }
   return out;
@@ -108,7 +108,7 @@ std::string scope(const ClusterFacts& facts) {
 Json json_of(const ProbeResult& answer) {
   Json out{{"url", answer.url}};
   if (!answer.failure.empty()) {
-    out["failure"] = answer.is_mute ? "takes connections, and says nothing" : answer.failure;
+    out["failure"] = answer.is_mute ? "accepts connections but does not respond" : answer.failure;
     return out;
   }
   const StatusFacts& status = answer.status;

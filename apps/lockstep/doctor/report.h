@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/report.h: what was found, for people and for programs.
+// apps/lockstep/doctor/report.h: formats the findings as text or JSON.
 #pragma once
 
 #include <string>
@@ -9,14 +9,14 @@
 
 namespace lockstep {
 
-// Whether something is wrong. Advice alone is not.
+// Whether all findings are only advice.
 bool is_healthy(const Findings& findings);
 
-// The first line is the verdict. Whatever servers say, a terminal only prints it.
+// The first line is the verdict. Control characters in text from servers are escaped.
 std::string text_of(const ClusterFacts& facts, const Findings& findings, bool has_colours);
 
 Json json_of(const Findings& findings);
-Json json_of(const ClusterFacts& facts);  // of the members, without their pages
+Json json_of(const ClusterFacts& facts);  // the members, without their metrics
 std::string json_text(const ClusterFacts& facts, const Findings& findings);
 
 }  // namespace lockstep

@@ -11,40 +11,40 @@
 
 namespace lockstep {
 
-TEST_CASE("a healthy cluster has one quiet line, and what was looked at") {
+TEST_CASE("the report of a healthy cluster has a plain verdict and the list of checks") {
   const ClusterFacts facts = healthy_cluster(3);
   const std::string text = text_of(facts, judge(facts), true);
-  CHECK_EQ(text.substr(0, text.find("\n\n")), "healthy: 3 members, m1 leads");
-  CHECK_NE(text.find("\nLooked at who answers"), std::string::npos);
-  CHECK_NE(text.find("Asked http://127.0.0.1:1001; and, as listed there, http://127.0.0.1:1002, http://127.0.0.1:1003."),
+  CHECK_EQ(text.substr(0, text.find("\n\n")), "healthy: 3 members, the leader is m1");
+  CHECK_NE(text.find("\nChecked availability"), std::string::npos);
+  CHECK_NE(text.find("Queried http://127.0.0.1:1001 and, from the member list, http://127.0.0.1:1002, http://127.0.0.1:1003."),
            std::string::npos);
   CHECK_EQ(text.find('\x1b'), std::string::npos);
 }
 
-TEST_CASE("the first line is the verdict, and the findings follow with what to type") {
+TEST_CASE("the first line is the verdict, and the findings follow with their commands") {
   ClusterFacts facts = healthy_cluster(3);
   silence(facts, 2);
   const std::string text = text_of(facts, judge(facts), false);
   CHECK(text.starts_with(
-      "at risk: m3 does not answer\n\n1. at risk: m3 does not answer\n   on     m3\n   seen   http://127.0.0.1:1003: connection "
-      "refused\n   do     On its machine, start it again, and see in its log why it ended\n            systemctl start lockstepd\n"));
-  CHECK(text_of(facts, judge(facts), true).starts_with("\x1b[1;33mat risk: m3 does not answer\x1b[0m\n"));
+      "at risk: m3 does not respond\n\n1. at risk: m3 does not respond\n   on     m3\n   seen   http://127.0.0.1:1003: connection "
+      "refused\n   do     Start the member on its machine, and check its log for why it exited\n            systemctl start lockstepd\n"));
+  CHECK(text_of(facts, judge(facts), true).starts_with("\x1b[1;33mat risk: m3 does not respond\x1b[0m\n"));
   const Json json = Json::parse(json_text(facts, judge(facts)));
   CHECK_EQ(json["verdict"], "at risk");
   CHECK_EQ(json["findings"][0]["cause"], "member-silent");
   CHECK_EQ(json["members"][2]["answers"], false);
 }
 
-TEST_CASE("a name cannot take over the terminal") {
+TEST_CASE("control characters in a member's name are escaped") {
   ClusterFacts facts = healthy_cluster(3);
   facts.members[2].listed.name = "x\x1b[2J\ny";
   silence(facts, 2);
   const std::string text = text_of(facts, judge(facts), false);
   CHECK_EQ(text.find('\x1b'), std::string::npos);
-  CHECK(text.starts_with("at risk: x\\x1b[2J\\x0ay does not answer\n"));
+  CHECK(text.starts_with("at risk: x\\x1b[2J\\x0ay does not respond\n"));
 }
 
-TEST_CASE("of a command line only what is harmless goes into a bundle") {
+TEST_CASE("a bundle contains only the harmless flags of a command line") {
   CHECK_EQ(harmless_flags({"etcd", "--name", "a", "--discovery-password=secret1", "--discovery-password", "secret2", "--auth-token",
                            "jwt,priv-key=secret3", "-data-dir=/d", "--initial-cluster-token", "secret4", "--enable-pprof", "--secret5"}),
            "--name=a\n--…\n--…\n--…\n--data-dir=/d\n--…\n--enable-pprof\n--…\n");
@@ -59,13 +59,13 @@ TEST_CASE("a tar file has a header for each file, and whole blocks") {
   CHECK_EQ(tar.substr(512, 5), "hello");
 }
 
-TEST_CASE("an answer by HTTP has a status, a date and a body") {
-  const HttpResult page = page_in("HTTP/1.0 200 OK\r\nDate: Mon, 21 Dec 2026 02:57:48 GMT\r\nX: y\r\n\r\nhello\n");
+TEST_CASE("an HTTP response has a status, a date and a body") {
+  const HttpResult page = parse_http_response("HTTP/1.0 200 OK\r\nDate: Mon, 21 Dec 2026 02:57:48 GMT\r\nX: y\r\n\r\nhello\n");
   CHECK_EQ(page.status, 200);
   CHECK_EQ(page.date, 1797821868);
   CHECK_EQ(page.body, "hello\n");
-  CHECK_EQ(page_in("HTTP/1.1 404 Not Found\r\n\r\n").status, 404);
-  for (const char* const none : {"", "HTTP/1.1 200", "\x15\x03\x01", "HTTP/1.1\r\n\r\n"}) CHECK_EQ(page_in(none).status, 0);
+  CHECK_EQ(parse_http_response("HTTP/1.1 404 Not Found\r\n\r\n").status, 404);
+  for (const char* const none : {"", "HTTP/1.1 200", "\x15\x03\x01", "HTTP/1.1\r\n\r\n"}) CHECK_EQ(parse_http_response(none).status, 0);
 }
 
 }  // namespace lockstep

@@ -11,8 +11,8 @@ namespace lockstep {
 namespace {
 
 constexpr void (*kRules[])(const ClusterFacts&, Findings&) = {
-    &judge_members,   &judge_group, &judge_addresses,    &judge_store,     &judge_process,
-    &judge_agreement, &judge_speed, &judge_certificates, &judge_listeners,
+    &judge_members,   &judge_membership, &judge_addresses,    &judge_store,     &judge_process,
+    &judge_agreement, &judge_speed,      &judge_certificates, &judge_listeners,
 };
 
 }  // namespace
@@ -52,10 +52,10 @@ bool is_on_this_machine(std::string_view url) {
   return io::is_unix_socket(*address) || address->host == "localhost" || address->host == "::1" || address->host.starts_with("127.");
 }
 
-bool is_ours(const ProbeResult& answer) { return answer.figures.value("lockstep_feature_level").has_value(); }
+bool is_ours(const ProbeResult& answer) { return answer.metrics.value("lockstep_feature_level").has_value(); }
 
 std::string service_of(const ClusterFacts& facts) {
-  const auto is_etcd = [](const ProbeResult& answer) { return !answer.figures.is_empty() && !is_ours(answer); };
+  const auto is_etcd = [](const ProbeResult& answer) { return !answer.metrics.is_empty() && !is_ours(answer); };
   return std::any_of(facts.answers.begin(), facts.answers.end(), is_etcd) ? "etcd" : "lockstepd";
 }
 

@@ -1,6 +1,6 @@
-// apps/lockstep/doctor/rules.h: from what is known of a cluster to what is wrong with it. Nobody is asked here.
+// apps/lockstep/doctor/rules.h: the rules that turn the facts about a cluster into findings. They send no requests.
 //
-// One file a subject. A threshold is the same as that of the alert about it (apps/packages/monitoring/alerts.yml), where there is one.
+// Each subject has its own file. Where apps/packages/monitoring/alerts.yml has a matching alert, the rule uses the same threshold.
 #pragma once
 
 #include <initializer_list>
@@ -12,32 +12,32 @@
 
 namespace lockstep {
 
-// The worst first.
+// Runs all rules and returns the findings, the most severe first.
 Findings judge(const ClusterFacts& facts);
 
-// Each adds what it finds.
-void judge_members(const ClusterFacts& facts, Findings& findings);       // who answers, and who leads
-void judge_group(const ClusterFacts& facts, Findings& findings);         // who has a vote
-void judge_addresses(const ClusterFacts& facts, Findings& findings);     // where clients are sent
+// Each rule appends its findings.
+void judge_members(const ClusterFacts& facts, Findings& findings);       // availability and leadership
+void judge_membership(const ClusterFacts& facts, Findings& findings);    // voters and learners
+void judge_addresses(const ClusterFacts& facts, Findings& findings);     // advertised client URLs
 void judge_store(const ClusterFacts& facts, Findings& findings);         // alarms, quotas and disks
-void judge_process(const ClusterFacts& facts, Findings& findings);       // what a member runs short of
+void judge_process(const ClusterFacts& facts, Findings& findings);       // file descriptors, memory, leader changes
 void judge_agreement(const ClusterFacts& facts, Findings& findings);     // versions and clocks
-void judge_speed(const ClusterFacts& facts, Findings& findings);         // disks and links
-void judge_certificates(const ClusterFacts& facts, Findings& findings);  // how long they are good
-void judge_listeners(const ClusterFacts& facts, Findings& findings);     // who may come in
+void judge_speed(const ClusterFacts& facts, Findings& findings);         // disk and network latency
+void judge_certificates(const ClusterFacts& facts, Findings& findings);  // expiry
+void judge_listeners(const ClusterFacts& facts, Findings& findings);     // access control
 
-// For the rules.
+// Helpers for the rules.
 
-// `etcdctl --endpoints=URL WORDS`, as it is typed into a shell. Without a URL the first member that answers is asked.
+// Returns the shell command `etcdctl --endpoints=URL WORDS`. Without `endpoints`, it uses the first member that responds.
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints = {});
-std::string all_endpoints(const ClusterFacts& facts);  // of those that answer
+std::string all_endpoints(const ClusterFacts& facts);  // of the members that respond
 std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
-// This is lockstepd, and not etcd.
+// Whether the server is lockstepd rather than etcd.
 bool is_ours(const ProbeResult& answer);
-// As systemd calls the members.
+// The name of the members' systemd service.
 std::string service_of(const ClusterFacts& facts);
-// The highest index of the log that is committed, as far as anybody knows.
+// The highest commit index that any member reports.
 std::uint64_t newest_index(const ClusterFacts& facts);
 
 }  // namespace lockstep

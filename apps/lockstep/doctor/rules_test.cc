@@ -21,7 +21,7 @@ std::string causes_of(const ClusterFacts& facts) {
 
 ProbeResult& answer_of(ClusterFacts& facts, std::size_t index) { return *facts.members[index].answer; }
 
-void have_figures(ClusterFacts& facts, std::size_t index, const std::string& page) { answer_of(facts, index).figures = Metrics(page); }
+void set_metrics(ClusterFacts& facts, std::size_t index, const std::string& page) { answer_of(facts, index).metrics = Metrics(page); }
 
 std::string histogram(const std::string& name, double fast, double all, const std::string& bound, const std::string& labels = "") {
   const std::string before = name + "_bucket{" + labels + (labels.empty() ? "" : ",") + "le=\"";
@@ -30,7 +30,7 @@ std::string histogram(const std::string& name, double fast, double all, const st
 
 }  // namespace
 
-TEST_CASE("each illness is called by its name, and the worst comes first") {
+TEST_CASE("each problem is reported with its cause, the most severe first") {
   struct Case {
     std::string_view name;
     std::size_t members;
@@ -53,24 +53,24 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
       {"the others cannot be reached from here", 3,
        [](ClusterFacts& facts) {
          silence(facts, 1, "no route to host");
-         have_figures(facts, 0, "etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 1\n");
+         set_metrics(facts, 0, "etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 1\n");
        },
        "out-of-reach"},
-      {"one is stopped, although its connections still stand", 3,
+      {"one is stopped, but its connections are still open", 3,
        [](ClusterFacts& facts) {
          silence(facts, 1, "timed out", true);
-         have_figures(facts, 0, "etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 1\n");
+         set_metrics(facts, 0, "etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 1\n");
        },
        "member-silent"},
-      {"all run, and nobody leads", 3,
+      {"all run, but there is no leader", 3,
        [](ClusterFacts& facts) {
          for (std::size_t i = 0; i < 3; ++i) answer_of(facts, i).status.leader = 0;
        },
        "no-leader"},
       {"one has lost the others", 3, [](ClusterFacts& facts) { answer_of(facts, 2).status.leader = 0; }, "cut-off"},
       {"two leaders", 3, [](ClusterFacts& facts) { answer_of(facts, 2).status.leader = 3; }, "leaders-differ"},
-      {"two cannot hear each other", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, "etcd_network_active_peers{Local=\"2\",Remote=\"3\"} 0\n"); }, "cut-off"},
+      {"two are not connected to each other", 3,
+       [](ClusterFacts& facts) { set_metrics(facts, 1, "etcd_network_active_peers{Local=\"2\",Remote=\"3\"} 0\n"); }, "cut-off"},
       {"one was added and never started", 3,
        [](ClusterFacts& facts) {
          silence(facts, 2);
@@ -80,14 +80,15 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
        "never-started"},
       {"one is far behind", 3, [](ClusterFacts& facts) { answer_of(facts, 1).status.applied = 10'000; }, "lagging"},
       {"a learner that could vote", 4, [](ClusterFacts& facts) { facts.members[3].listed.is_learner = true; }, "learner-waits"},
-      {"a learner that is not there yet", 4,
+      {"a learner that has not caught up", 4,
        [](ClusterFacts& facts) {
          facts.members[3].listed.is_learner = true;
          answer_of(facts, 3).status.applied = 17'000;
        },
        ""},
       {"a corrupt member", 3, [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"memberID:2 alarm:CORRUPT "}; }, "corrupt"},
-      {"corrupt, and nobody knows who", 3, [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"alarm:CORRUPT"}; }, "corrupt"},
+      {"corrupt, with no member identified", 3, [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"alarm:CORRUPT"}; },
+       "corrupt"},
       {"no space, and a dead member", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 0).status.errors = {"memberID:2  alarm:NOSPACE"};
@@ -95,35 +96,35 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
        },
        "no-space member-silent"},
       {"a quota nearly full", 3, [](ClusterFacts& facts) { answer_of(facts, 1).status.store_bytes = 1'700'000'000; }, "quota-nearly-full"},
-      {"the same of ours, which does not count free pages", 3,
+      {"the same on lockstepd, which does not count free pages", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).status.store_bytes = 1'700'000'000;
-         have_figures(facts, 1, "lockstep_feature_level 6\n");
+         set_metrics(facts, 1, "lockstep_feature_level 6\n");
        },
        ""},
       {"a full disk", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, "lockstep_disk_free_bytes 3e7\nlockstep_disk_size_bytes 1e10\n"); }, "disk-full"},
+       [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_disk_free_bytes 3e7\nlockstep_disk_size_bytes 1e10\n"); }, "disk-full"},
       {"a disk nearly full", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, "lockstep_disk_free_bytes 3e8\nlockstep_disk_size_bytes 1e10\n"); },
+       [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_disk_free_bytes 3e8\nlockstep_disk_size_bytes 1e10\n"); },
        "disk-nearly-full"},
       {"a disk smaller than the quota", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, "lockstep_disk_free_bytes 1e9\nlockstep_disk_size_bytes 1e10\n"); },
+       [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_disk_free_bytes 1e9\nlockstep_disk_size_bytes 1e10\n"); },
        "disk-nearly-full"},
-      {"few descriptors", 3, [](ClusterFacts& facts) { have_figures(facts, 1, "process_open_fds 60\nprocess_max_fds 256\n"); },
+      {"few descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60\nprocess_max_fds 256\n"); },
        "few-descriptors"},
-      {"nearly all descriptors", 3, [](ClusterFacts& facts) { have_figures(facts, 1, "process_open_fds 60000\nprocess_max_fds 65536\n"); },
+      {"nearly all descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60000\nprocess_max_fds 65536\n"); },
        "few-descriptors"},
-      {"a certificate ends next week", 3,
+      {"a certificate expires next week", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).certificates = {{"server", kTestNow - 300 * 86400, kTestNow + 7 * 86400}};
        },
        "certificate-ends"},
-      {"one that lives for a day has most of it left", 3,
+      {"a one-day certificate has most of its lifetime left", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).certificates = {{"server", kTestNow - 3600, kTestNow + 20 * 3600}};
        },
        ""},
-      {"that of the operator has ended", 3,
+      {"the operator's certificate has expired", 3,
        [](ClusterFacts& facts) {
          facts.own_certificates = {{"me", 0, kTestNow - 1}};
        },
@@ -133,43 +134,42 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
          silence(facts, 1, "tls: failed to verify certificate: x509: certificate has expired or is not yet valid");
        },
        "certificate-ended member-silent"},
-      {"an upgrade that nobody has finished", 3, [](ClusterFacts& facts) { answer_of(facts, 2).status.version = "3.6.4"; },
-       "versions-differ"},
+      {"an unfinished upgrade", 3, [](ClusterFacts& facts) { answer_of(facts, 2).status.version = "3.6.4"; }, "versions-differ"},
       {"a downgrade", 3, [](ClusterFacts& facts) { answer_of(facts, 0).status.downgrade = "3.6.0"; }, "downgrade"},
       {"clocks", 3, [](ClusterFacts& facts) { answer_of(facts, 2).clock_offset = -30; }, "clocks-differ"},
-      {"an earlier feature level", 3, [](ClusterFacts& facts) { have_figures(facts, 0, "lockstep_feature_level 1\n"); }, "earlier-level"},
+      {"an earlier feature level", 3, [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_feature_level 1\n"); }, "earlier-level"},
       {"slow syncs", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, histogram("etcd_disk_wal_fsync_duration_seconds", 900, 1000, "0.128")); },
+       [](ClusterFacts& facts) { set_metrics(facts, 1, histogram("etcd_disk_wal_fsync_duration_seconds", 900, 1000, "0.128")); },
        "slow-disk"},
       {"few of them are slow", 3,
-       [](ClusterFacts& facts) { have_figures(facts, 1, histogram("etcd_disk_wal_fsync_duration_seconds", 995, 1000, "0.128")); }, ""},
-      {"a long way between members", 3,
+       [](ClusterFacts& facts) { set_metrics(facts, 1, histogram("etcd_disk_wal_fsync_duration_seconds", 995, 1000, "0.128")); }, ""},
+      {"slow round trips between members", 3,
        [](ClusterFacts& facts) {
-         have_figures(facts, 1, histogram("etcd_network_peer_round_trip_time_seconds", 1, 20, "0.1024", "To=\"3\""));
+         set_metrics(facts, 1, histogram("etcd_network_peer_round_trip_time_seconds", 1, 20, "0.1024", "To=\"3\""));
        },
        "slow-links"},
-      {"the same, and they know it", 3,
+      {"the same, with a matching heartbeat interval", 3,
        [](ClusterFacts& facts) {
-         have_figures(facts, 1, histogram("etcd_network_peer_round_trip_time_seconds", 1, 20, "0.1024", "To=\"3\""));
+         set_metrics(facts, 1, histogram("etcd_network_peer_round_trip_time_seconds", 1, 20, "0.1024", "To=\"3\""));
          answer_of(facts, 1).command_line = {"etcd", "--heartbeat-interval", "300"};
        },
        ""},
       {"leaders come and go", 3,
        [](ClusterFacts& facts) {
-         have_figures(facts, 0,
-                      "etcd_server_leader_changes_seen_total 9\nprocess_start_time_seconds " + std::to_string(kTestNow - 7200) + "\n");
+         set_metrics(facts, 0,
+                     "etcd_server_leader_changes_seen_total 9\nprocess_start_time_seconds " + std::to_string(kTestNow - 7200) + "\n");
        },
        "leader-changes"},
       {"clients have all memory", 3,
        [](ClusterFacts& facts) {
-         have_figures(facts, 0,
-                      "lockstep_client_memory_bytes{purpose=\"answers\"} 50\nlockstep_client_memory_bytes{purpose=\"streams\"} 40\n"
-                      "lockstep_client_memory_max_bytes 100\n");
+         set_metrics(facts, 0,
+                     "lockstep_client_memory_bytes{purpose=\"answers\"} 50\nlockstep_client_memory_bytes{purpose=\"streams\"} 40\n"
+                     "lockstep_client_memory_max_bytes 100\n");
        },
        "little-memory"},
-      {"a member is advertised where another one answers", 3, [](ClusterFacts& facts) { facts.members[1].foreign = {answer_of(facts, 0)}; },
-       "wrong-address"},
-      {"a member is advertised where nobody answers", 3,
+      {"a member advertises a URL where another one responds", 3,
+       [](ClusterFacts& facts) { facts.members[1].foreign = {answer_of(facts, 0)}; }, "wrong-address"},
+      {"a member advertises a URL that does not respond", 3,
        [](ClusterFacts& facts) {
          const ProbeResult one = answer_of(facts, 1);
          silence(facts, 1);
@@ -178,7 +178,7 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
        "out-of-reach"},
       {"endpoints of two clusters", 3, [](ClusterFacts& facts) { facts.answers[2].status.cluster = 78; }, "two-clusters"},
       {"open to the network", 3, [](ClusterFacts& facts) { answer_of(facts, 0).url = "http://10.0.0.1:2379"; }, "open-to-all"},
-      {"profiles for everybody", 3,
+      {"profiles are open to anyone", 3,
        [](ClusterFacts& facts) {
          for (std::size_t i = 0; i < 3; ++i) answer_of(facts, i).has_auth = true;
          answer_of(facts, 0).url = "https://10.0.0.1:2379";
@@ -186,7 +186,7 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
        },
        "open-pages"},
       {"a wrong password", 3, [](ClusterFacts& facts) { facts.answers[0].login_failure = "cannot log in as ann"; }, "login-refused"},
-      {"nobody there", 1,
+      {"no endpoint responds", 1,
        [](ClusterFacts& facts) {
          silence(facts, 0);
          facts.members.clear();
@@ -201,7 +201,7 @@ TEST_CASE("each illness is called by its name, and the worst comes first") {
   }
 }
 
-TEST_CASE("a store without room says how much there is to win, and what to type") {
+TEST_CASE("the finding for a full store estimates what can be freed, and gives the commands") {
   ClusterFacts facts = healthy_cluster(1);
   StatusFacts& status = answer_of(facts, 0).status;
   status.errors = {"memberID:1 alarm:NOSPACE "};
@@ -209,11 +209,11 @@ TEST_CASE("a store without room says how much there is to win, and what to type"
   status.store_bytes = 10'000'000;
   status.used_bytes = 9'000'000;
   // Never compacted: 900 changes to 90 keys.
-  have_figures(facts, 0, "etcd_debugging_mvcc_keys_total 90\netcd_debugging_mvcc_compact_revision -1\n");
+  set_metrics(facts, 0, "etcd_debugging_mvcc_keys_total 90\netcd_debugging_mvcc_compact_revision -1\n");
   const Finding finding = judge(facts)[0];
   CHECK_EQ(finding.members, std::vector<std::string>{"m1"});
   CHECK_EQ(finding.seen,
-           "10 MB of 10 MB (100 %); a compaction frees about 8.1 MB, and a defragmentation 1.0 MB of the file that are free already");
+           "10 MB of 10 MB (100 %) used; compaction would free about 8.1 MB, and defragmentation would release 1.0 MB of free pages");
   CHECK_EQ(finding.commands, std::vector<std::string>{"etcdctl --endpoints=http://127.0.0.1:1001 compact 900",
                                                       "etcdctl --endpoints=http://127.0.0.1:1001 defrag",
                                                       "etcdctl --endpoints=http://127.0.0.1:1001 alarm disarm"});
@@ -221,18 +221,18 @@ TEST_CASE("a store without room says how much there is to win, and what to type"
   CHECK_EQ(judge(facts)[0].commands, std::vector<std::string>{"etcdctl --endpoints=http://127.0.0.1:1001 alarm disarm"});
 }
 
-TEST_CASE("who has lost a majority is told with whom to go on") {
+TEST_CASE("the finding for quorum loss names the member to recover from") {
   ClusterFacts facts = healthy_cluster(5);
   for (std::size_t i = 0; i < 3; ++i) silence(facts, i);
   for (std::size_t i = 3; i < 5; ++i) answer_of(facts, i).status.leader = 0;
   answer_of(facts, 4).status.applied = 20'010;
   const Finding finding = judge(facts)[0];
-  CHECK_EQ(finding.what, "3 of 5 voters do not answer: without a majority nobody can write");
+  CHECK_EQ(finding.what, "3 of 5 voters do not respond: the cluster has lost quorum and cannot accept writes");
   CHECK_EQ(finding.members, std::vector<std::string>{"m1", "m2", "m3"});
-  CHECK_NE(finding.todo.find("start m5, which has most of the log, with --force-new-cluster"), std::string::npos);
+  CHECK_NE(finding.todo.find("start m5, which has applied the most entries, with --force-new-cluster"), std::string::npos);
 }
 
-TEST_CASE("what a server says is one word for the shell") {
+TEST_CASE("text from a server is quoted as one shell word") {
   CHECK_EQ(shell_word("http://127.0.0.1:2379"), "http://127.0.0.1:2379");
   CHECK_EQ(shell_word("a b"), "'a b'");
   CHECK_EQ(shell_word("x'; rm -rf ~ #"), "'x'\\''; rm -rf ~ #'");

@@ -1,4 +1,4 @@
-// Alarms, and what they come from: quotas and disks that are full.
+// Rules for alarms, and for the full quotas and disks that cause them.
 #include <algorithm>
 #include <charconv>
 #include <set>
@@ -15,17 +15,17 @@ namespace lockstep {
 namespace {
 
 constexpr double kQuotaNearly = 0.8;
-// A member of ours refuses puts while its disk has less than about 32 MB.
+// lockstepd rejects puts while its disk has less than about 32 MB free.
 constexpr double kRefusingBytes = 64e6;
 constexpr double kTightBytes = 512e6;
 
 struct Alarm {
-  std::uint64_t member = 0;  // 0: nobody knows which
+  std::uint64_t member = 0;  // 0: unknown
   std::string kind;
   friend bool operator<(const Alarm& a, const Alarm& b) { return std::tie(a.kind, a.member) < std::tie(b.kind, b.member); }
 };
 
-// Status has them as text, `memberID:123 alarm:NOSPACE`, and can be asked without a majority.
+// Status reports alarms as text, such as `memberID:123 alarm:NOSPACE`, and works without a quorum.
 std::set<Alarm> alarms_of(const ClusterFacts& facts) {
   std::set<Alarm> alarms;
   for (const MemberFacts& member : facts.members) {
@@ -51,13 +51,13 @@ const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
   return found == facts.members.end() ? nullptr : &*found;
 }
 
-// What the quota is compared with: etcd counts free pages, too.
+// The size that counts against the quota. etcd includes free pages, and lockstepd does not.
 std::uint64_t counted_bytes(const ProbeResult& answer) { return is_ours(answer) ? answer.status.used_bytes : answer.status.store_bytes; }
 
-// Earlier versions of etcd tell it among their figures alone.
+// Earlier versions of etcd report the quota only in their metrics.
 double quota_of(const ProbeResult& answer) {
   if (answer.status.quota_bytes != 0) return static_cast<double>(answer.status.quota_bytes);
-  return answer.figures.value("etcd_server_quota_backend_bytes").value_or(0);
+  return answer.metrics.value("etcd_server_quota_backend_bytes").value_or(0);
 }
 
 double share_of_quota(const ProbeResult& answer) {
@@ -73,10 +73,11 @@ const ProbeResult* fullest(const ClusterFacts& facts) {
   return found;
 }
 
-// Of old versions, if those of a key are as large as its newest. Each change since the last compaction has left one behind at most.
+// Estimates the size of old key versions, assuming that they are as large as the newest. Each change since the last compaction has left at
+// most one old version.
 std::uint64_t history_bytes(const ProbeResult& answer) {
-  const double keys = answer.figures.value("etcd_debugging_mvcc_keys_total").value_or(0);
-  const double compacted = std::max(answer.figures.value("etcd_debugging_mvcc_compact_revision").value_or(0), 0.0);
+  const double keys = answer.metrics.value("etcd_debugging_mvcc_keys_total").value_or(0);
+  const double compacted = std::max(answer.metrics.value("etcd_debugging_mvcc_compact_revision").value_or(0), 0.0);
   const double changes = static_cast<double>(answer.status.revision) - std::max(compacted, 1.0);
   const double old = compacted > 0 ? changes : changes - keys;
   if (keys <= 0 || old <= 0) return 0;
@@ -87,30 +88,31 @@ std::string size_text(double bytes) { return as_size(bytes <= 0 ? 0 : static_cas
 
 std::string use_text(const ProbeResult& answer) {
   const std::uint64_t free_pages = answer.status.store_bytes - std::min(answer.status.used_bytes, answer.status.store_bytes);
-  return format("%s of %s (%.0f %%); a compaction frees about %s, and a defragmentation %s of the file that are free already",
+  return format("%s of %s (%.0f %%) used; compaction would free about %s, and defragmentation would release %s of free pages",
                 as_size(counted_bytes(answer)).c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer),
                 as_size(history_bytes(answer)).c_str(), as_size(free_pages).c_str());
 }
 
-std::vector<std::string> room_commands(const ClusterFacts& facts, const ProbeResult& answer) {
+std::vector<std::string> reclaim_commands(const ClusterFacts& facts, const ProbeResult& answer) {
   return {command(facts, "compact " + std::to_string(answer.status.revision)), command(facts, "defrag", all_endpoints(facts))};
 }
 
 void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr) return;
-  Finding finding{Cause::no_space, "The store is full: puts are refused until somebody ends the alarm NOSPACE"};
+  Finding finding{Cause::no_space, "The store is full: puts are rejected until the NOSPACE alarm is disarmed"};
   for (const Alarm& alarm : alarms_of(facts)) {
     const MemberFacts* const member = find_member(facts, alarm.member);
     if (alarm.kind == "NOSPACE" && member != nullptr) finding.members.push_back(name_of(member->listed));
   }
   finding.seen = use_text(*answer);
   if (share_of_quota(*answer) < kQuotaNearly) {
-    finding.todo = "There is room again: end the alarm";
+    finding.todo = "The store is below its quota again. Disarm the alarm";
   } else {
     finding.todo =
-        "Make room, then end the alarm. If most of it is data and not history, delete keys before, or restart all members with a larger --quota-backend-bytes";
-    finding.commands = room_commands(facts, *answer);
+        "Compact and defragment, then disarm the alarm. If most of the store is live data rather than history, delete "
+        "keys first, or restart all members with a larger --quota-backend-bytes";
+    finding.commands = reclaim_commands(facts, *answer);
   }
   finding.commands.push_back(command(facts, "alarm disarm"));
   findings.push_back(std::move(finding));
@@ -118,22 +120,25 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
 
 void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& findings) {
   Finding finding{Cause::corrupt};
-  finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "nobody in particular" : hex(alarm.member));
+  finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "an unidentified member" : hex(alarm.member));
   const MemberFacts* const member = find_member(facts, alarm.member);
   if (member == nullptr) {
-    finding.what = "Members have different data, and no majority agrees: writes are refused";
-    finding.todo = "Compare them, decide which one to believe, remove the others, and add them anew. Then end the alarm";
+    finding.what = "The members' data differs and no majority agrees: writes are rejected";
+    finding.todo =
+        "Compare the members' hashes and decide which member to trust. Remove the others and add them again. "
+        "Then disarm the alarm";
     finding.commands = {command(facts, "endpoint hashkv", all_endpoints(facts)), command(facts, "alarm disarm")};
   } else {
     const std::string name = name_of(member->listed);
-    finding.what = name + " is corrupt: writes are refused";
+    finding.what = name + " is corrupt: writes are rejected";
     finding.members = {name};
     if (facts.members.size() == 1) {
-      finding.todo = "Keep a copy of its data directory, restore the last good backup, and start the member on that";
+      finding.todo = "Keep a copy of its data directory. Then restore the last good backup, and start the member on the restored directory";
       finding.commands = {"lockstep snapshot status FILE", "lockstep snapshot restore FILE --data-dir DIRECTORY"};
     } else {
       finding.todo =
-          "Keep a copy of its data directory. Then replace it: remove it, delete that directory, add it, start it anew, and end the alarm";
+          "Keep a copy of its data directory. Then remove the member, delete its data directory, add the member again, "
+          "start it, and disarm the alarm";
       finding.commands = {
           command(facts, "member remove " + hex(alarm.member)),
           command(facts, "member add " + shell_word(name) + " --peer-urls=" + shell_word(joined(member->listed.peer_urls, ","))),
@@ -152,34 +157,37 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
   if (has_no_space) return judge_no_space(facts, findings);
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr || share_of_quota(*answer) < kQuotaNearly) return;
-  Finding finding{Cause::quota_nearly_full, format("The store has %.0f %% of its quota", 100 * share_of_quota(*answer))};
+  Finding finding{Cause::quota_nearly_full, format("The store uses %.0f %% of its quota", 100 * share_of_quota(*answer))};
   for (const MemberFacts& member : facts.members) {
     if (member.answer && share_of_quota(*member.answer) >= kQuotaNearly) finding.members.push_back(name_of(member.listed));
   }
   finding.seen = use_text(*answer);
   finding.todo =
-      "Make room before puts are refused, and have members compact by themselves: --auto-compaction-retention=1 keeps an hour of history. Or restart all of them with a larger --quota-backend-bytes";
-  finding.commands = room_commands(facts, *answer);
+      "Compact and defragment before puts are rejected, and enable automatic compaction: "
+      "--auto-compaction-retention=1 keeps one hour of history. Or restart all members with a larger "
+      "--quota-backend-bytes";
+  finding.commands = reclaim_commands(facts, *answer);
   findings.push_back(std::move(finding));
 }
 
-// etcd does not tell it.
+// Only lockstepd reports free disk space.
 void judge_disk(const MemberFacts& member, Findings& findings) {
   const ProbeResult& answer = *member.answer;
-  const std::optional<double> room = answer.figures.value("lockstep_disk_free_bytes");
-  if (!room) return;
+  const std::optional<double> free_bytes = answer.metrics.value("lockstep_disk_free_bytes");
+  if (!free_bytes) return;
   const std::string name = name_of(member.listed);
-  const double size = answer.figures.value("lockstep_disk_size_bytes").value_or(0);
-  const std::string seen = size_text(*room) + " of " + size_text(size) + " are free";
+  const double size = answer.metrics.value("lockstep_disk_size_bytes").value_or(0);
+  const std::string seen = size_text(*free_bytes) + " of " + size_text(size) + " are free";
   const double may_grow = quota_of(answer) - static_cast<double>(answer.status.used_bytes);
-  constexpr std::string_view kHelp = "Enlarge the disk, or take away what does not belong there. Never delete anything in wal/ or store-*/";
-  if (*room < kRefusingBytes) {
-    findings.push_back({Cause::disk_full, "The disk of " + name + " is full: it refuses puts", {name}, seen, std::string(kHelp), {}});
-  } else if (*room < kTightBytes) {
+  constexpr std::string_view kHelp = "Enlarge the disk, or remove unrelated files from it. Never delete anything in wal/ or store-*/";
+  if (*free_bytes < kRefusingBytes) {
+    findings.push_back(
+        {Cause::disk_full, "The disk of " + name + " is full: the member rejects puts", {name}, seen, std::string(kHelp), {}});
+  } else if (*free_bytes < kTightBytes) {
     findings.push_back({Cause::disk_nearly_full, "The disk of " + name + " is nearly full", {name}, seen, std::string(kHelp), {}});
-  } else if (quota_of(answer) > 0 && *room < may_grow) {
+  } else if (quota_of(answer) > 0 && *free_bytes < may_grow) {
     findings.push_back({Cause::disk_nearly_full,
-                        "The disk of " + name + " will be full before its quota is",
+                        "The disk of " + name + " will fill up before the store reaches its quota",
                         {name},
                         seen + ", and the store may grow by " + size_text(may_grow),
                         "Enlarge the disk, or restart all members with a smaller --quota-backend-bytes",

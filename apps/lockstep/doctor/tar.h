@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/tar.h: a few small files in one, as `tar` reads them (POSIX.1-1988, ustar).
+// apps/lockstep/doctor/tar.h: writes a few small files as a tar archive (POSIX.1-1988, ustar).
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ struct TarFile {
   std::string content;
 };
 
-// All were written at `time`, in seconds since 1970, and only their owner may read them.
+// Every file gets the modification time `time` (Unix seconds) and mode 0600.
 std::string tar_of(const std::vector<TarFile>& files, std::int64_t time);
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// apps/lockstep/doctor/test_facts.h: clusters for tests, well until somebody changes them.
+// apps/lockstep/doctor/test_facts.h: builds the facts of a healthy cluster, which tests then modify.
 #pragma once
 
 #include <string>
@@ -41,7 +41,7 @@ inline ClusterFacts healthy_cluster(std::size_t size) {
   return facts;
 }
 
-// The member does not run any more.
+// Makes the member unresponsive.
 inline void silence(ClusterFacts& facts, std::size_t index, const std::string& failure = "connection refused", bool is_mute = false) {
   ProbeResult none;
   none.url = facts.members[index].listed.client_urls[0];
