@@ -1,4 +1,4 @@
-// apps/flight/blocks.h: a file of blocks, each with a length and a checksum. The tape is one, and so are the old pages.
+// apps/flight/blocks.h: a file of blocks, each with a length and a checksum. A recording's input log and its old pages use this format.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@ inline constexpr std::size_t kBlockBytesMax = 256U << 10U;
 class BlockWriter {
  public:
   explicit BlockWriter(Descriptor file) : file_(std::move(file)) {}
-  // As one block, or as several where the bytes are too many. False: errno says why. A signal handler may call it.
+  // Writes one block, or several if `bytes` exceeds kBlockBytesMax. Returns false and sets errno on failure. Async-signal-safe.
   bool write(std::string_view bytes);
   int descriptor() const { return file_.get(); }
   std::uint64_t size() const { return size_; }
@@ -34,9 +34,9 @@ class BlockReader {
  public:
   // Reads no further than `size`.
   BlockReader(Descriptor file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
-  // Valid until the next call. Empty: there is no further whole block.
+  // Returns the next block, which is valid until the next call. Returns an empty view if no complete block is left.
   std::string_view next();
-  // Why the blocks ended before the file did; empty: they did not, or the last one is cut short as when its writer is killed.
+  // Why reading stopped before the end of the file. Empty if it did not, or if only the last block is truncated, as after `kill -9`.
   const std::string& damage() const { return damage_; }
 
  private:
@@ -47,7 +47,7 @@ class BlockReader {
   std::string damage_;
 };
 
-// On a tape each chunk stands behind its strand and its length, and may go on in the next block.
+// In the input log, each chunk follows its strand and its length, and may continue in the next block.
 class ChunkHead {
  public:
   explicit ChunkHead(const io::recording::Chunk& chunk)
@@ -64,7 +64,7 @@ class RecordingReader final : public io::recording::Source {
   RecordingReader(Descriptor file, std::uint64_t size) : blocks_(std::move(file), size) {}
   std::optional<io::recording::Chunk> next() override;
   const std::string& damage() const { return blocks_.damage(); }
-  bool is_exhausted() const { return is_exhausted_; }  // next() has found nothing
+  bool is_exhausted() const { return is_exhausted_; }  // next() has reached the end
 
  private:
   BlockReader blocks_;

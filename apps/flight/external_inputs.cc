@@ -20,38 +20,38 @@ class RecordedProcessStats final : public etcd::ProcessMonitor, public etcd::Pro
 
   etcd::ProcessStats look() override {
     static_assert(std::is_trivially_copyable_v<etcd::ProcessStats>);
-    etcd::ProcessStats figures = process_ != nullptr ? process_->look() : etcd::ProcessStats();
-    const std::string kept = replay_hook_.text(std::string(reinterpret_cast<const char*>(&figures), sizeof figures));
-    if (kept.size() == sizeof figures) std::memcpy(&figures, kept.data(), sizeof figures);
-    return figures;
+    etcd::ProcessStats stats = process_ != nullptr ? process_->look() : etcd::ProcessStats();
+    const std::string kept = replay_hook_.text(std::string(reinterpret_cast<const char*>(&stats), sizeof stats));
+    if (kept.size() == sizeof stats) std::memcpy(&stats, kept.data(), sizeof stats);
+    return stats;
   }
 
   io::Level log_level() const override {
-    return static_cast<io::Level>(taped([this] { return static_cast<std::uint64_t>(tools_->log_level()); }));
+    return static_cast<io::Level>(recorded([this] { return static_cast<std::uint64_t>(tools_->log_level()); }));
   }
   void set_log_level(io::Level level) override {
     if (tools_ != nullptr) tools_->set_log_level(level);
     observer_.follow_level();
   }
   std::vector<std::string> command_line() const override {
-    return taped([this] { return tools_->command_line(); });
+    return recorded([this] { return tools_->command_line(); });
   }
   std::uint64_t heap_bytes() const override {
-    return taped([this] { return tools_->heap_bytes(); });
+    return recorded([this] { return tools_->heap_bytes(); });
   }
   std::string turn_lengths() const override {
-    return taped([this] { return tools_->turn_lengths(); });
+    return recorded([this] { return tools_->turn_lengths(); });
   }
   base::Status begin_profile() override {
-    return taped([this] { return tools_->begin_profile(); });
+    return recorded([this] { return tools_->begin_profile(); });
   }
   std::string end_profile(ProfileForm form) override {
-    return taped([&] { return tools_->end_profile(form); });
+    return recorded([&] { return tools_->end_profile(form); });
   }
 
  private:
   template <typename Ask>
-  std::invoke_result_t<Ask> taped(const Ask& ask) const {
+  std::invoke_result_t<Ask> recorded(const Ask& ask) const {
     return io::recording::from_bytes<std::invoke_result_t<Ask>>(
         replay_hook_.text(tools_ != nullptr ? io::recording::to_bytes(ask()) : std::string()));
   }
@@ -89,10 +89,10 @@ base::Result<etcd::FoundCluster> decode_cluster(base::ByteReader in) {
 
 }  // namespace
 
-etcd::ServerConfig with_taped_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer) {
-  const auto taped = std::make_shared<RecordedProcessStats>(config, replay_hook, observer);
-  config.process = taped;
-  config.tools = taped;
+etcd::ServerConfig with_recorded_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer) {
+  const auto recorded = std::make_shared<RecordedProcessStats>(config, replay_hook, observer);
+  config.process = recorded;
+  config.tools = recorded;
   return config;
 }
 

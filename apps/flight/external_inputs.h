@@ -1,6 +1,7 @@
-// apps/flight/external_inputs.h: what a daemon's member is given besides its world: figures and tools of the process, host names, its cluster.
+// apps/flight/external_inputs.h: records and replays a member's inputs from outside its world: process statistics, debug tools, DNS lookups
+// and cluster discovery.
 //
-// The same object stands between them and the member while it is recorded, and in their place while it is replayed.
+// During recording, these classes forward to the real sources. During a replay, they replace them.
 #pragma once
 
 #include <cstdint>
@@ -16,20 +17,20 @@
 
 namespace flight {
 
-// What the daemon does with its member (io::tape::Recording::mark). The numbers are part of the format.
+// The daemon's calls into its member (io::recording::Recording::mark). The numbers are part of the recording format.
 enum class Mark : std::uint8_t { start, stop, log_level, addresses, cluster };
 
-// With a process and tools whose answers go through the witness. Those that `config` has are null in a replay.
-etcd::ServerConfig with_taped_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer);
+// Wraps `config.process` and `config.tools` so that their results pass through the replay hook. In a replay, both are null on input.
+etcd::ServerConfig with_recorded_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer);
 
 class RecordedLookups final : public etcd::HostNames, public etcd::ClusterFinder, private etcd::FoundClusterListener {
  public:
-  // All outlive it. `finder` may be null.
+  // All arguments must outlive this object. `finder` may be null.
   RecordedLookups(io::recording::Recording& recording, etcd::HostNames& names, etcd::ClusterFinder* finder)
       : recording_(&recording), names_(&names), finder_(finder) {}
-  RecordedLookups() = default;  // of a replay
+  RecordedLookups() = default;  // for a replay
 
-  // Tells the member an answer: Mark::addresses or Mark::cluster.
+  // Delivers a lookup result to the member. `mark` is Mark::addresses or Mark::cluster.
   void deliver(Mark mark, std::string_view bytes);
 
   void look_up(const std::string& host, etcd::ResolvedHost& answer) override;

@@ -11,7 +11,7 @@ namespace flight {
 
 namespace {
 
-constexpr unsigned kLastWordsSeconds = 10;
+constexpr unsigned kCrashHandlerSeconds = 10;
 constexpr std::size_t kSignalStackBytes = 256U << 10U;
 
 struct FatalSignal {
@@ -29,7 +29,7 @@ void restore_handlers() {
 void on_fatal_signal(int number, siginfo_t* info, void* /*context*/) {
   const bool is_sent = info->si_code <= 0;
   if (CrashListener* const listener = crash_listener.exchange(nullptr)) {
-    ::alarm(kLastWordsSeconds);
+    ::alarm(kCrashHandlerSeconds);
     std::string_view text = base::failed_assertion();
     for (const FatalSignal& one : fatal_signals) {
       if (one.number == number && text.empty()) text = one.name;
@@ -37,10 +37,10 @@ void on_fatal_signal(int number, siginfo_t* info, void* /*context*/) {
     listener->on_crash(text, is_sent && info->si_pid != ::getpid());
     ::alarm(0);  // a core dump may take longer
   } else {
-    ::sleep(kLastWordsSeconds);  // another thread has crashed first, and will end the process
+    ::sleep(kCrashHandlerSeconds);  // another thread has crashed first, and will end the process
   }
   restore_handlers();
-  if (is_sent) static_cast<void>(::raise(number));  // a fault happens again by itself
+  if (is_sent) static_cast<void>(::raise(number));  // a real fault recurs when the handler returns
 }
 
 }  // namespace

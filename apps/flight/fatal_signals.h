@@ -1,4 +1,4 @@
-// apps/flight/fatal_signals.h: lets somebody act before an assertion, or a fault of the processor, ends the process.
+// apps/flight/fatal_signals.h: calls a listener before a failed assertion or a fatal signal ends the process.
 #pragma once
 
 #include <csignal>
@@ -9,15 +9,15 @@ namespace flight {
 
 class CrashListener {
  public:
-  // In a signal handler, on the thread that has crashed. `text` is the assertion, or else the name of the signal. The process then ends as
-  // it would have, and a few seconds later even if this has not returned.
+  // Called in a signal handler on the thread that crashed. `text` is the failed assertion, or else the name of the signal. Afterwards the
+  // process ends as it would without the handler. If this call does not return, the process ends a few seconds later.
   virtual void on_crash(std::string_view text, bool is_from_outside) = 0;
 
  protected:
   ~CrashListener() = default;
 };
 
-// One in a process at a time. The thread that makes it is also heard when its stack overflows.
+// Only one instance may exist at a time. Stack overflows are handled only on the thread that created it.
 class FatalSignals {
  public:
   explicit FatalSignals(CrashListener& listener);

@@ -91,7 +91,7 @@ std::uint64_t free_bytes_at(const std::string& path) {
 }
 
 void remove_tree(const std::string& path) {
-  std::error_code ignored;  // what stays is removed by the next start
+  std::error_code ignored;  // the next start removes any remains
   std::filesystem::remove_all(path, ignored);
 }
 

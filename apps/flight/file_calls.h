@@ -1,4 +1,4 @@
-// apps/flight/file_calls.h: files of a recording, which lie outside any world.
+// apps/flight/file_calls.h: file helpers for recordings, which bypass the world's io::Disk.
 #pragma once
 
 #include <cstdint>
@@ -12,25 +12,25 @@ namespace flight {
 
 using io::real::Descriptor;
 
-// What they create has the mode of a member's files.
+// New files and directories get the same modes as the member's.
 base::Result<Descriptor> open_file(const std::string& path, int flags);
 base::Status make_directory(const std::string& path);
 base::Status write_file(const std::string& path, std::string_view bytes);
 base::Result<std::string> read_file(const std::string& path);
 
-// False: errno says why. A signal handler may call it.
+// Returns false and sets errno on failure. Async-signal-safe.
 bool write_at(int file, std::uint64_t offset, std::string_view bytes);
-// Up to `size` bytes: fewer where the file ends.
+// Reads up to `size` bytes, or fewer at the end of the file.
 base::Status read_at(int file, std::uint64_t offset, std::size_t size, std::string& into);
-// Makes the empty file `to` so long, with what `from` has of these bytes. Long runs of zeros take no room.
+// Copies up to `size` bytes into the empty file `to`, and extends it to `size`. Long runs of zeros become holes.
 base::Status copy_bytes(int from, int to, std::uint64_t size);
 
 std::uint64_t size_of(int file);
-// On the file system of this path; as many as can be where the system does not tell.
+// The free space of the file system that contains `path`, or UINT64_MAX if it is unknown.
 std::uint64_t free_bytes_at(const std::string& path);
 void remove_tree(const std::string& path);
 
-// With the reason that errno has.
+// Returns an error for `what` with the reason from errno.
 tl::unexpected<base::Error> system_failure(const std::string& what);
 
 }  // namespace flight

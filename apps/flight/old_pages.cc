@@ -27,7 +27,7 @@ class CopyOnWriteDisk::File final : public io::PageFile {
     disk_.save(*linked_, *file_, size, UINT64_MAX);
     return file_->truncate(size);
   }
-  // So the recording outlives a power loss, unless that comes in the middle of a checkpoint.
+  // Syncing the old pages first lets the recording survive a power loss, except during a checkpoint.
   base::Status sync() override {
     disk_.sync();
     return file_->sync();
@@ -110,7 +110,7 @@ void CopyOnWriteDisk::save(Linked& linked, io::PageFile& file, std::uint64_t beg
 void CopyOnWriteDisk::sync() {
   const std::lock_guard lock(pages_mutex_);
   if (!pages_ || std::exchange(synced_, pages_->size()) == pages_->size()) return;
-  static_cast<void>(::fdatasync(pages_->descriptor()));  // the checksums tell a replay if it failed
+  static_cast<void>(::fdatasync(pages_->descriptor()));  // a replay detects a failure by the checksums
 }
 
 std::shared_ptr<CopyOnWriteDisk::Linked> CopyOnWriteDisk::find(std::string_view path) {
@@ -119,7 +119,7 @@ std::shared_ptr<CopyOnWriteDisk::Linked> CopyOnWriteDisk::find(std::string_view 
   return found == linked_.end() ? nullptr : found->second;
 }
 
-// The loop will write anywhere in it, so all of it is saved now.
+// Writes to a WAL file are not intercepted and can go to any offset, so save the whole file now.
 base::Result<std::unique_ptr<io::LogFile>> CopyOnWriteDisk::open_log_file(std::string_view path) {
   if (const std::shared_ptr<Linked> linked = find(path)) {
     const base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, io::Open::existing);

@@ -1,7 +1,7 @@
-// apps/flight/old_pages.h: keeps a member's files as they were when the recording began, without copying them.
+// apps/flight/old_pages.h: preserves a member's files as they were when the recording began, without copying them.
 //
-// A hard link keeps a file that the member renames or removes. Of a file that it writes to, each page is saved before it first changes.
-// Only jobs write pages, truncate and open log files, so the loop never waits for this.
+// A hard link preserves a file that the member renames or removes. When the member writes to a file, each page is saved before its first
+// change. Only jobs write pages, truncate files and open WAL files, so the event loop never waits for this.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +21,13 @@ namespace flight {
 
 class CopyOnWriteDisk final : public io::ForwardingDisk {
  public:
-  // `disk` outlives it. A job calls `on_lost` when an old page cannot be saved; the member's write goes on all the same.
+  // `disk` must outlive this object. A job calls `on_lost` if it cannot save an old page; the member's write still proceeds.
   CopyOnWriteDisk(io::Disk& disk, std::function<void(const std::string& why)> on_lost)
       : ForwardingDisk(disk), on_lost_(std::move(on_lost)) {}
 
-  // Before the member opens anything. Links the log and the stores into the recording, or copies those of another file system.
+  // Links the WAL and the stores into the recording, or copies them across file systems. Call it before the member opens any file.
   base::Result<std::vector<KeptFile>> keep(const std::string& data_directory, const std::string& recording);
-  // Saves nothing more, and frees the room of the old pages. Any thread may call it.
+  // Stops saving pages and releases the file of old pages. Thread-safe.
   void discard();
 
   base::Result<std::unique_ptr<io::LogFile>> open_log_file(std::string_view path) override;
@@ -37,8 +37,8 @@ class CopyOnWriteDisk final : public io::ForwardingDisk {
 
  private:
   struct Linked {
-    std::uint32_t number = 0;    // among the kept files
-    std::uint64_t size = 0;      // as it was
+    std::uint32_t number = 0;    // index into Head::files
+    std::uint64_t size = 0;      // when the recording began
     std::vector<bool> is_saved;  // by page
   };
   class File;
@@ -49,14 +49,14 @@ class CopyOnWriteDisk final : public io::ForwardingDisk {
   void sync();
 
   const std::function<void(const std::string&)> on_lost_;
-  std::mutex names_mutex_;  // the loop takes this one, and nobody holds it over a call of the disk
+  std::mutex names_mutex_;  // the event loop takes it, so never hold it during disk I/O
   std::map<std::string, std::shared_ptr<Linked>, std::less<>> linked_;
   std::mutex pages_mutex_;
   std::optional<BlockWriter> pages_;
   std::uint64_t synced_ = 0;
 };
 
-// Writes them into the copies of the kept files. A recording that was copied has no such file.
+// Writes the saved pages from the file at `path` into the copies of the kept files. A copied recording has no such file.
 base::Status put_back_old_pages(const std::string& path, const std::vector<Descriptor>& copies);
 
 }  // namespace flight

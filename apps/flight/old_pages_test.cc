@@ -11,7 +11,7 @@
 
 namespace flight {
 
-TEST_CASE("files come back as they were, whatever the member has done to them") {
+TEST_CASE("the kept files are restored to their original contents after any change by the member") {
   const io::real::TestDirectory scratch;
   const std::string data = scratch.path() + "/data";
   const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(data);

@@ -19,10 +19,10 @@ class StatsWithRecording final : public etcd::ProcessMonitor {
       : process_(std::move(process)), bytes_max_(bytes_max), writer_(writer) {}
 
   etcd::ProcessStats look() override {
-    etcd::ProcessStats figures = process_->look();
-    figures.tape_bytes_max = bytes_max_;
-    figures.tape_free_bytes = writer_ ? writer_->free_bytes() : 0;
-    return figures;
+    etcd::ProcessStats stats = process_->look();
+    stats.tape_bytes_max = bytes_max_;
+    stats.tape_free_bytes = writer_ ? writer_->free_bytes() : 0;
+    return stats;
   }
 
  private:
@@ -45,14 +45,14 @@ Recorder::Recorder(RecordedEnvironment real, const RecorderOptions& options)
   io::Observer& log = real_.world.observer;
   const base::Result<std::optional<Recording>> kept = set_aside_current(options.shelf);
   if (!kept) {
-    log.log(io::Level::warn, "the last flight recording cannot be set aside", {{"error", kept.error().detail}});
+    log.log(io::Level::warn, "cannot keep the previous flight recording", {{"error", kept.error().detail}});
   } else if (*kept) {
-    log.log(io::Level::warn, "the last process did not stop cleanly; its flight recording is kept",
+    log.log(io::Level::warn, "the previous process did not stop cleanly; its flight recording is kept",
             {{"recording", (*kept)->path}, {"end", to_words((*kept)->end)}, {"see", "lockstep replay " + (*kept)->path}});
   }
   if (options.bytes_max == 0) return;
   real_.config.process = std::make_shared<StatsWithRecording>(real_.config.process, options.bytes_max, writer_);
-  std::error_code ignored;  // the next call says what is wrong
+  std::error_code ignored;  // the next call reports any failure
   if (std::filesystem::create_directories(options.shelf, ignored)) {
     std::filesystem::permissions(options.shelf, std::filesystem::perms::owner_all, ignored);
   }
@@ -62,7 +62,7 @@ Recorder::Recorder(RecordedEnvironment real, const RecorderOptions& options)
     remove_tree(path_);
   }
   if (begun) log.log(io::Level::info, "the flight recorder is on", {{"recording", path_}});
-  else log.log(io::Level::error, "the flight recorder cannot begin; the member runs without it", {{"error", begun.error().detail}});
+  else log.log(io::Level::error, "cannot start the flight recorder; the member runs without it", {{"error", begun.error().detail}});
 }
 
 base::Status Recorder::begin(const RecorderOptions& options) {
@@ -84,14 +84,14 @@ base::Status Recorder::begin(const RecorderOptions& options) {
   recording_.emplace(below_, *writer_, io::recording::RecordingOptions{.is_complete = false, .redaction = &redaction_});
   lookups_.emplace(*recording_, *real_.names, real_.finder);
   const io::World& world = recording_->world();
-  taped_.emplace(RecordedEnvironment{world, with_taped_process(real_.config, world.random.replay_hook(), recording_->observer()),
-                                     &*lookups_, head.has_finder ? &*lookups_ : nullptr});
+  recorded_.emplace(RecordedEnvironment{world, with_recorded_process(real_.config, world.random.replay_hook(), recording_->observer()),
+                                        &*lookups_, head.has_finder ? &*lookups_ : nullptr});
   CrashListener& listener = *this;
   signals_.emplace(listener);
   return {};
 }
 
-// The head and the end stay, and say what has happened.
+// Keeps the header and the end file, which explain what happened.
 void Recorder::discard() {
   disk_.discard();
   remove_tree(path_ + kFilesDirectory);
@@ -109,7 +109,7 @@ void Recorder::mark(Mark mark) {
 void Recorder::on_turn_over(base::Duration length) {
   if (!recording_) return real_.world.observer.measures().add(io::Timed::turn, length);
   recording_->on_turn_over(length);
-  if (!writer_->has_ended() || std::exchange(has_told_end_, true)) return;
+  if (!writer_->has_ended() || std::exchange(has_logged_end_, true)) return;
   real_.world.observer.log(io::Level::warn, "the flight recorder has stopped; the next start of the member begins a new recording",
                            {{"recording", path_}, {"reason", writer_->ending().text}});
 }
@@ -121,10 +121,10 @@ void Recorder::end(End how) {
 }
 
 void Recorder::on_crash(std::string_view text, bool is_from_outside) {
-  // A thread of the world below has no strand, and the loop's is in use.
+  // A thread of the underlying world has no strand, and it must not touch the event loop's strand.
   const bool has_strand = std::this_thread::get_id() == loop_thread_ || recording_->is_in_job();
-  writer_->write_last_words(has_strand ? recording_->unwritten() : io::recording::Chunk(),
-                            is_from_outside ? EndKind::aborted : EndKind::crashed, text);
+  writer_->write_after_crash(has_strand ? recording_->unwritten() : io::recording::Chunk(),
+                             is_from_outside ? EndKind::aborted : EndKind::crashed, text);
 }
 
 }  // namespace flight

@@ -1,6 +1,6 @@
-// apps/flight/recorder.h: the flight recorder of a daemon (docs/operating/flight-recorder.md).
+// apps/flight/recorder.h: the daemon's flight recorder (docs/operating/flight-recorder.md).
 //
-// The member comes first. Whatever goes wrong with the recording is a line in the log, and the member goes on without it.
+// The member has priority. If recording fails, the recorder logs the error and the member continues without it.
 #pragma once
 
 #include <cstdint>
@@ -19,31 +19,32 @@
 namespace flight {
 
 struct RecorderOptions {
-  std::uint64_t bytes_max = 0;  // of the tape; 0: nothing is recorded
+  std::uint64_t bytes_max = 0;  // limit of the input log; 0: recording is disabled
   std::string data_directory;
   std::string shelf;
-  Head head;  // without its time and its files
+  Head head;  // the recorder fills in the start time and the files
 };
 
-// What a server is made with.
+// The dependencies of an etcd::Server.
 struct RecordedEnvironment {
   io::World world;
   etcd::ServerConfig config;
   etcd::HostNames* names = nullptr;
-  etcd::ClusterFinder* finder = nullptr;  // may stay null
+  etcd::ClusterFinder* finder = nullptr;  // may be null
 };
 
 class Recorder final : private CrashListener {
  public:
-  // On the loop's thread, before its first turn. Deals with the recording of the process before. All of `real` outlives the recorder.
+  // Construct it on the event loop's thread, before the first turn. It keeps or removes the previous process's recording. Everything in
+  // `real` must outlive the recorder.
   Recorder(RecordedEnvironment real, const RecorderOptions& options);
   Recorder(const Recorder&) = delete;
   Recorder& operator=(const Recorder&) = delete;
 
-  // The real ones, if nothing is recorded.
-  const RecordedEnvironment& surroundings() const { return taped_ ? *taped_ : real_; }
+  // The dependencies to give to the server: the recording wrappers, or the real ones if recording is off.
+  const RecordedEnvironment& surroundings() const { return recorded_ ? *recorded_ : real_; }
 
-  // Right before the server is started or stopped, and right after the level of the log has changed.
+  // Call it just before the server starts or stops, and just after the log level changes.
   void mark(Mark mark);
   void on_turn_over(base::Duration length);
   void end(End how);
@@ -62,9 +63,9 @@ class Recorder final : private CrashListener {
   std::optional<RecordingWriter> writer_;
   std::optional<io::recording::Recording> recording_;
   std::optional<RecordedLookups> lookups_;
-  std::optional<RecordedEnvironment> taped_;
+  std::optional<RecordedEnvironment> recorded_;
   std::optional<FatalSignals> signals_;
-  bool has_told_end_ = false;
+  bool has_logged_end_ = false;
 };
 
 }  // namespace flight

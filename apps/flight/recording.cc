@@ -29,7 +29,7 @@ bool read_field(const json& object, const char* name, json::value_t type, T& int
   return true;
 }
 
-// A recording may come from anybody, and a copy of it creates these paths.
+// A recording is untrusted input, and copying it creates these paths.
 bool is_folder_and_name(const std::string& path) {
   return std::count(path.begin(), path.end(), '/') == 1 && path.front() != '/' && path.back() != '/' && path.front() != '.' &&
          path.find("/.") == std::string::npos;
@@ -77,14 +77,14 @@ std::string to_words(const End& end) {
   switch (end.kind) {
     case EndKind::none: return "the process was killed, or its machine stopped";
     case EndKind::running: return "the member is running";
-    case EndKind::saved: return "it was saved while the member ran";
-    case EndKind::stopped: return "the member stopped as it was asked to";
+    case EndKind::saved: return "the recording was saved while the member was running";
+    case EndKind::stopped: return "the member stopped on request";
     case EndKind::refused: return "the member refused to start: " + end.text;
     case EndKind::failed: return "the member stopped itself: " + end.text;
     case EndKind::crashed: return "the member crashed: " + end.text;
     case EndKind::aborted: return "another process ended the member with " + end.text;
     case EndKind::cut: return "the recorder stopped: " + end.text;
-    case EndKind::discarded: return "the recorder discarded it: " + end.text;
+    case EndKind::discarded: return "the recorder discarded the recording: " + end.text;
   }
   return {};
 }
@@ -101,8 +101,7 @@ bool is_recording(const std::string& path) {
 
 base::Result<Recording> open_recording(const std::string& path) {
   const auto incomplete = [](const base::Error& error) {
-    return base::fail(error.code,
-                      error.detail + "; a recording is a whole directory, and `lockstep flight list DATA-DIR` names those of a member");
+    return base::fail(error.code, error.detail + "; pass the whole directory of a recording, as shown by `lockstep flight list DATA-DIR`");
   };
   const base::Result<std::string> text = read_file(path + kHeadFile);
   if (!text) return incomplete(text.error());
@@ -113,7 +112,7 @@ base::Result<Recording> open_recording(const std::string& path) {
   }
   std::optional<Head> head = format == 0 ? std::nullopt : head_of(all);
   if (!head)
-    return base::fail(base::Code::damaged, path + kHeadFile + " is not as the recorder wrote it; copy the recording again, unchanged");
+    return base::fail(base::Code::damaged, path + kHeadFile + " is damaged or was modified; copy the recording again without changing it");
   const base::Result<Descriptor> tape = open_file(path + kTapeFile, O_RDONLY);
   if (!tape) return incomplete(tape.error());
   const bool is_running = ::flock(tape->get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
@@ -155,7 +154,7 @@ bool write_end(int file, EndKind kind, std::string_view text) {
   return ::ftruncate(file, static_cast<off_t>(offset)) == 0;
 }
 
-// Files first: a running member saves an old page before it writes the new one.
+// Copy the files before reading the old pages, because a running member saves an old page before it writes the new one.
 base::Result<std::vector<Descriptor>> restore_files(const Recording& recording,
                                                     const std::function<base::Result<Descriptor>(const KeptFile&)>& create) {
   if (recording.end.kind == EndKind::discarded) return base::fail(base::Code::invalid, recording.path + ": " + to_words(recording.end));
@@ -178,7 +177,7 @@ base::Status copy_without_tape(const Recording& recording, const std::string& to
   }
   const base::Result<std::vector<Descriptor>> files = restore_files(recording, [&](const KeptFile& file) {
     const std::string path = to + kFilesDirectory + file.path;
-    static_cast<void>(make_directory(std::filesystem::path(path).parent_path()));  // it may be there; if not, the next call says so
+    static_cast<void>(make_directory(std::filesystem::path(path).parent_path()));  // it may exist; the next call reports other failures
     return open_file(path, O_RDWR | O_CREAT | O_EXCL);
   });
   if (!files) return base::fail(files.error());

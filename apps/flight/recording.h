@@ -1,4 +1,4 @@
-// apps/flight/recording.h: the directory of one recording (docs/formats/flight.md).
+// apps/flight/recording.h: reads and writes the directory of one recording (docs/formats/flight.md).
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 namespace flight {
 
 inline constexpr std::uint64_t kFormatVersion = 1;
-// Each behind the path of the recording.
+// Append these to the path of a recording. The file `tape` is the input log: everything that the member received, in order.
 inline constexpr const char* kHeadFile = "/head.json";
 inline constexpr const char* kTapeFile = "/tape";
 inline constexpr const char* kEndFile = "/end";
@@ -24,7 +24,7 @@ inline constexpr const char* kFilesDirectory = "/files/";
 
 // A file of the member, as it was when the recording began.
 struct KeptFile {
-  std::string path;  // in the data directory: a folder and a name
+  std::string path;  // relative to the data directory: DIRECTORY/NAME
   std::uint64_t size = 0;
 };
 
@@ -32,25 +32,25 @@ struct Head {
   std::string build;
   std::string member;  // its name
   base::WallTime began;
-  std::map<std::string, std::string, std::less<>> flags;  // that were set, without secrets
+  std::map<std::string, std::string, std::less<>> flags;  // the flags that were set, without secrets
   std::string default_host;
   std::uint64_t machine_memory_bytes = 0;
-  bool has_finder = false;        // of its cluster
-  bool has_placeholders = false;  // in place of values
+  bool has_finder = false;        // the member uses cluster discovery
+  bool has_placeholders = false;  // values are redacted
   std::vector<KeptFile> files;
 };
 
 enum class EndKind : std::uint8_t {
   none,       // the process was killed, or the machine stopped
-  running,    // it still is
-  saved,      // a copy, made while it ran
-  stopped,    // as it was asked to
-  refused,    // to start
-  failed,     // it stopped itself with an error
-  crashed,    // by an assertion, or a fault of the processor
-  aborted,    // by a signal from another process
-  cut,        // the member went on without the recorder
-  discarded,  // likewise, and nothing is left to replay
+  running,    // the member is still running
+  saved,      // a copy made while the member ran
+  stopped,    // the member stopped on request
+  refused,    // the member refused to start
+  failed,     // the member stopped itself with an error
+  crashed,    // an assertion failed, or the CPU raised a fault
+  aborted,    // another process sent a fatal signal
+  cut,        // the recorder stopped, and the member continued
+  discarded,  // like `cut`, but nothing is left to replay
 };
 std::string_view to_text(EndKind kind);
 
@@ -66,22 +66,22 @@ struct Recording {
   End end;
   std::uint64_t tape_bytes = 0;
   base::WallTime last_written;
-  bool is_in_use = false;  // by its member, also after the recorder has stopped
+  bool is_in_use = false;  // its member is running, even if the recorder has stopped
 
   std::uint64_t files_bytes() const;
 };
 
 bool is_recording(const std::string& path);
-// The error says what to do.
+// An error includes advice for the user.
 base::Result<Recording> open_recording(const std::string& path);
 base::Status write_head(const std::string& path, const Head& head);
-// A signal handler may call it.
+// Async-signal-safe.
 bool write_end(int file, EndKind kind, std::string_view text);
 
-// Writes each of head.files as it was, into the empty file that `create` gives. The member may be running.
+// Restores the original contents of each of head.files into the empty file that `create` returns. The member may be running.
 base::Result<std::vector<Descriptor>> restore_files(const Recording& recording,
                                                     const std::function<base::Result<Descriptor>(const KeptFile&)>& create);
-// Makes the directory `to`: a recording that shares nothing with a member. It has no tape yet.
+// Creates the directory `to` with a copy of everything but the input log. The copy shares no files with the member.
 base::Status copy_without_tape(const Recording& recording, const std::string& to);
 
 }  // namespace flight

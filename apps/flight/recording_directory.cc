@@ -27,9 +27,9 @@ std::string name_when_set_aside(const Recording& recording) {
   return name;
 }
 
-// The oldest goes. But the short lives of a member that crashes at each start displace each other, and not the life that caused it. What an
-// operator has saved here has another name, and stays.
-void make_room_on(const std::string& shelf) {
+// Removes the oldest recording. But if the newest is short, removes that one instead, so that a crash loop does not displace the recording
+// of its cause. Recordings that an operator saved here have other names and are never removed.
+void evict_old_recordings(const std::string& shelf) {
   std::vector<Recording> kept = recordings_on(shelf);
   std::erase_if(kept, [](const Recording& one) { return std::filesystem::path(one.path).filename() != name_when_set_aside(one); });
   while (kept.size() >= kSetAsideMax) {
@@ -46,9 +46,9 @@ base::Status move_name(const std::string& from, const std::string& to) {
 }
 
 base::Result<std::optional<Recording>> set_aside(const std::string& shelf, Recording recording) {
-  make_room_on(shelf);
+  evict_old_recordings(shelf);
   if (free_bytes_at(shelf) < recording.files_bytes() + 2 * kFreeBytesMin) {
-    return base::fail(base::Code::no_space, "no room for a copy of the member's files in " + shelf);
+    return base::fail(base::Code::no_space, "not enough disk space for a copy of the member's files in " + shelf);
   }
   const std::string unfinished = shelf + kUnfinishedCopy;
   base::Status done = copy_without_tape(recording, unfinished);
@@ -76,16 +76,16 @@ base::Result<std::optional<Recording>> set_aside_current(const std::string& shel
   const std::string current = shelf + kCurrent;
   base::Result<std::optional<Recording>> kept;
   if (!is_recording(current)) {
-    ::rmdir(current.c_str());  // anything else of that name is not ours
+    ::rmdir(current.c_str());  // succeeds only for an empty directory; anything else is not ours
     return kept;
   }
   base::Result<Recording> recording = open_recording(current);
   if (recording && recording->is_in_use) {
-    return base::fail(base::Code::unavailable, "another member records in " + shelf + "; give each its own --flight-recorder-dir");
+    return base::fail(base::Code::unavailable, "another member is recording in " + shelf + "; give each its own --flight-recorder-dir");
   }
   remove_tree(shelf + kUnfinishedCopy);
   if (recording && has_ended_badly(*recording)) kept = set_aside(shelf, std::move(*recording));
-  // The head and the tape last: they say that the rest is ours, if this process ends in between.
+  // Remove the header and the input log last. If this process dies midway, they still identify the directory as a recording.
   for (const char* part : {kEndFile, kFilesDirectory, kOldPagesFile, ""}) remove_tree(current + part);
   return kept;
 }

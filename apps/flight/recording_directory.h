@@ -1,4 +1,5 @@
-// apps/flight/recording_directory.h: the directory in which a member keeps its recordings: the current one, and up to two of processes that ended badly.
+// apps/flight/recording_directory.h: manages the directory of a member's recordings: the current one, and up to two from processes that did
+// not stop cleanly.
 #pragma once
 
 #include <optional>
@@ -9,14 +10,14 @@
 
 namespace flight {
 
-inline constexpr const char* kShelfName = "flight";  // in the data directory, unless the operator names another place
+inline constexpr const char* kShelfName = "flight";  // in the data directory, unless --flight-recorder-dir is set
 inline constexpr const char* kCurrent = "/current";
 
-// Oldest first. What cannot be opened is left out.
+// Returns the recordings, oldest first. Skips those that cannot be opened.
 std::vector<Recording> recordings_on(const std::string& shelf);
 
-// At each start, before the member changes its files, and also when it will not record. Removes the current recording. If its process
-// ended badly a copy stays, and is returned. `unavailable`: another process records there, and nothing was done.
+// Removes the current recording. If its process did not stop cleanly, keeps a copy and returns it. Call it at every start before the member
+// changes its files, even if recording is off. Fails with `unavailable`, and changes nothing, if another process is recording there.
 base::Result<std::optional<Recording>> set_aside_current(const std::string& shelf);
 
 }  // namespace flight

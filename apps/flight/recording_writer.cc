@@ -9,10 +9,10 @@ namespace flight {
 namespace {
 
 constexpr auto kGatheringTime = std::chrono::milliseconds(10);  // what `kill -9` loses
-constexpr auto kRoomInterval = std::chrono::milliseconds(250);
+constexpr auto kSpaceCheckInterval = std::chrono::milliseconds(250);
 constexpr std::size_t kSpareBlocksMax = 8;
 
-// The thread that has crashed may hold the lock itself, or the writer may hang in its disk.
+// The thread that crashed may hold the lock itself, or the writer may be stuck in disk I/O.
 bool lock_soon(std::mutex& mutex) {
   for (int attempt = 0; attempt < 2000; ++attempt) {
     if (mutex.try_lock()) return true;
@@ -24,8 +24,8 @@ bool lock_soon(std::mutex& mutex) {
 }  // namespace
 
 RecordingWriter::RecordingWriter(Descriptor tape, Descriptor end, Options options)
-    : options_(std::move(options)), tape_(std::move(tape)), end_file_(std::move(end)) {
-  write_end(end_file_.get(), EndKind::none, "");  // takes its room while there is some
+    : options_(std::move(options)), input_log_(std::move(tape)), end_file_(std::move(end)) {
+  write_end(end_file_.get(), EndKind::none, "");  // allocates the file's space before the disk can fill up
   thread_ = io::real::start_thread("flight recorder", [this] { run(); });
 }
 
@@ -42,8 +42,8 @@ bool RecordingWriter::append(const io::recording::Chunk& chunk) {
   const ChunkHead head(chunk);
   const std::lock_guard lock(mutex_);
   taken_bytes_ += head.bytes().size() + chunk.records.size();
-  if (taken_bytes_ > options_.bytes_max) end_locked({EndKind::cut, "the tape has reached --flight-recorder-bytes"});
-  if (waiting_.size() * kBlockBytesMax > options_.unwritten_bytes_max) end_locked({EndKind::cut, "the disk of the tape is too slow"});
+  if (taken_bytes_ > options_.bytes_max) end_locked({EndKind::cut, "the recording reached the limit set by --flight-recorder-bytes"});
+  if (waiting_.size() * kBlockBytesMax > options_.unwritten_bytes_max) end_locked({EndKind::cut, "the recording's disk is too slow"});
   if (has_ended()) return false;
   add(head.bytes());
   add(chunk.records);
@@ -87,9 +87,9 @@ std::uint64_t RecordingWriter::free_bytes() {
 
 void RecordingWriter::run() {
   auto looked_at = std::chrono::steady_clock::time_point();
-  for (bool goes_on = true; goes_on;) {
-    goes_on = wait_for_work();
-    if (const auto now = std::chrono::steady_clock::now(); now - looked_at >= kRoomInterval) {
+  for (bool is_running = true; is_running;) {
+    is_running = wait_for_work();
+    if (const auto now = std::chrono::steady_clock::now(); now - looked_at >= kSpaceCheckInterval) {
       looked_at = now;
       if (free_bytes_at(options_.directory) < options_.free_bytes_min) end({EndKind::discarded, "its disk is nearly full"});
     }
@@ -97,12 +97,12 @@ void RecordingWriter::run() {
   }
 }
 
-// False: for the last time. Under load the thread goes by its own timer, and nobody pays for waking it.
+// Returns false when the writer is closing. Under load the thread wakes on its own timer, so append() need not notify it.
 bool RecordingWriter::wait_for_work() {
   std::unique_lock lock(mutex_);
   wake_.wait_for(lock, kGatheringTime, [this] { return is_closing_; });
   is_asleep_ = waiting_.empty();
-  wake_.wait_for(lock, kRoomInterval, [this] { return is_closing_ || !is_asleep_; });
+  wake_.wait_for(lock, kSpaceCheckInterval, [this] { return is_closing_ || !is_asleep_; });
   return !is_closing_;
 }
 
@@ -110,12 +110,12 @@ void RecordingWriter::write_some() {
   const std::lock_guard file_lock(file_mutex_);
   std::unique_lock lock(mutex_);
   std::vector<std::string> blocks = std::exchange(waiting_, {});
-  End how = end_;  // with the blocks: an end is written behind all that came before it
+  End how = end_;  // read together with the blocks, so that the end is written after all of them
   lock.unlock();
   for (const std::string& block : blocks) {
-    if (is_broken_ || how.kind == EndKind::discarded || tape_.write(block)) continue;
+    if (is_broken_ || how.kind == EndKind::discarded || input_log_.write(block)) continue;
     is_broken_ = true;
-    how = {EndKind::cut, system_failure("write the tape").value().detail};
+    how = {EndKind::cut, system_failure("write the recording").value().detail};
     end(how);
   }
   if (how.kind != written_end_ && (written_end_ == EndKind::none || how.kind == EndKind::discarded)) {
@@ -132,15 +132,15 @@ void RecordingWriter::write_some() {
   lock.unlock();
 }
 
-void RecordingWriter::write_last_words(const io::recording::Chunk& last, EndKind kind, std::string_view text) {
+void RecordingWriter::write_after_crash(const io::recording::Chunk& last, EndKind kind, std::string_view text) {
   if (!lock_soon(file_mutex_) || !lock_soon(mutex_) || written_end_ != EndKind::none) return;
   bool is_whole = true;
-  for (const std::string& block : waiting_) is_whole = is_whole && tape_.write(block);
+  for (const std::string& block : waiting_) is_whole = is_whole && input_log_.write(block);
   if (has_ended()) {
     write_end(end_file_.get(), end_.kind, end_.text);
     return;
   }
-  if (is_whole && tape_.write(ChunkHead(last).bytes())) tape_.write(last.records);
+  if (is_whole && input_log_.write(ChunkHead(last).bytes())) input_log_.write(last.records);
   write_end(end_file_.get(), kind, text);
 }
 

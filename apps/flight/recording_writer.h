@@ -1,7 +1,7 @@
-// apps/flight/recording_writer.h: takes chunks from the member's threads, and writes them on a thread of its own.
+// apps/flight/recording_writer.h: receives chunks from the member's threads, and writes them to the input log on a dedicated thread.
 //
-// Nobody waits for the tape's disk, and the tape is never synced. The recording ends where it would be a burden: at its bound, when the
-// writer falls behind, and when its disk runs out of room.
+// The member never waits for the recording's disk, and the input log is never synced. Recording stops before it can harm the member: at the
+// size limit, when the writer falls behind, and when the disk is nearly full.
 #pragma once
 
 #include <atomic>
@@ -20,7 +20,7 @@
 
 namespace flight {
 
-// The recorder leaves so much of its disk to the member.
+// The recorder leaves this much disk space for the member.
 inline constexpr std::uint64_t kFreeBytesMin = 256U << 20U;
 
 class RecordingWriter final : public io::recording::Sink {
@@ -28,12 +28,12 @@ class RecordingWriter final : public io::recording::Sink {
   struct Options {
     std::string directory;  // of the recording
     std::uint64_t bytes_max = 0;
-    std::function<void()> on_discarded;  // on the writer's thread: the rest of the recording has to go too
+    std::function<void()> on_discarded;  // called on the writer's thread to delete the rest of the recording
     std::uint64_t unwritten_bytes_max = 64U << 20U;
     std::uint64_t free_bytes_min = kFreeBytesMin;
   };
   RecordingWriter(Descriptor tape, Descriptor end, Options options);
-  // Waits until all is written.
+  // Waits until everything is written.
   ~RecordingWriter();
 
   bool append(const io::recording::Chunk& chunk) override;
@@ -41,14 +41,14 @@ class RecordingWriter final : public io::recording::Sink {
   void enter_section() override { section_mutex_.lock(); }
   void leave_section() override { section_mutex_.unlock(); }
 
-  // Any thread may call these. The first end counts, but a recording can still be discarded after it.
+  // Thread-safe. Only the first end() has an effect, except that a recording can still be discarded afterwards.
   void end(End how);
   bool has_ended() const { return has_ended_.load(std::memory_order_relaxed); }
   End ending();
-  std::uint64_t free_bytes();  // below the bound; none once the tape has ended
+  std::uint64_t free_bytes();  // bytes left until the limit; 0 after the recording has ended
 
-  // For the handler of a fatal signal: writes all that waits, then `last`. Nothing can be appended afterwards.
-  void write_last_words(const io::recording::Chunk& last, EndKind kind, std::string_view text);
+  // For the handler of a fatal signal: writes all pending blocks, then `last`. Nothing can be appended afterwards.
+  void write_after_crash(const io::recording::Chunk& last, EndKind kind, std::string_view text);
 
  private:
   void add(std::string_view bytes);
@@ -60,8 +60,8 @@ class RecordingWriter final : public io::recording::Sink {
   const Options options_;
   std::mutex section_mutex_;
 
-  std::mutex file_mutex_;  // taken before the next one
-  BlockWriter tape_;
+  std::mutex file_mutex_;  // taken before mutex_
+  BlockWriter input_log_;
   const Descriptor end_file_;
   bool is_broken_ = false;
   EndKind written_end_ = EndKind::none;
@@ -71,7 +71,7 @@ class RecordingWriter final : public io::recording::Sink {
   std::vector<std::string> waiting_;  // blocks
   std::vector<std::string> spare_;
   std::uint64_t taken_bytes_ = 0;
-  bool is_asleep_ = false;  // the thread, until there is a chunk
+  bool is_asleep_ = false;  // the thread sleeps until a chunk arrives
   bool is_closing_ = false;
   End end_;
   std::atomic<bool> has_ended_ = false;

@@ -28,7 +28,7 @@ std::string records_of(std::size_t number) { return std::to_string(number) + std
 
 }  // namespace
 
-TEST_CASE_FIXTURE(RecordingOnDisk, "chunks of several threads come back whole and in order, and none behind the end") {
+TEST_CASE_FIXTURE(RecordingOnDisk, "chunks from several threads are read back complete and in order, and none is accepted after the end") {
   {
     RecordingWriter tape = writer();
     const auto write = [&tape](std::uint64_t strand) {
@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(RecordingOnDisk, "chunks of several threads come back whole an
   CHECK_EQ(end(), "failed why\n");
 }
 
-TEST_CASE_FIXTURE(RecordingOnDisk, "a recording gives its room to the member, also when it has ended") {
+TEST_CASE_FIXTURE(RecordingOnDisk, "a recording is discarded when its disk is nearly full, even after it has ended") {
   writer(UINT64_MAX).give_up("it is at its bound");
   CHECK_EQ(discard_count, 1);
   CHECK_EQ(end(), "discarded its disk is nearly full\n");

@@ -20,7 +20,7 @@ namespace lockstep {
 
 namespace {
 
-// Under another name until it is whole, so that nobody sends one that still has its values.
+// The copy has a temporary name until it is complete, so that a copy which still contains values is never sent by accident.
 class UnfinishedCopy {
  public:
   explicit UnfinishedCopy(const std::string& to)
@@ -29,26 +29,27 @@ class UnfinishedCopy {
   UnfinishedCopy& operator=(const UnfinishedCopy&) = delete;
   ~UnfinishedCopy() { flight::remove_tree(path_); }
 
-  struct Tapes {
+  struct InputLogs {
     flight::Descriptor from;
     flight::Descriptor to;  // empty
   };
-  base::Result<Tapes> begin(const flight::Recording& recording) const {
-    if (to_.empty() || ::access(to_.c_str(), F_OK) == 0) return base::fail(base::Code::invalid, to_ + " exists; name a new directory");
+  base::Result<InputLogs> begin(const flight::Recording& recording) const {
+    if (to_.empty() || ::access(to_.c_str(), F_OK) == 0)
+      return base::fail(base::Code::invalid, to_ + " already exists; choose a new directory");
     const std::uint64_t needed = recording.files_bytes() + recording.tape_bytes;
     if (flight::free_bytes_at(std::filesystem::path(to_).parent_path() / ".") < needed) {
-      return base::fail(base::Code::no_space, to_ + " needs " + as_size(needed) + "; name a place with more room");
+      return base::fail(base::Code::no_space, to_ + " needs " + as_size(needed) + "; choose a location with more disk space");
     }
     base::Result<flight::Descriptor> from = flight::open_file(recording.path + flight::kTapeFile, O_RDONLY);
     if (!from) return base::fail(from.error());
     if (const base::Status copied = copy_without_tape(recording, path_); !copied) return base::fail(copied.error());
     const base::Result<flight::Recording> still = flight::open_recording(recording.path);
     if (!still || still->head.began != recording.head.began || still->end.kind == flight::EndKind::discarded) {
-      return base::fail(base::Code::unavailable, "the member has removed " + recording.path + " meanwhile; see `lockstep flight list`");
+      return base::fail(base::Code::unavailable, "the member removed " + recording.path + " during the copy; see `lockstep flight list`");
     }
     base::Result<flight::Descriptor> to = flight::open_file(path_ + flight::kTapeFile, O_WRONLY | O_CREAT | O_EXCL);
     if (!to) return base::fail(to.error());
-    return Tapes{std::move(*from), std::move(*to)};
+    return InputLogs{std::move(*from), std::move(*to)};
   }
   base::Status finish() const {
     if (std::rename(path_.c_str(), to_.c_str()) != 0) return flight::system_failure("create " + to_);
@@ -87,7 +88,7 @@ base::Status redact_kept_files(const std::string& directory, const std::vector<f
     if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
     else if (is_of_store && kept.path.ends_with("/db-wal")) stores[generation].wal = bytes;
     else if (folder == "wal" && kept.path.ends_with(".log")) redact_segment(bytes, placeholder);
-    else wipe(bytes);  // a start removes it unread
+    else wipe(bytes);  // a start deletes this file without reading it
   }
   for (const auto& [generation, store] : stores) {
     if (base::Status done = redact_store(store.db, store.wal, base::StoreGeneration(generation), placeholder); !done) return done;
@@ -95,7 +96,7 @@ base::Status redact_kept_files(const std::string& directory, const std::vector<f
   return {};
 }
 
-// Hashes of what the member wrote go too.
+// Also clears the hashes of what the member wrote.
 base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter to, io::Redaction& redaction) {
   using io::recording::Entry;
   std::map<std::uint64_t, std::unique_ptr<io::Redactor>> streams;
@@ -105,7 +106,7 @@ base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter 
     records.clear();
     while (!chunk->records.empty()) {
       std::optional<io::recording::Record> record = io::recording::take_record(chunk->records);
-      if (!record) return base::fail(base::Code::damaged, "the tape has a record that cannot be read");
+      if (!record) return base::fail(base::Code::damaged, "the recording contains an unreadable record");
       if (record->entry == Entry::connect) streams[record->object] = redaction.open(io::Redaction::Origin::dialled);
       if (record->entry == Entry::close) streams.erase(record->object);
       record->content = 0;
@@ -117,13 +118,14 @@ base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter 
       });
     }
     if (!redaction.obstacle().empty())
-      return base::fail(base::Code::invalid, std::string(redaction.obstacle()) + "; only --keep-values can export that");
+      return base::fail(base::Code::invalid,
+                        std::string(redaction.obstacle()) + "; this recording can only be exported with --keep-values");
     unwritten.append(flight::ChunkHead({chunk->strand, records.bytes()}).bytes()).append(records.bytes());
     if (unwritten.size() >= flight::kBlockBytesMax && !to.write(std::exchange(unwritten, {})))
-      return flight::system_failure("write the tape");
+      return flight::system_failure("write the recording");
   }
-  if (!from.damage().empty()) return base::fail(base::Code::damaged, "the tape is damaged: " + from.damage());
-  if (!to.write(unwritten)) return flight::system_failure("write the tape");
+  if (!from.damage().empty()) return base::fail(base::Code::damaged, "the recording is damaged: " + from.damage());
+  if (!to.write(unwritten)) return flight::system_failure("write the recording");
   return {};
 }
 
@@ -131,28 +133,28 @@ base::Status redact_recording(flight::RecordingReader from, flight::BlockWriter 
 
 base::Status save_recording(const flight::Recording& recording, const std::string& to) {
   const UnfinishedCopy copy(to);
-  const base::Result<UnfinishedCopy::Tapes> tapes = copy.begin(recording);
-  if (!tapes) return base::fail(tapes.error());
-  if (base::Status copied = flight::copy_bytes(tapes->from.get(), tapes->to.get(), recording.tape_bytes); !copied) return copied;
+  const base::Result<UnfinishedCopy::InputLogs> logs = copy.begin(recording);
+  if (!logs) return base::fail(logs.error());
+  if (base::Status copied = flight::copy_bytes(logs->from.get(), logs->to.get(), recording.tape_bytes); !copied) return copied;
   return copy.finish();
 }
 
 base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::redaction::Scope scope) {
   etcd::redaction::Redaction redaction(scope);
   const UnfinishedCopy copy(to);
-  base::Result<UnfinishedCopy::Tapes> tapes = copy.begin(recording);
-  if (!tapes) return base::fail(tapes.error());
+  base::Result<UnfinishedCopy::InputLogs> logs = copy.begin(recording);
+  if (!logs) return base::fail(logs.error());
   flight::Head head = recording.head;
   head.has_placeholders = head.has_placeholders || redaction.placeholder().redacts_values();
   base::Status done = redact_kept_files(copy.path() + flight::kFilesDirectory, head.files, redaction.placeholder());
-  if (done) done = redact_recording({std::move(tapes->from), recording.tape_bytes}, flight::BlockWriter(std::move(tapes->to)), redaction);
+  if (done) done = redact_recording({std::move(logs->from), recording.tape_bytes}, flight::BlockWriter(std::move(logs->to)), redaction);
   if (done) done = write_head(copy.path(), head);
   if (!done) return base::fail(done.error());
   const base::Result<flight::Recording> filled = flight::open_recording(copy.path());
   if (!filled) return base::fail(filled.error());
   const base::Result<Played> played = play(*filled, {});
   if (!played) return base::fail(played.error());
-  // A recording that misses its own end is worth passing on too.
+  // A recording whose own replay does not reach the recorded end is still worth exporting.
   const bool is_kept = played->is_faithful() || play(recording, {}).value_or(Played()).words == played->words;
   if (is_kept) done = copy.finish();
   if (!done) return base::fail(done.error());

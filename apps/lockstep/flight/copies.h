@@ -1,4 +1,5 @@
-// apps/lockstep/flight/copies.h: a recording in a new directory, which shares nothing with a member. Where that fails nothing stays.
+// apps/lockstep/flight/copies.h: copies a recording to a new directory that shares no files with the member. A failed copy leaves nothing
+// behind.
 #pragma once
 
 #include <string>
@@ -8,15 +9,15 @@
 
 namespace lockstep {
 
-// As it is. The member may be running.
+// Makes an unredacted copy. The member may be running.
 base::Status save_recording(const flight::Recording& recording, const std::string& to);
 
 struct Exported {
   bool is_kept = false;
-  std::string replay;  // how that of the copy ended
+  std::string replay;  // how the replay of the copy ended
 };
 
-// With fillers, on the tape and in the files. The copy is replayed, and is kept only if that ends as the replay of the recording does.
+// Makes a copy whose input log and files are redacted. Replays the copy, and keeps it only if that replay ends like the original's.
 base::Result<Exported> export_recording(const flight::Recording& recording, const std::string& to, etcd::redaction::Scope scope);
 
 }  // namespace lockstep

@@ -7,7 +7,7 @@
 
 namespace lockstep {
 
-// Keys are any bytes, and a terminal obeys some of them.
+// Keys are arbitrary bytes, so replace control characters.
 void Finder::print(const std::string& line) {
   has_found_ = true;
   std::string shown = "turn " + std::to_string(now().turn) + "\t" + sim::seconds_text(now().at) + "\t";
@@ -21,26 +21,26 @@ void Finder::print(const Call& call, const std::string& line) {
 
 void Finder::on_request(const Call& call, std::string_view message) {
   const std::string words = request_words(call, message);
-  if (!holds_it(words) && !holds_it(message)) return;
+  if (!matches(words) && !matches(message)) return;
   calls_.emplace(call.connection, call.stream);
-  print(call, "asks: " + words);
+  print(call, "request: " + words);
 }
 
 void Finder::on_answer(const Call& call, std::string_view message) {
   const std::string words = answer_words(call, message);
-  if (calls_.contains({call.connection, call.stream}) || holds_it(words) || holds_it(message)) print(call, "is told: " + words);
+  if (calls_.contains({call.connection, call.stream}) || matches(words) || matches(message)) print(call, "response: " + words);
 }
 
 void Finder::on_status(const Call& call, const rpc::Status& status) {
   const bool was_found = calls_.erase({call.connection, call.stream}) > 0;
-  if (status.code != rpc::StatusCode::ok && (was_found || holds_it(to_text(status)))) print(call, "ends: " + to_text(status));
+  if (status.code != rpc::StatusCode::ok && (was_found || matches(to_text(status)))) print(call, "error: " + to_text(status));
 }
 
 void Finder::on_event(const io::Event& event) {
   if (const auto* const appended = std::get_if<io::Appended>(&event)) {
     entries_.erase(entries_.lower_bound(appended->id.index), entries_.end());
     const std::string words = entry_words(*appended);
-    if (!holds_it(words) && !holds_it(appended->bytes)) return;
+    if (!matches(words) && !matches(appended->bytes)) return;
     entries_.insert(appended->id.index);
     print(sim::entry_text(appended->id) + " is appended: " + words);
   } else if (const auto* const applied = std::get_if<io::Applied>(&event)) {
@@ -49,9 +49,9 @@ void Finder::on_event(const io::Event& event) {
 }
 
 void Finder::on_process(sim::StoryKind what, std::string_view text) {
-  if (what == sim::StoryKind::log_line && holds_it(text)) print("logs: " + std::string(text));
+  if (what == sim::StoryKind::log_line && matches(text)) print("logs: " + std::string(text));
 }
 
-std::string Finder::findings() { return has_found_ ? "" : "no request, answer, entry or log line holds `" + wanted_ + "`\n"; }
+std::string Finder::findings() { return has_found_ ? "" : "no request, response, entry or log line contains `" + wanted_ + "`\n"; }
 
 }  // namespace lockstep

@@ -1,4 +1,5 @@
-// apps/lockstep/flight/finder.h: `lockstep replay --find`: prints the turns of requests, answers, entries and log lines that hold a text.
+// apps/lockstep/flight/finder.h: `lockstep replay --find`, which prints the turns of the requests, responses, entries and log lines that
+// contain a text.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +17,19 @@ class Finder final : public ReplayObserver {
 
   void on_event(const io::Event& event) override;
   void on_process(sim::StoryKind what, std::string_view text) override;
-  std::string findings() override;  // a line for people
+  std::string findings() override;  // a message if nothing matched
 
  private:
   void on_request(const Call& call, std::string_view message) override;
   void on_answer(const Call& call, std::string_view message) override;
   void on_status(const Call& call, const rpc::Status& status) override;
-  bool holds_it(std::string_view text) const { return text.find(wanted_) != std::string_view::npos; }
+  bool matches(std::string_view text) const { return text.find(wanted_) != std::string_view::npos; }
   void print(const std::string& line);
   void print(const Call& call, const std::string& line);
 
   const std::string wanted_;
-  std::set<std::pair<std::uint64_t, std::uint32_t>> calls_;  // that were found, and are open
-  std::set<base::LogIndex> entries_;                         // that were found, and are not applied
+  std::set<std::pair<std::uint64_t, std::uint32_t>> calls_;  // matching calls that are still open
+  std::set<base::LogIndex> entries_;                         // matching entries that are not applied yet
   bool has_found_ = false;
 };
 

@@ -14,10 +14,10 @@ namespace {
 
 constexpr std::size_t kClientLanesMax = 6;
 constexpr std::int64_t kUnknownDelay = 1'000;         // of a message whose other end has no recording
-constexpr std::int64_t kUnderWayMax = 1'000'000'000;  // an older message that was not read is lost
+constexpr std::int64_t kUnderWayMax = 1'000'000'000;  // an unread message older than this counts as lost
 
-// Each message that `to` has read and `from` has sent: {sent, read}. Both count the messages of a connection alike. Of several connections
-// with the same message at the same place, the nearest in time is meant.
+// Returns the pairs {sent, read} for the messages from `from` to `to`. Both sides number the messages of a connection in the same way. If
+// several connections have the same message at the same position, the one nearest in time is chosen.
 std::vector<std::pair<const Note*, const Note*>> passages(const IncidentLog& from, const IncidentLog& to) {
   using Key = std::tuple<std::uint64_t, std::uint64_t, std::string_view>;
   std::multimap<Key, const Note*> sent;
@@ -38,7 +38,7 @@ std::vector<std::pair<const Note*, const Note*>> passages(const IncidentLog& fro
   return all;
 }
 
-// Not the shortest: a note has the time at which its turn began, and a turn may be long.
+// Returns the p10 delay rather than the minimum, because a note has the start time of its turn, and a turn can be long.
 std::optional<std::int64_t> short_delay(const IncidentLog& from, const IncidentLog& to) {
   std::vector<std::int64_t> delays;
   for (const auto& [sent, read] : passages(from, to)) delays.push_back(read->at - sent->at);
@@ -47,9 +47,10 @@ std::optional<std::int64_t> short_delay(const IncidentLog& from, const IncidentL
   return delays[delays.size() / 10];
 }
 
-class StoryWriter {
+class TimelineWriter {
  public:
-  explicit StoryWriter(const std::vector<IncidentLog>& incident_logs) : incident_logs_(incident_logs), members_(members_in(incident_logs)) {
+  explicit TimelineWriter(const std::vector<IncidentLog>& incident_logs)
+      : incident_logs_(incident_logs), members_(members_in(incident_logs)) {
     for (const std::uint64_t id : members_) story_.lanes.push_back({to_text(base::MemberId(id)).substr(0, 6), true});
     for (const IncidentLog& one : incident_logs_) {
       story_.lanes[lane_of(one.self)].name = one.recording.head.member;
@@ -81,10 +82,10 @@ class StoryWriter {
     return static_cast<std::uint32_t>(std::find(members_.begin(), members_.end(), member) - members_.begin());
   }
 
-  // Its turn is provisional, until number_turns().
+  // The turn number is provisional until number_turns() runs.
   sim::StoryMoment moment(std::uint32_t lane, std::int64_t at, std::uint64_t own_turn = 0) {
     at = std::clamp(at, origin_, end_) - origin_;
-    // At one instant the first lane comes last: the story ends with its turn.
+    // At equal times the first lane sorts last, so that the timeline ends with its turn.
     return {base::Duration(at), turns_.emplace(std::tuple(at, -std::int64_t{lane}, own_turn), turns_.size() + 1).first->second};
   }
   sim::StoryMoment moment(std::uint32_t lane, const Note& note) { return moment(lane, note.at, note.turn); }
@@ -113,7 +114,7 @@ class StoryWriter {
                                note.text});
     } else if (note.kind == Note::Kind::gap) {
       const base::Duration end(note.at - origin_);
-      story_.faults.push_back({end - base::Duration(note.index), end, {lane}, "pause", story_.lanes[lane].name + " has no turn"});
+      story_.faults.push_back({end - base::Duration(note.index), end, {lane}, "pause", story_.lanes[lane].name + " runs no turns"});
     } else if (note.at >= detail_from_ && note.kind != Note::Kind::peer_lost) {
       if (note.kind == Note::Kind::sent || note.kind == Note::Kind::read) tell_raft(lane, note);
       else tell_call(lane, note);
@@ -142,7 +143,7 @@ class StoryWriter {
     return {other, lane, kind, sim::MessageFate::read, there, here, base::Term(note.term), note.text};
   }
 
-  // Connections take the lanes of clients in turn.
+  // Connections are assigned to the client lanes round-robin.
   void tell_call(std::uint32_t lane, const Note& note) {
     const auto client =
         static_cast<std::uint32_t>(clients_.emplace(std::pair(lane, note.other), clients_.size() % kClientLanesMax).first->second);
@@ -180,7 +181,7 @@ class StoryWriter {
 }  // namespace
 
 void align_clocks(std::vector<IncidentLog>& incident_logs) {
-  // Followers do not speak to each other, so one may be reached by way of the leader.
+  // Followers do not exchange messages, so one may have to be aligned through the leader.
   std::vector<IncidentLog*> aligned = {&incident_logs.front()};
   for (std::size_t i = 0; i < aligned.size(); ++i) {
     for (IncidentLog& other : incident_logs) {
@@ -213,6 +214,6 @@ std::vector<std::uint64_t> members_in(const std::vector<IncidentLog>& incident_l
   return ids;
 }
 
-sim::Story story_of(const std::vector<IncidentLog>& incident_logs) { return StoryWriter(incident_logs).write(); }
+sim::Story story_of(const std::vector<IncidentLog>& incident_logs) { return TimelineWriter(incident_logs).write(); }
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// apps/lockstep/flight/incident.h: the chronicles of several members as one story.
+// apps/lockstep/flight/incident.h: merges the incident logs of several members into one timeline.
 #pragma once
 
 #include <vector>
@@ -8,14 +8,14 @@
 
 namespace lockstep {
 
-// Moves the times of the other chronicles to the clock of the first, where messages show that the clocks differ: a message is read after it
-// is sent. Then drops what comes behind the incident.
+// Shifts the other logs to the clock of the first one if messages show that the clocks differ, since a message cannot be read before it is
+// sent. Then drops everything after the incident.
 void align_clocks(std::vector<IncidentLog>& incident_logs);
 
-// The ids of all members that the chronicles are of or speak with; the member of the first one is the first.
+// The ids of all recorded members and their peers. The member of the first log comes first.
 std::vector<std::uint64_t> members_in(const std::vector<IncidentLog>& incident_logs);
 
-// A member without a recording has a lane with what the others sent to it and read from it. Requires: the clocks are aligned.
+// A member without a recording gets a lane with the messages that the others exchanged with it. Requires: the clocks are aligned.
 sim::Story story_of(const std::vector<IncidentLog>& incident_logs);
 
 }  // namespace lockstep

@@ -24,7 +24,7 @@ constexpr base::Duration kGapMin = std::chrono::milliseconds(500);
 
 class IncidentLogger final : public ReplayObserver {
  public:
-  // Both are times since 1970.
+  // Both are in nanoseconds since 1970.
   IncidentLogger(std::int64_t began, std::int64_t incident) : began_(began), incident_(incident) {}
 
   bool on_turn(const sim::StoryMoment& turn) override {
@@ -38,12 +38,12 @@ class IncidentLogger final : public ReplayObserver {
   void on_event(const io::Event& event) override {
     if (const base::MemberId self = sim::self_in(event); self != base::MemberId::none) self_ = self;
     if (const auto* const appended = std::get_if<io::Appended>(&event)) uncommitted_[appended->id.index] = entry_words(*appended);
-    for (sim::DescribedEvent& told : sim::told_events(event)) {
-      if (told.kind == sim::StoryKind::committed) {
-        if (auto words = uncommitted_.extract(told.entry.index)) told.text = std::move(words.mapped());
+    for (sim::DescribedEvent& described : sim::told_events(event)) {
+      if (described.kind == sim::StoryKind::committed) {
+        if (auto words = uncommitted_.extract(described.entry.index)) described.text = std::move(words.mapped());
       }
-      add({Note::Kind::event, static_cast<int>(told.kind), told.entry.term.value(), told.entry.index.value(), told.other.value(),
-           std::move(told.text)});
+      add({Note::Kind::event, static_cast<int>(described.kind), described.entry.term.value(), described.entry.index.value(),
+           described.other.value(), std::move(described.text)});
     }
   }
   void on_process(sim::StoryKind what, std::string_view text) override {
@@ -78,7 +78,7 @@ class IncidentLogger final : public ReplayObserver {
   void add(Note::Kind kind, const Call& call, std::string words, std::string_view bytes) {
     add({kind, 0, 0, call.stream, call.connection, std::move(words), std::string(call.path), std::string(bytes)});
   }
-  // What comes behind the incident displaces nothing.
+  // Notes after the incident never evict earlier ones.
   void add(Note note) {
     note.turn = now().turn;
     note.at = began_ + now().at.count();
@@ -92,7 +92,7 @@ class IncidentLogger final : public ReplayObserver {
     bytes_ -= oldest.bytes.size();
     if (oldest.kind == Note::Kind::event && sim::is_of_the_picture(static_cast<sim::StoryKind>(oldest.code)))
       outline_.push_back(std::move(oldest));
-    if (outline_.size() > kOutlineMax) outline_.erase(outline_.begin() + kOutlineMax / 2);  // the start stays
+    if (outline_.size() > kOutlineMax) outline_.erase(outline_.begin() + kOutlineMax / 2);  // keeps the oldest half
     notes_.pop_front();
   }
 
@@ -115,10 +115,10 @@ base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight
     const std::int64_t incident = all.empty() ? INT64_MAX : all.front().end;
     if (began > incident) {
       return base::fail(base::Code::invalid, recording.path + " begins after " + recordings.front().path +
-                                                 " ends; name the recording first whose end you want to see");
+                                                 " ends; list first the recording whose end you want to see");
     }
     for (const IncidentLog& other : all) {
-      if (other.recording.head.began == recording.head.began) return base::fail(base::Code::invalid, recording.path + " is named twice");
+      if (other.recording.head.began == recording.head.began) return base::fail(base::Code::invalid, recording.path + " is listed twice");
     }
     IncidentLogger incident_logger(began, incident);
     base::Result<Played> played = play(recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});

@@ -1,4 +1,4 @@
-// apps/lockstep/flight/incident_log.h: notes of what happened last in the recordings of one cluster, for a page or a plan.
+// apps/lockstep/flight/incident_log.h: collects the last events in the recordings of one cluster, for a report or a simulator plan.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,11 @@ struct Note {
   enum class Kind : std::uint8_t {
     event,      // `code` is a sim::StoryKind
     sent,       // a raft message; `code` is a sim::MessageKind, and `index` its ordinal on the connection
-    read,       // likewise
+    read,       // like `sent`
     request,    // `other` is the client's connection, and `index` the call
-    answer,     // likewise
-    status,     // likewise; `code` is an rpc::StatusCode
-    gap,        // the member had no turn for the `index` nanoseconds before
+    answer,     // like `request`
+    status,     // like `request`; `code` is an rpc::StatusCode
+    gap,        // the member ran no turn in the preceding `index` nanoseconds
     peer_lost,  // a connection with `other` has ended
   };
   Kind kind = Kind::event;
@@ -28,7 +28,7 @@ struct Note {
   std::uint64_t other = 0;  // a member
   std::string text{};
   std::string path{};   // of a call
-  std::string bytes{};  // of a request, or the beginning of an answer
+  std::string bytes{};  // the request, or the start of the response
   std::uint64_t turn = 0;
   std::int64_t at = 0;  // nanoseconds since 1970, by the member's clock at its start
 
@@ -40,7 +40,7 @@ struct IncidentLog {
   Played played;
   std::uint64_t self = 0;        // the member's id
   std::vector<Note> notes;       // by turn
-  std::int64_t detail_from = 0;  // before this, notes say only who ran, led and voted
+  std::int64_t detail_from = 0;  // before this time, the notes cover only process state, leadership and votes
   std::int64_t end = 0;          // the time of its last turn
 };
 

@@ -4,7 +4,7 @@
 
 namespace lockstep {
 
-TEST_CASE("messages show how wrong the clocks are, also of a member that the first never spoke to") {
+TEST_CASE("messages reveal the clock offsets, even of a member that never exchanged one with the first") {
   constexpr std::int64_t kMillisecond = 1'000'000;
   const std::int64_t clocks[] = {5000 * kMillisecond, 5300 * kMillisecond, 4200 * kMillisecond};
   std::vector<IncidentLog> all(3);
@@ -22,7 +22,7 @@ TEST_CASE("messages show how wrong the clocks are, also of a member that the fir
   }
   for (std::size_t i = 0; i < all.size(); ++i) all[i].self = i + 1;
   all[0].end = clocks[0] + now;
-  send(2, 1, 6);  // it is read behind the incident
+  send(2, 1, 6);  // it is read after the incident
 
   align_clocks(all);
   sim::Story story = story_of(all);

@@ -27,7 +27,7 @@ bool JobThreads::resume(std::uint64_t strand) {
 
 void JobThreads::suspend() { pass_baton(*running_, loop_); }
 
-// Returns when `from` has it again.
+// Lets `to` run, and returns when `from` may run again.
 void JobThreads::pass_baton(Runner& from, Runner& to) {
   std::unique_lock lock(mutex_);
   running_ = &to;

@@ -1,4 +1,5 @@
-// apps/lockstep/flight/job_threads.h: a thread for each job of a replay that is under way. Only one of them and the loop runs at a time.
+// apps/lockstep/flight/job_threads.h: gives each running job of a replay its own thread. Only one thread, a job's or the event loop's, runs
+// at a time.
 #pragma once
 
 #include <condition_variable>
@@ -11,7 +12,7 @@
 
 namespace lockstep {
 
-// Lives until its process ends: a tape may end in the middle of a job.
+// Must live until the process exits, because a recording may end in the middle of a job.
 class JobThreads final : public io::recording::JobStacks {
  public:
   void start(std::uint64_t strand, std::function<void()> job) override;
@@ -20,7 +21,7 @@ class JobThreads final : public io::recording::JobStacks {
 
  private:
   struct Runner {
-    std::uint64_t strand = io::recording::kLoopStrand;  // of its job; the loop's while it has none
+    std::uint64_t strand = io::recording::kLoopStrand;  // of its job; kLoopStrand while idle
     std::function<void()> job;
     std::condition_variable has_baton;
   };

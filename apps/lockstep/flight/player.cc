@@ -35,14 +35,14 @@ std::string packed_json(const nlohmann::json& value) {
   return bytes;
 }
 
-// Does with its member what lockstepd::Daemon did. The tape may end in the middle of any call, so the player ends its process there.
+// Drives the member as lockstepd::Daemon did. The recording may end in the middle of any call, so the player exits the process there.
 class Player final : public flight::CrashListener,
                      private io::recording::Driver,
                      private io::Observer,
                      private etcd::ServerListener,
                      private io::Completion {
  public:
-  // With `trap_turn` there is no parent that waits for the outcome.
+  // If `trap_turn` is set, no parent process waits for the outcome.
   Player(const flight::Recording& recording, const PlayOptions& options, std::optional<std::uint64_t> trap_turn)
       : recording_(recording), options_(options), trap_turn_(trap_turn) {}
 
@@ -52,12 +52,12 @@ class Player final : public flight::CrashListener,
     if (const base::Status restored = files_.restore(recording_); !restored) return restored.error();
     base::Result<flight::Descriptor> tape = flight::open_file(recording_.path + flight::kTapeFile, O_RDONLY);
     if (!tape) return tape.error();
-    tape_.emplace(std::move(*tape), recording_.tape_bytes);
-    io::recording::Playback playback(*tape_, *this, {&files_, &threads_, this, options_.replay_observer});
+    input_log_.emplace(std::move(*tape), recording_.tape_bytes);
+    io::recording::Playback playback(*input_log_, *this, {&files_, &threads_, this, options_.replay_observer});
     playback_ = &playback;
     etcd::Server server(playback.world(),
-                        flight::with_taped_process(std::move(*config), playback.world().random.replay_hook(), playback.observer()), *this,
-                        &lookups_, recording_.head.has_finder ? &lookups_ : nullptr);
+                        flight::with_recorded_process(std::move(*config), playback.world().random.replay_hook(), playback.observer()),
+                        *this, &lookups_, recording_.head.has_finder ? &lookups_ : nullptr);
     server_ = &server;
     playback.play();
     std::abort();  // on_over() does not return
@@ -70,7 +70,7 @@ class Player final : public flight::CrashListener,
       finish(Played::End::recorded,
              std::string(crash.starts_with("SIG") ? "the same signal" : "the same assertion") + ", " + turn_text() + ": " + crash);
     }
-    finish(Played::End::missed, "the replay crashed in " + turn_text() + ": " + crash + "; in the recording " + to_words(recording_.end));
+    finish(Played::End::missed, "the replay crashed in " + turn_text() + ": " + crash + "; in the recording, " + to_words(recording_.end));
   }
 
  private:
@@ -82,7 +82,7 @@ class Player final : public flight::CrashListener,
   [[noreturn]] void finish(Played::End end, const std::string& words) {
     if (trap_turn_) std::printf("%s\n", words.c_str());
     std::fflush(stdout);
-    Played played{end, words, now_.turn, now_.at.count(), standing_.text(), to_text(standing_.state()), "", ""};
+    Played played{end, words, now_.turn, now_.at.count(), state_.text(), to_text(state_.state()), "", ""};
     if (trap_turn_) ::_exit(played.is_faithful() ? 0 : 1);
     for (const std::string& line : last_lines_) played.last_lines += "  " + line;
     if (options_.replay_observer != nullptr) played.findings = options_.replay_observer->findings();
@@ -103,12 +103,13 @@ class Player final : public flight::CrashListener,
     if (!difference.empty()) finish(Played::End::differs, "the replay differs in " + difference);
     const EndKind kind = recording_.end.kind;
     const bool has_last_record = kind == EndKind::stopped || kind == EndKind::failed || kind == EndKind::refused;
-    if (!tape_->damage().empty()) finish(Played::End::damaged, "the tape is damaged behind " + turn_text() + ": " + tape_->damage());
-    if (has_last_record && tape_->is_exhausted())
-      finish(Played::End::damaged, "the tape is cut short in " + turn_text() + "; copy the recording again");
+    if (!input_log_->damage().empty())
+      finish(Played::End::damaged, "the recording is damaged after " + turn_text() + ": " + input_log_->damage());
+    if (has_last_record && input_log_->is_exhausted())
+      finish(Played::End::damaged, "the recording is truncated in " + turn_text() + "; copy it again");
     if (kind == EndKind::crashed) {
-      finish(Played::End::missed, "the tape ends in " + turn_text() + " without the recorded crash (" + recording_.end.text +
-                                      "): this build does not have its cause, or the cause is not on the tape");
+      finish(Played::End::missed, "the recording ends in " + turn_text() + " without the recorded crash (" + recording_.end.text +
+                                      "): either this build does not have the bug, or its cause was not recorded");
     }
     if (kind == EndKind::none || kind == EndKind::aborted || has_last_record) tell(sim::StoryKind::crashed, to_words(recording_.end));
     finish(Played::End::recorded, "replayed to the recorded end, " + turn_text() + ": " + to_words(recording_.end));
@@ -130,7 +131,7 @@ class Player final : public flight::CrashListener,
   void complete(base::Status /*status*/) override {}
 
   void on_event(const io::Event& event) override {
-    standing_.on_event(event);
+    state_.on_event(event);
     if (options_.replay_observer != nullptr) options_.replay_observer->on_event(event);
   }
   void reached(base::Mark mark) override { tell(sim::StoryKind::rare_branch, to_text(mark)); }
@@ -151,11 +152,11 @@ class Player final : public flight::CrashListener,
   ScratchFiles files_;
   JobThreads threads_;
   flight::RecordedLookups lookups_;
-  std::optional<flight::RecordingReader> tape_;
+  std::optional<flight::RecordingReader> input_log_;
   io::recording::Playback* playback_ = nullptr;
   etcd::Server* server_ = nullptr;
   sim::StoryMoment now_;
-  ReplayedState standing_;
+  ReplayedState state_;
   std::deque<std::string> last_lines_;
 };
 

@@ -1,7 +1,7 @@
-// apps/lockstep/flight/redact_files.h: puts fillers into a copy of a member's files.
+// apps/lockstep/flight/redact_files.h: redacts a copy of a member's files by writing placeholders into them.
 //
-// Every record stays where it is, so a replay reads and writes the same pages. Checksums are made anew. All that a start does not read
-// becomes zeros: free pages, gaps in pages, older copies of pages, and what a recycled segment held before.
+// Every record keeps its position, so a replay reads and writes the same pages. Checksums are recomputed. Everything that a start does not
+// read is zeroed: free pages, gaps in pages, older copies of pages, and the previous contents of a recycled segment.
 #pragma once
 
 #include <algorithm>
@@ -13,16 +13,17 @@
 
 namespace lockstep {
 
-// Zeros. A hole of a mapped file stays one.
+// Zeroes the bytes. Skips those that are already zero, so that holes in a mapped file stay holes.
 inline void wipe(std::span<char> bytes) {
   std::ranges::replace_if(
       bytes, [](char byte) { return byte != 0; }, '\0');
 }
 
-// docs/formats/wal.md
+// Redacts a WAL segment (docs/formats/wal.md).
 void redact_segment(std::span<char> file, etcd::redaction::Placeholder& placeholder);
 
-// docs/formats/store.md. Either may be empty. An error: intact pages are no b-tree, and the files must not be passed on.
+// Redacts a store (docs/formats/store.md). Either file may be empty. Fails if intact pages do not form a b-tree; the files must
+// then not be shared.
 base::Status redact_store(std::span<char> db, std::span<char> wal, base::StoreGeneration generation,
                           etcd::redaction::Placeholder& placeholder);
 

@@ -18,7 +18,7 @@ using etcd::redaction::Schema;
 using sqlite::kPageBytes;
 constexpr std::size_t kUsable = sqlite::kPageContentBytes;
 
-// Zeros behind the end.
+// Bytes past the end read as zero.
 std::uint64_t big_endian(Bytes bytes, std::size_t at, std::size_t width) {
   std::uint64_t value = 0;
   for (std::size_t i = at; i < at + width; ++i) value = value << 8U | (i < bytes.size() ? static_cast<std::uint8_t>(bytes[i]) : 0U);
@@ -47,7 +47,7 @@ std::vector<std::uint64_t> column_bounds(Bytes record) {
   return bounds;
 }
 
-// The frames of `db-wal` whose checksums follow each other (§4.1).
+// The frames of `db-wal` that form a valid checksum chain (§4.1).
 class WalFrames {
  public:
   explicit WalFrames(Bytes file) : file_(file) {
@@ -65,7 +65,7 @@ class WalFrames {
   std::uint64_t page_number(std::size_t i) const { return big_endian(frame(i), 0, 4); }
   Bytes page(std::size_t i) const { return frame(i).last(kPageBytes); }
 
-  // Of the frames behind them only the place and the salts stay, by which a start cuts the file.
+  // Recomputes the checksums. Later frames keep only their page number, size and salts, which a start uses to truncate the file.
   void seal() const {
     std::uint64_t sum = big_endian(file_, 24, 8);
     for (std::size_t i = 0; kHeaderBytes + i * sqlite::kWalFrameBytes < file_.size(); ++i) {
@@ -106,7 +106,7 @@ class WalFrames {
 // Walks the newest copy of each page that is in use.
 class PageWalk {
  public:
-  // By number; empty where there is no intact one.
+  // `pages` is indexed by page number. An element is empty if the page has no intact copy.
   PageWalk(std::vector<Bytes> pages, etcd::redaction::Placeholder& placeholder)
       : pages_(std::move(pages)), is_visited_(pages_.size()), placeholder_(placeholder) {}
 
@@ -133,7 +133,7 @@ class PageWalk {
     bool lists_tables = false;
   };
 
-  // Empty the second time.
+  // Returns an empty span if the page was already visited.
   Bytes visit(std::uint64_t number) {
     if (number >= pages_.size() || is_visited_[number] || pages_[number].empty()) return {};
     is_visited_[number] = true;
@@ -225,7 +225,7 @@ base::Status redact_store(Bytes db, Bytes wal, base::StoreGeneration generation,
   }
 
   PageWalk walk(std::move(newest), placeholder);
-  if (!walk.run()) return base::fail(base::Code::damaged, "a page of the store matches its checksum, and cannot be read");
+  if (!walk.run()) return base::fail(base::Code::damaged, "a page of the store has a valid checksum but cannot be parsed");
 
   for (std::uint64_t number = 1; number <= db_pages; ++number) {
     const Bytes page = in_db(number);

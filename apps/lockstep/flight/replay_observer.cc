@@ -31,7 +31,7 @@ class ReplayObserver::Connection final : private rpc::OverheardListener {
   base::MemberId other() const { return other_; }
 
  private:
-  // A tape has zeros in place of the checksums of packets.
+  // A recording has zeros in place of packet checksums.
   class NoChecksumIsWrong final : public io::ReplayHook {
     std::uint64_t number(std::uint64_t /*is_wrong*/) override { return 0; }
   };
@@ -52,7 +52,7 @@ class ReplayObserver::Connection final : private rpc::OverheardListener {
     if (is_of_client(call)) owner_.on_status({number_, call.stream, call.path}, status);
   }
   void on_reset(rpc::Side /*from*/, const rpc::OverheardCall& call) override {
-    on_status(call, {rpc::StatusCode::cancelled, "the call was given up"});
+    on_status(call, {rpc::StatusCode::cancelled, "the call was cancelled"});
   }
 
   void on_packet(const rpc::OverheardCall& call, std::string_view packet) {
@@ -106,7 +106,7 @@ std::string ReplayObserver::entry_words(const io::Appended& entry) {
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes);
   const std::optional<etcd::CommandView> command = record ? etcd::decode_command(record->bytes) : std::nullopt;
   if (!command) return {};
-  // Nobody here knows which keys hang on a lease.
+  // The keys attached to the lease are not known here.
   if (command->kind == etcd::CommandKind::lease_revoke)
     return sim::etcd::request_words("/etcdserverpb.Lease/LeaseRevoke", command->message);
   return sim::etcd::command_words(*command, {});

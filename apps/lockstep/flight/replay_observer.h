@@ -1,4 +1,4 @@
-// apps/lockstep/flight/replay_observer.h: hears what a replayed member does, reads and writes, as calls and raft messages.
+// apps/lockstep/flight/replay_observer.h: decodes the traffic of a replayed member into gRPC calls and raft messages.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +14,16 @@
 
 namespace lockstep {
 
-// It works in the process of the replay. Only findings() leaves that.
+// An observer runs in the replay's child process. Only the result of findings() reaches the parent.
 class ReplayObserver : public io::recording::TrafficObserver {
  public:
   ReplayObserver();
   virtual ~ReplayObserver();
 
-  // False: the replay ends before this turn.
+  // Return false to end the replay before this turn.
   virtual bool on_turn(const sim::StoryMoment& turn);
   virtual void on_event(const io::Event& /*event*/) {}
-  virtual void on_process(sim::StoryKind /*what*/, std::string_view /*text*/) {}  // also rare branches and lines of the log
+  virtual void on_process(sim::StoryKind /*what*/, std::string_view /*text*/) {}  // also coverage probes and log lines
   virtual std::string findings() { return {}; }
 
   void on_opened(std::uint64_t stream, io::Redaction::Origin origin) final;
@@ -32,17 +32,17 @@ class ReplayObserver : public io::recording::TrafficObserver {
   void on_gone(std::uint64_t stream) final;
 
  protected:
-  // Of a client, by gRPC.
+  // A client's gRPC call.
   struct Call {
     std::uint64_t connection = 0;
     std::uint32_t stream = 0;
     std::string_view path;
   };
-  // Of a raft message.
+  // Identifies a raft message.
   struct Passage {
     bool is_sent = false;
     base::MemberId other;
-    std::uint64_t ordinal = 0;  // on its connection: the other side counts the same
+    std::uint64_t ordinal = 0;  // position on its connection; the same on both sides
   };
   virtual void on_request(const Call& call, std::string_view message) = 0;
   virtual void on_answer(const Call& call, std::string_view message) = 0;
@@ -53,7 +53,7 @@ class ReplayObserver : public io::recording::TrafficObserver {
   const sim::StoryMoment& now() const { return now_; }
   static std::string request_words(const Call& call, std::string_view message);
   static std::string answer_words(const Call& call, std::string_view message);
-  // Of an entry of the log; empty: it is no command.
+  // Describes a log entry. Returns an empty string if the entry is not a command.
   static std::string entry_words(const io::Appended& entry);
 
  private:

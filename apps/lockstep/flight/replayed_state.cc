@@ -33,12 +33,14 @@ void ReplayedState::on_event(const io::Event& event) {
 }
 
 std::string ReplayedState::text() const {
-  if (self_ == base::MemberId::none) return "  it has not opened its files\n";
-  const std::string leader = part_.leader == base::MemberId::none ? "nobody" : to_text(part_.leader);
-  const std::string part = part_.part == io::Part::leader ? "leads" : part_.part == io::Part::candidate ? "campaigns" : "follows " + leader;
-  return "  member " + to_text(self_) + " " + part + " in term " + to_text(std::max(part_.term, last_.term)) + "\n  its log ends with " +
-         sim::entry_text(last_) + ", and is durable up to " + to_text(synced_) + "\n  committed " + to_text(committed_) + ", applied " +
-         to_text(applied_) + ", durable in the store " + to_text(stored_) + "\n";
+  if (self_ == base::MemberId::none) return "  the member has not opened its files\n";
+  const std::string leader = part_.leader == base::MemberId::none ? "no leader" : to_text(part_.leader);
+  const std::string part = part_.part == io::Part::leader      ? "is the leader"
+                           : part_.part == io::Part::candidate ? "is a candidate"
+                                                               : "follows " + leader;
+  return "  member " + to_text(self_) + " " + part + " in term " + to_text(std::max(part_.term, last_.term)) +
+         "\n  its Raft log ends with " + sim::entry_text(last_) + " and is durable up to index " + to_text(synced_) + "\n  committed " +
+         to_text(committed_) + ", applied " + to_text(applied_) + ", durable in the store " + to_text(stored_) + "\n";
 }
 
 }  // namespace lockstep

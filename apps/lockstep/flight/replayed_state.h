@@ -1,4 +1,4 @@
-// apps/lockstep/flight/replayed_state.h: how a replayed member stands, by the events that it has told of.
+// apps/lockstep/flight/replayed_state.h: tracks the Raft state of a replayed member from the events that it emits.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@ namespace lockstep {
 class ReplayedState {
  public:
   void on_event(const io::Event& event);
-  std::string text() const;  // lines
+  std::string text() const;  // several lines
   const base::Hash128& state() const { return state_; }
 
  private:

@@ -16,13 +16,13 @@ base::Result<flight::Descriptor> nameless_file() {
   const std::string directory = named != nullptr && *named != '\0' ? named : "/tmp";
   std::string path = directory + "/lockstep-replay-" + std::string(6, 'X');
   flight::Descriptor file(::mkstemp(path.data()));
-  if (!file.is_open()) return flight::system_failure("a replay copies the member's files to TMPDIR, which is " + directory);
+  if (!file.is_open()) return flight::system_failure("cannot copy the member's files to TMPDIR, which is " + directory);
   ::unlink(path.c_str());
   return file;
 }
 
 tl::unexpected<base::Error> no_such_copy(std::string_view path) {
-  return base::fail(base::Code::not_found, "there is no " + std::string(path));
+  return base::fail(base::Code::not_found, "no such file: " + std::string(path));
 }
 
 }  // namespace

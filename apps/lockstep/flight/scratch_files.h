@@ -1,6 +1,6 @@
-// apps/lockstep/flight/scratch_files.h: the copy of a member's files on which a replay works.
+// apps/lockstep/flight/scratch_files.h: the temporary copy of a member's files that a replay works on.
 //
-// The files lie in TMPDIR and have no names there, so nothing stays behind however the replay ends.
+// The files are created in TMPDIR and unlinked immediately, so nothing is left behind however the replay ends.
 #pragma once
 
 #include <map>

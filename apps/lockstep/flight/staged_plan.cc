@@ -16,8 +16,8 @@ namespace {
 using std::chrono::seconds;
 
 constexpr base::Duration kStagedTimeMax = seconds(45);
-constexpr base::Duration kStagedCalm = seconds(50);
-constexpr base::Duration kStagedFault = seconds(2);  // where no recording says how long it lasted
+constexpr base::Duration kStagedRecovery = seconds(50);
+constexpr base::Duration kStagedFault = seconds(2);  // if the recording does not give a duration
 
 void order_actions(sim::Plan& plan) {
   std::stable_sort(plan.actions.begin(), plan.actions.end(), [](const sim::Action& a, const sim::Action& b) { return a.at < b.at; });
@@ -46,7 +46,7 @@ void stage_faults(const IncidentLog& one, const std::vector<std::uint64_t>& memb
       action.others = {number_of(note.other)};
     } else if (note.is(sim::StoryKind::rare_branch) && note.text == to_text(base::Mark::store_without_space)) {
       action.kind = sim::ActionKind::disk_full;
-    } else if (note.is(sim::StoryKind::crashed) && one.recording.end.kind != flight::EndKind::crashed) {  // a crash has to come by itself
+    } else if (note.is(sim::StoryKind::crashed) && one.recording.end.kind != flight::EndKind::crashed) {  // the run must crash unaided
       action.kind = one.recording.end.kind == flight::EndKind::stopped ? sim::ActionKind::process_stop : sim::ActionKind::process_kill;
     } else {
       continue;
@@ -67,19 +67,19 @@ Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerCo
     if (!one.notes.empty()) from = std::min(from, std::max(one.detail_from, one.notes.front().at));
   }
   from = std::max(from, end - kStagedTimeMax.count());
-  const base::Duration begin = 5 * config.election_timeout;  // the group has a leader by then
+  const base::Duration begin = 5 * config.election_timeout;  // the cluster has a leader by then
   StagedRequests requests = stage_requests(incident_logs, from, begin);
   const std::vector<std::uint64_t> members = members_in(incident_logs);
 
   sim::Plan plan;
-  // A follower hears only its leader.
+  // A follower's recording shows only its leader, so also count the initial cluster.
   plan.members = static_cast<std::uint32_t>(
       std::min<std::size_t>(members.size() == 1 ? 1 : std::max(members.size(), config.initial_cluster.size()), sim::kMembersMax));
   plan.scenario = plan.members == 1 ? "single" : "cluster";
   plan.clients = std::max(requests.clients, 1U);
   plan.operations = std::move(requests.operations);
   plan.faults_until = begin + base::Duration(end - from) + 2 * kStagedFault;
-  plan.duration = plan.faults_until + kStagedCalm;
+  plan.duration = plan.faults_until + kStagedRecovery;
   plan.sizes["heartbeat_interval_ns"] = static_cast<std::uint64_t>(config.heartbeat_interval.count());
   plan.sizes["election_timeout_ns"] = static_cast<std::uint64_t>(config.election_timeout.count());
   for (const IncidentLog& one : incident_logs) stage_faults(one, members, from, from - begin.count(), plan);
@@ -96,7 +96,7 @@ sim::Plan varied(sim::Plan plan, std::uint64_t seed) {
   if (seed % 3 == 2) return plan;
   const std::vector<sim::Action> recorded = std::exchange(plan.actions, {});
   sim::draw_faults(decisions, sim::Budget::within, plan);
-  plan.broken.clear();  // the recorded clients ask nothing in the calm
+  plan.broken.clear();  // the recorded clients send nothing in the recovery phase
   plan.actions.insert(plan.actions.end(), recorded.begin(), recorded.end());
   order_actions(plan);
   return plan;

@@ -1,4 +1,5 @@
-// apps/lockstep/flight/staged_plan.h: an incident as a plan of the simulator. It is a re-enactment on empty disks, and no replay.
+// apps/lockstep/flight/staged_plan.h: turns an incident into a simulator plan. The plan re-enacts the incident on empty disks; it is not a
+// replay.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,12 @@ struct Staged {
   std::map<std::string, std::uint64_t> left_out;  // requests, by method
 };
 
-// The last requests, with the pauses, ends of processes, lost connections and full disks of that time. Requires: the clocks are aligned.
+// Stages the last requests, with the pauses, process exits, lost connections and full disks of that period. Requires: the clocks are
+// aligned.
 Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerConfig& config);
 
-// Seed 1 and every third one after it change only the timing. The next ones also have small sizes, with which a few requests do what took a
-// daemon many. The others have drawn faults on top.
+// Varies a plan by `seed % 3`. 1: only the timing changes. 2: sizes are also small, so that a few requests trigger what took the daemon
+// many. 0: random faults are added as well.
 sim::Plan varied(sim::Plan plan, std::uint64_t seed);
 
 }  // namespace lockstep

@@ -22,11 +22,11 @@ using sim::etcd::LeaseLine;
 using sim::etcd::LeaseLineKind;
 using sim::etcd::OperationKind;
 
-constexpr std::uint32_t kKvClients = 32;  // a simulated client asks one thing at a time
+constexpr std::uint32_t kKvClients = 32;  // a simulated client has one request in flight
 constexpr std::uint32_t kWatchClients = 4;
 constexpr std::int64_t kStagedTtlMax = 30;  // seconds: a run is not much longer
 
-// As far as the bytes go.
+// Parses as much as the bytes contain, since they may be truncated.
 template <typename Message>
 Message parsed_as(const Note& note) {
   Message message;
@@ -39,7 +39,7 @@ class RequestStager {
   explicit RequestStager(bool spells_keys_in_hex) : spells_keys_in_hex_(spells_keys_in_hex) {}
 
   void on_answer(std::uint64_t member, const Note& note) {
-    revision_ = std::max(revision_, parsed_as<pb::CompactionResponse>(note).header().revision());  // every answer begins with its header
+    revision_ = std::max(revision_, parsed_as<pb::CompactionResponse>(note).header().revision());  // every response starts with its header
     if (const auto grant = grants_.extract({member, note.other, note.index}))
       leases_[parsed_as<pb::LeaseGrantResponse>(note).id()] = grant.mapped();
     if (const auto call = busy_.extract({member, note.other, note.index})) is_busy_[call.mapped()] = false;
@@ -70,7 +70,7 @@ class RequestStager {
     return {client->second.client, client->second.number++};
   }
 
-  // A word of a trace that is none of its keywords, and no key of a client that fills the store.
+  // Returns the key as a trace word. It must be neither a keyword nor a key of the client that fills the store.
   std::string key_of(const std::string& key) {
     const auto is_plain = [](char letter) {
       return letter > ' ' && letter < 0x7f && std::string_view("[];=*<>\"").find(letter) == std::string_view::npos;
@@ -126,7 +126,7 @@ class RequestStager {
     if (one.has_request_range()) return staged(one.request_range());
     return one.has_request_delete_range() ? staged(one.request_delete_range()) : staged(one.request_txn());
   }
-  // Revisions and values of the run are others, so a condition on one goes by what the client has seen.
+  // The run has different revisions and values, so a compare on either uses what the client last saw.
   KvOperation staged(const pb::TxnRequest& txn) {
     using sim::etcd::CompareRelation;
     constexpr CompareRelation kRelations[] = {CompareRelation::equal, CompareRelation::greater, CompareRelation::less,
@@ -182,7 +182,7 @@ class RequestStager {
   }
 
   sim::OperationName add_lease(const LeaseLine& line) { return add(Role::lease, 0, to_text(line)); }
-  // One from before the plan is granted where it is first used.
+  // A lease from before the staged period is granted at its first use.
   sim::OperationName lease_of(std::int64_t id) {
     if (!leases_.contains(id)) leases_[id] = add_lease({.kind = LeaseLineKind::grant, .ttl = kStagedTtlMax});
     return leases_[id];
@@ -211,12 +211,12 @@ class RequestStager {
   bool has_met_odd_key_ = false;
   StagedRequests staged_;
   base::Duration at_{};                                                   // of the request that is being staged
-  CallName call_;                                                         // likewise
-  std::int64_t revision_ = 1;                                             // the newest that a client was told
+  CallName call_;                                                         // of the same request
+  std::int64_t revision_ = 1;                                             // the newest that a client received
   std::map<std::pair<Role, std::uint64_t>, sim::OperationName> clients_;  // with the next number of each
   std::vector<bool> is_busy_ = std::vector<bool>(kKvClients);
   std::map<CallName, std::size_t> busy_;
-  std::map<CallName, sim::OperationName> grants_;  // that are not answered
+  std::map<CallName, sim::OperationName> grants_;  // awaiting their response
   std::map<std::int64_t, sim::OperationName> leases_;
 };
 

@@ -31,7 +31,7 @@ struct RecordedCalls {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(RecordedCalls, "revisions and leases of a recording become those of a run, and calls that overlapped still do") {
+TEST_CASE_FIXTURE(RecordedCalls, "recorded revisions and leases are mapped to those of a run, and overlapping calls still overlap") {
   using namespace etcdserverpb;
   add<PutRequest>(Note::Kind::request, "Put", "key: '/a' value: 'four'");
   add<PutResponse>(Note::Kind::answer, "Put", "header { revision: 100 }");
@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(RecordedCalls, "revisions and leases of a recording become tho
            "3: watch new /a from=-10\nno Defragment\n");
 }
 
-TEST_CASE_FIXTURE(RecordedCalls, "one key that is no word makes all of them hexadecimal") {
+TEST_CASE_FIXTURE(RecordedCalls, "one key that is not a plain word makes all keys hexadecimal") {
   add<etcdserverpb::PutRequest>(Note::Kind::request, "Put", "key: 'a'");
   add<etcdserverpb::RangeRequest>(Note::Kind::request, "Range", "key: 'a \\377' range_end: '\\0'");
   CHECK_EQ(lines(), "0: put k61 0\n1: get k6120ff *\n");

@@ -40,12 +40,12 @@ base::Result<std::string> text_from_child(const std::function<std::string()>& wo
   const auto failed = [](const std::string& what) {
     return base::fail(base::Code::io, what + ": " + std::error_code(errno, std::generic_category()).message());
   };
-  if (answer == nullptr) return failed("no temporary file can be made");
+  if (answer == nullptr) return failed("cannot create a temporary file");
   std::fflush(stdout);
   runs::StderrTap said;
   said.open();
   const pid_t pid = ::fork();
-  if (pid < 0) return failed("no process can be made");
+  if (pid < 0) return failed("cannot start a child process");
   if (pid == 0) {
     said.in_child();
     answer_to_parent = answer.get();

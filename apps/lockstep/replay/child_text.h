@@ -1,4 +1,4 @@
-// apps/lockstep/replay/child_text.h: work in a process of its own, since the code at work may end its process.
+// apps/lockstep/replay/child_text.h: runs a function in a child process, so that a crash in it does not end the caller.
 #pragma once
 
 #include <functional>
@@ -8,9 +8,9 @@
 
 namespace lockstep {
 
-// What `work` returns. An error: how its process ended instead, with its last words.
+// Returns the result of `work`. If the child dies instead, the error describes how, and includes its last output on stderr.
 base::Result<std::string> text_from_child(const std::function<std::string()>& work);
-// From anywhere within `work`: as if that returned the text.
+// Call it from anywhere within `work` to exit the child as if `work` had returned `text`.
 [[noreturn]] void end_child_with(const std::string& text);
 
 }  // namespace lockstep

@@ -8,11 +8,11 @@
 
 namespace lockstep {
 
-TEST_CASE("what a child found comes back whole, and its last words if it died") {
+TEST_CASE("a child returns its whole result, or its last output if it dies") {
   std::string large(300'000, 'x');
   CHECK_EQ(text_from_child([&] { return large; }).value(), large);
   const base::Result<std::string> dead = text_from_child([]() -> std::string {
-    std::signal(SIGABRT, SIG_DFL);  // or the test's own handler tells of a test that failed
+    std::signal(SIGABRT, SIG_DFL);  // otherwise doctest's handler reports a failed test
     std::fprintf(stderr, "store.cc:17: ASSERT(is_whole)\n");
     std::abort();
   });

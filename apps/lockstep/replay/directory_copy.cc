@@ -25,15 +25,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A member that is at rest writes a few times a minute; one that is busy never stops.
+// An idle member writes a few times a minute. A busy one never stops.
 constexpr int kAttemptsMax = 5;
 constexpr std::chrono::milliseconds kPause(200);
-// The kernel's clock for times of files moves in steps: of one that changed just now another change could not be told.
+// File timestamps advance in coarse steps, so a second change to a file that just changed could go unnoticed.
 constexpr std::int64_t kStepNanoseconds = 20'000'000;
 
 std::int64_t nanoseconds(const timespec& time) { return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec; }
 
-// Another write, and this is another one.
+// The metadata of a file. Any write changes it.
 struct Seen {
   std::string path;  // below the data directory
   bool is_directory = false;
@@ -43,10 +43,10 @@ struct Seen {
   std::int64_t changed = 0;  // nanoseconds since 1970
   friend bool operator==(const Seen&, const Seen&) = default;
 };
-using Scan = std::vector<Seen>;  // a directory before what stands in it
+using Scan = std::vector<Seen>;  // each directory precedes its entries
 
 tl::unexpected<base::Error> not_read(const std::string& path, int error_number) {
-  const std::string advice = error_number == EACCES ? "; ask as the user whose member it is, or as root" : "";
+  const std::string advice = error_number == EACCES ? "; run this command as the member's user or as root" : "";
   return base::fail(base::Code::io, path + " cannot be read: " + std::error_code(error_number, std::generic_category()).message() + advice);
 }
 
@@ -54,7 +54,7 @@ base::Status scan(const std::string& root, const std::string& path, Scan& out) {
   const std::string whole = root + "/" + path;
   struct stat status {};
   if (::stat(whole.c_str(), &status) != 0) {
-    if (errno == ENOENT) return {};  // it went just now, and the next scan says so
+    if (errno == ENOENT) return {};  // just deleted; the next scan detects the change
     return not_read(whole, errno);
   }
   const bool is_directory = S_ISDIR(status.st_mode);
@@ -74,7 +74,7 @@ base::Status scan(const std::string& root, const std::string& path, Scan& out) {
   return {};
 }
 
-// What a member opens; certificates and logs may stand there, too.
+// Scans only what a member opens. The directory may also contain certificates and logs.
 base::Result<Scan> scan(const std::string& root) {
   std::vector<std::string> names;
   std::error_code error;
@@ -114,7 +114,7 @@ base::Result<io::sim::FileImage> read(const std::string& path) {
   }
 }
 
-// That are no holes.
+// Excludes holes.
 std::uint64_t bytes_of(const Scan& files) {
   std::uint64_t bytes = 0;
   for (const Seen& file : files) bytes += std::min(file.size, file.disk_bytes);
@@ -146,21 +146,20 @@ base::Result<DirectoryCopy> copy_directory(const std::string& path, std::uint64_
     const base::Result<Scan> before = scan(path);
     if (!before) return base::fail(before.error());
     if (const std::uint64_t bytes = bytes_of(*before); bytes > bytes_max) {
-      return base::fail(base::Code::no_space, path + " holds " + as_size(bytes) +
-                                                  ", and a replay keeps all of it in memory: there is room for " + as_size(bytes_max) +
-                                                  " here. Copy the directory to a machine with more memory");
+      return base::fail(base::Code::no_space, path + " contains " + as_size(bytes) + ", but a replay keeps all of it in memory and only " +
+                                                  as_size(bytes_max) + " is available. Copy the directory to a machine with more memory");
     }
     if (has_changed_just_now(*before)) continue;
     base::Result<DirectoryCopy> copied = copy(path, *before);
     const base::Result<Scan> after = scan(path);
     if (!after) return base::fail(after.error());
-    if (*after != *before) continue;  // an error may come of that, too
+    if (*after != *before) continue;  // the change may also explain an error
     return copied;
   }
   return base::fail(base::Code::unavailable,
                     path +
-                        " changes while it is read: a member runs there, and is busy. Stop it, or name a snapshot of its "
-                        "file system; what it holds `lockstep snapshot save` saves while it runs");
+                        " keeps changing because a busy member is running there. Stop the member, or use a snapshot of its file system. "
+                        "To back up a running member, use `lockstep snapshot save`");
 }
 
 }  // namespace lockstep

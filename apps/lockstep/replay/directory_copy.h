@@ -1,6 +1,6 @@
-// apps/lockstep/replay/directory_copy.h: a member's files, in memory.
+// apps/lockstep/replay/directory_copy.h: copies a member's files into memory.
 //
-// The directory is only read: nothing is created, locked or removed there, so it may be a backup, or belong to a member that runs.
+// The directory is only read. Nothing in it is created, locked or removed, so it may be a backup or belong to a running member.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,13 @@
 namespace lockstep {
 
 struct DirectoryCopy {
-  std::vector<io::sim::StoredFile> files;  // the log and the stores, as a member finds them below its data directory
+  std::vector<io::sim::StoredFile> files;  // the WAL and the stores, with paths relative to the data directory
   std::uint64_t file_count = 0;
-  std::uint64_t bytes = 0;  // that are no holes
+  std::uint64_t bytes = 0;  // excluding holes
 };
 
-// All files as they stood at one instant. An error says what the path is instead, or why it cannot be copied, and what to do: `invalid` and
-// `not_found` for a path that is no member's, `unavailable` for files that go on changing, `no_space` for more than `bytes_max` bytes, else `io`.
+// Copies all files as of one instant. An error explains the problem and gives advice. Its code is `invalid` or `not_found` if the path is
+// not a data directory, `unavailable` if the files keep changing, `no_space` if they exceed `bytes_max`, and otherwise `io`.
 base::Result<DirectoryCopy> copy_directory(const std::string& path, std::uint64_t bytes_max);
 
 }  // namespace lockstep

@@ -42,7 +42,7 @@ bool contains(const std::string& text, const std::string& part) { return text.fi
 
 }  // namespace
 
-TEST_CASE("a copy has what a member opens, byte for byte, and nothing else") {
+TEST_CASE("a copy contains exactly the files that a member opens, byte for byte") {
   const Folder folder;
   folder.write("LOCK", "");
   folder.write("fixtures/peer/key.pem", "secret");
@@ -68,7 +68,7 @@ TEST_CASE("more than fits into memory is refused before it is read") {
   CHECK_EQ(copy.error().code, base::Code::no_space);
 }
 
-TEST_CASE("a path that is no data directory is told what it is") {
+TEST_CASE("the error for a path that is not a data directory says what it is") {
   const Folder folder;
   CHECK(contains(folder.why("nowhere"), "no such directory"));
   CHECK(contains(folder.why(), "is empty"));
@@ -78,23 +78,23 @@ TEST_CASE("a path that is no data directory is told what it is") {
   const std::string database = (folder.path / "etcd/member/snap/db").string();
   for (const std::string part : {"etcd", "etcd/", "etcd/member", "etcd/member/wal", "etcd/member/snap"}) {
     CAPTURE(part);
-    CHECK(contains(folder.why(part), "is etcd's"));
+    CHECK(contains(folder.why(part), "belongs to etcd"));
     CHECK(contains(folder.why(part), database));
   }
 
   folder.write("ours/wal/0000000000000001.log");
   folder.write("ours/store-1/db");
   CHECK_EQ(folder.why("ours"), "");
-  CHECK(contains(folder.why("ours/wal"), "name the one above, " + (folder.path / "ours").string()));
-  CHECK(contains(folder.why("ours/store-1"), "name the one above, " + (folder.path / "ours").string()));
+  CHECK(contains(folder.why("ours/wal"), "use its parent, " + (folder.path / "ours").string()));
+  CHECK(contains(folder.why("ours/store-1"), "use its parent, " + (folder.path / "ours").string()));
   CHECK(contains(folder.why("ours/store-1/db"), "neither a trace"));
 
   folder.write("half/store-1/db");
-  CHECK(contains(folder.why("half"), "has a store and no log"));
+  CHECK(contains(folder.why("half"), "has a store but no WAL"));
   fs::create_symlink("/nowhere/at/all", folder.path / "half/wal");
-  CHECK(contains(folder.why("half"), "leads to /nowhere/at/all, which is not there"));
+  CHECK(contains(folder.why("half"), "links to /nowhere/at/all, which does not exist"));
   folder.write("home/notes.txt");
-  CHECK(contains(folder.why("home"), "holds \"notes.txt\", and no log of lockstepd"));
+  CHECK(contains(folder.why("home"), "contains \"notes.txt\" but no lockstepd WAL"));
   folder.write("cut/unfinished-restore/wal/1.log");
   CHECK(contains(folder.why("cut"), "restore again"));
 }

@@ -16,20 +16,20 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using NamesThere = std::vector<std::string>;
+using EntryNames = std::vector<std::string>;
 
-bool has(const NamesThere& names, std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); }
+bool has(const EntryNames& names, std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); }
 
-bool has_ending(const NamesThere& names, std::string_view ending) {
+bool has_ending(const EntryNames& names, std::string_view ending) {
   return std::any_of(names.begin(), names.end(), [&](const std::string& name) { return name.ends_with(ending); });
 }
 
-bool has_store(const NamesThere& names) {
+bool has_store(const EntryNames& names) {
   return std::any_of(names.begin(), names.end(), [](const std::string& name) { return name.starts_with("store-"); });
 }
 
-base::Result<NamesThere> names_in(const fs::path& path) {
-  NamesThere names;
+base::Result<EntryNames> names_in(const fs::path& path) {
+  EntryNames names;
   std::error_code error;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     std::string name = at->path().filename();
@@ -37,12 +37,12 @@ base::Result<NamesThere> names_in(const fs::path& path) {
   }
   std::sort(names.begin(), names.end());
   if (!error) return names;
-  const std::string advice = error == std::errc::permission_denied ? "; ask as the user whose member it is, or as root" : "";
+  const std::string advice = error == std::errc::permission_denied ? "; run this command as the member's user or as root" : "";
   return base::fail(base::Code::io, path.string() + " cannot be read: " + error.message() + advice);
 }
 
-// The database file of etcd, if the path is its data directory or a part of one; empty: it is not.
-std::string database_of_etcd(const fs::path& path, const NamesThere& names) {
+// Returns etcd's database file if the path is an etcd data directory or part of one, and otherwise an empty string.
+std::string database_of_etcd(const fs::path& path, const EntryNames& names) {
   std::error_code error;
   fs::path snap;
   if (has(names, "member")) snap = path / "member/snap";
@@ -62,28 +62,28 @@ base::Status check_data_directory(const std::string& given) {
   std::error_code error;
   const fs::file_status status = fs::status(path, error);
   if (status.type() == fs::file_type::not_found) return base::fail(base::Code::not_found, given + ": no such directory");
-  if (status.type() == fs::file_type::none) return base::fail(base::Code::io, given + " cannot be looked at: " + error.message());
+  if (status.type() == fs::file_type::none) return base::fail(base::Code::io, given + " cannot be accessed: " + error.message());
   if (!fs::is_directory(status)) return is_not(given + " is neither a trace of a simulated run nor a data directory");
 
-  const base::Result<NamesThere> names = names_in(path);
+  const base::Result<EntryNames> names = names_in(path);
   if (!names) return base::fail(names.error());
   if (const std::string database = database_of_etcd(path, *names); !database.empty()) {
-    return is_not(name + " is etcd's, and no member of lockstepd: `lockstep snapshot status " + shell_word(database) +
-                  "` says what is in it, and `lockstep snapshot restore` makes a member of that file");
+    return is_not(name + " belongs to etcd, not lockstepd: `lockstep snapshot status " + shell_word(database) +
+                  "` describes its data, and `lockstep snapshot restore` creates a lockstepd member from that file");
   }
   if (has(*names, etcd::kUnfinishedRestore)) {
-    return is_not(name + " was left by a restore that was cut short: delete the directory, and restore again");
+    return is_not(name + " was left by an interrupted restore: delete the directory and restore again");
   }
   const bool is_part =
       has_ending(*names, ".log") || has_ending(*names, ".spare") || (has(*names, "db") && path.filename().string().starts_with("store-"));
   if (is_part && !has(*names, "wal")) {
-    return is_not(name + " is only a part of a data directory: name the one above, " +
+    return is_not(name + " is only part of a data directory: use its parent, " +
                   (path.has_parent_path() ? path.parent_path().string() : ".."));
   }
   const fs::path log = path / "wal";
   if (fs::is_symlink(fs::symlink_status(log, error)) && !fs::exists(log, error)) {
-    return is_not("the log of this member is missing: " + log.string() + " leads to " + fs::read_symlink(log, error).string() +
-                  ", which is not there; mount the disk of the log, or copy it to where the link leads");
+    return is_not("the WAL of this member is missing: " + log.string() + " links to " + fs::read_symlink(log, error).string() +
+                  ", which does not exist; mount the WAL's disk, or copy the WAL to that path");
   }
   if (has(*names, "wal")) {
     for (const std::string& one : *names) {
@@ -91,10 +91,9 @@ base::Status check_data_directory(const std::string& given) {
     }
     return {};
   }
-  if (has_store(*names))
-    return is_not(name + " has a store and no log: " + log.string() + " is missing; bring it back from where it was moved to");
-  if (names->empty() || *names == NamesThere{"LOCK"}) return is_not(name + " is empty: no member has begun there");
-  return is_not(name + " is no data directory of a member: it holds \"" + names->front() + "\", and no log of lockstepd");
+  if (has_store(*names)) return is_not(name + " has a store but no WAL: " + log.string() + " is missing; move the WAL back there");
+  if (names->empty() || *names == EntryNames{"LOCK"}) return is_not(name + " is empty: no member has started there");
+  return is_not(name + " is not a member's data directory: it contains \"" + names->front() + "\" but no lockstepd WAL");
 }
 
 }  // namespace lockstep

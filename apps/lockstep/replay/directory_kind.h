@@ -1,4 +1,4 @@
-// apps/lockstep/replay/directory_kind.h: whether a path is a member's data directory, and what it is otherwise.
+// apps/lockstep/replay/directory_kind.h: checks whether a path is a member's data directory.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace lockstep {
 
-// An error says what stands there, and which path or command is meant.
+// An error describes what the path is instead, and suggests the right path or command.
 base::Status check_data_directory(const std::string& path);
 
 }  // namespace lockstep

@@ -20,11 +20,11 @@
 namespace lockstep {
 namespace {
 
-// Any seed will do: nothing goes wrong in this world.
+// Any seed works, because this world injects no faults.
 constexpr std::uint64_t kReadSeed = 1;
 constexpr std::string_view kMachine = "copy";
-// Of simulated time, which passes while the disk is read.
-constexpr base::Duration kReadPatience = std::chrono::hours(100);
+// In simulated time, which advances during disk reads.
+constexpr base::Duration kReadTimeout = std::chrono::hours(100);
 
 std::string id_text(base::MemberId id) { return id == base::MemberId::none ? std::string() : base::to_text(id); }
 
@@ -71,8 +71,8 @@ class LogListener final : public sim::LeftLogListener {
   std::optional<base::Result<wal::State>> state;
 };
 
-// Nobody hears this member, and it hears nobody.
-class Silence final : public replica::Transport {
+// A transport that neither sends nor receives.
+class NullTransport final : public replica::Transport {
  public:
   void start(replica::TransportListener& /*listener*/) override {}
   void send(base::MemberId /*to*/, raft::Message /*message*/) override {}
@@ -85,8 +85,8 @@ class Silence final : public replica::Transport {
 replica::Options options_of(const etcd::ServerConfig& config, LogEnd end) {
   replica::Options options = etcd::replica_options(config);
   options.goes_on_alone = end == LogEnd::as_committed;
-  // Who may not decide alone never stands for election: no tick comes.
-  if (end == LogEnd::as_known) options.tick_interval = 2 * kReadPatience;
+  // Suppress ticks, so that the member never starts an election.
+  if (end == LogEnd::as_known) options.tick_interval = 2 * kReadTimeout;
   return options;
 }
 
@@ -95,7 +95,7 @@ class LoneReplica final : private replica::ReplicaListener {
   LoneReplica(const io::World& world, const etcd::ServerConfig& config, LogEnd end)
       : end_(end),
         machine_(world, etcd::store_options(config.tuning)),
-        replica_(world, options_of(config, end), machine_, &silence_, *this) {
+        replica_(world, options_of(config, end), machine_, &transport_, *this) {
     replica_.start();
   }
 
@@ -107,7 +107,7 @@ class LoneReplica final : private replica::ReplicaListener {
   void on_leader(base::MemberId /*leader*/) override {}
   void on_stopped(const base::Error& why) override { failure_ = why.detail; }
 
-  // Whoever decides alone has committed its whole log once it leads, and has committed that.
+  // As the only voter, the member commits its whole log once it has become the leader.
   bool has_applied_all() const {
     const replica::Status status = replica_.status();
     if (end_ == LogEnd::as_known) return status.applied == status.committed;
@@ -117,7 +117,7 @@ class LoneReplica final : private replica::ReplicaListener {
   const LogEnd end_;
   bool is_started_ = false;
   std::optional<std::string> failure_;
-  Silence silence_;
+  NullTransport transport_;
   etcd::StateMachine machine_;
   replica::Replica replica_;
 };
@@ -125,8 +125,8 @@ class LoneReplica final : private replica::ReplicaListener {
 StateFacts LoneReplica::facts() {
   StateFacts facts;
   if (failure_ || !is_over()) {
-    facts.failure =
-        failure_.value_or("the log was not applied in " + std::to_string(kReadPatience / std::chrono::hours(1)) + " simulated hours");
+    facts.failure = failure_.value_or("applying the WAL did not finish within " + std::to_string(kReadTimeout / std::chrono::hours(1)) +
+                                      " simulated hours");
     return facts;
   }
   facts.applied = replica_.applied().value();
@@ -164,10 +164,10 @@ LogFacts read_log(const std::vector<io::sim::StoredFile>& files) {
   node.fill_disk(files);
   LogListener listener;
   const auto log = std::make_unique<sim::LeftLog>(node.world(), listener);
-  const bool is_read = sim.run_until([&] { return listener.state.has_value(); }, kReadPatience);
+  const bool is_read = sim.run_until([&] { return listener.state.has_value(); }, kReadTimeout);
   static_cast<void>(node.crash(io::sim::CrashKind::process_kill));
   LogFacts facts;
-  if (!is_read) facts.failure = "the log was not read in time";
+  if (!is_read) facts.failure = "reading the WAL timed out";
   else if (!*listener.state) facts.failure = listener.state->error().detail;
   else facts = facts_of(**listener.state);
   return facts;
@@ -178,7 +178,7 @@ StateFacts read_state(const std::vector<io::sim::StoredFile>& files, LogEnd end)
   io::sim::Node& node = sim.add_node(kMachine);
   node.fill_disk(files);
   LoneReplica replica(node.world(), etcd::ServerConfig(), end);
-  sim.run_until([&] { return replica.is_over(); }, kReadPatience);
+  sim.run_until([&] { return replica.is_over(); }, kReadTimeout);
   StateFacts facts = replica.facts();
   static_cast<void>(node.crash(io::sim::CrashKind::process_kill));
   return facts;
@@ -199,7 +199,7 @@ ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end) {
       text_from_child([&] { return json_of(read_state(files, known)).dump(-1, ' ', false, FactsJson::error_handler_t::replace); });
   if (state) facts.state = state_facts_of(FactsJson::parse(*state));
   else facts.state.failure = state.error().detail;
-  // Who decides alone begins with entries of its own.
+  // A member that becomes the leader appends entries of its own. Do not count them.
   facts.state.applied = std::min(facts.state.applied, facts.log.last);
   return facts;
 }

@@ -1,6 +1,6 @@
-// apps/lockstep/replay/examination.h: reads a member's files with the code that a member opens them with, and lets no time pass.
+// apps/lockstep/replay/examination.h: reads a member's files with the member's own startup code, without running the member.
 //
-// No election, no client and no other member: what is told is what the files hold. Each works on a copy in a simulated world.
+// There are no elections, clients or peers, so the results reflect only the files. Each function works on a copy in a simulated world.
 #pragma once
 
 #include <vector>
@@ -12,11 +12,11 @@ namespace lockstep {
 
 LogFacts read_log(const std::vector<io::sim::StoredFile>& files);
 
-// What is applied of entries that the member does not know to be committed. One member alone cannot find out whether they are.
+// Whether to apply the entries that the member does not know to be committed. A member cannot determine that without its peers.
 enum class LogEnd : bool { as_known, as_committed };
 StateFacts read_state(const std::vector<io::sim::StoredFile>& files, LogEnd end);
 
-// Both, each in a process of its own: code that ends its process over these files says so in `failure`.
+// Runs read_log() and read_state(), each in a child process. A crash is reported in `failure`.
 ReplayFacts examine(const std::vector<io::sim::StoredFile>& files, LogEnd end);
 
 }  // namespace lockstep

@@ -43,7 +43,7 @@ void change_byte(io::sim::FileImage& image, std::uint64_t offset) {
 
 }  // namespace
 
-TEST_CASE("the files of a member alone tell what it has promised, and what it holds") {
+TEST_CASE("a member's files alone give its Raft state and the contents of its store") {
   etcd::testing::TestServer server;
   server.start();
   fill(server);
@@ -59,7 +59,7 @@ TEST_CASE("the files of a member alone tell what it has promised, and what it ho
   CHECK_EQ(facts.log.group[0].id, facts.log.member);
   CHECK_EQ(facts.log.group[0].peer_urls, std::vector<std::string>{"http://localhost:2380"});
   CHECK(is_alone(facts.log));
-  CHECK_EQ(facts.state.applied, facts.log.last);  // alone it has decided all of it
+  CHECK_EQ(facts.state.applied, facts.log.last);  // the only voter has committed everything
   CHECK_EQ(facts.state.revision, 4);
   CHECK_EQ(facts.state.compacted, 0);
   CHECK_EQ(facts.state.keys, 1);
@@ -71,7 +71,7 @@ TEST_CASE("the files of a member alone tell what it has promised, and what it ho
   CHECK_EQ(facts.state.client_urls, std::vector<std::string>{"http://m1:2379"});
 }
 
-TEST_CASE("what a log promises is told even if the store cannot be opened") {
+TEST_CASE("the Raft state is reported even if the store cannot be opened") {
   etcd::testing::TestServer server;
   server.start();
   fill(server);
@@ -85,7 +85,7 @@ TEST_CASE("what a log promises is told even if the store cannot be opened") {
   CHECK_NE(facts.state.failure, "");
 }
 
-TEST_CASE("facts are the same behind their way as JSON") {
+TEST_CASE("facts survive a round trip through JSON") {
   ReplayFacts facts;
   facts.log.member = "a";
   facts.log.group = {{"a", {"http://a:2380"}, false}, {"b", {}, true}};

@@ -18,12 +18,12 @@ namespace {
 
 constexpr std::uint64_t kStartSeed = 1;
 constexpr std::uint32_t kLane = 0;
-// Of simulated time. Elections that nobody answers, leases and timers of the background have had theirs by then.
-constexpr base::Duration kLooksOnFor = std::chrono::seconds(10);
-// A member reads its whole store again and again, a mebibyte at a time (sqlite/scrub.h).
+// In simulated time. Election, lease and background timers have all fired by then.
+constexpr base::Duration kObservationTime = std::chrono::seconds(10);
+// A member scrubs its whole store continuously, one MiB at a time (sqlite/scrub.h).
 constexpr base::Duration kPerMebibyte = std::chrono::milliseconds(300);
-// A disk is slow, a log long: that is no reason to give up.
-constexpr base::Duration kStartPatience = std::chrono::hours(100);
+// Generous, because a slow disk or a long WAL is not a failure.
+constexpr base::Duration kStartTimeout = std::chrono::hours(100);
 
 std::uint16_t port_of(const std::vector<std::string>& urls) {
   const base::Result<base::Url> url = urls.empty() ? base::Result<base::Url>(base::Url()) : base::parse_url(urls[0]);
@@ -47,7 +47,7 @@ etcd::ServerConfig config_of(const ReplayFacts& facts, LogEnd end) {
   config.listen_client = {{"127.0.0.1", client_port == peer_port ? std::uint16_t{0} : client_port}};
   config.force_new_cluster = end == LogEnd::as_committed;
   config.max_learners = std::max<std::uint64_t>(config.max_learners, facts.log.group.size());
-  config.reports_damage = false;  // there is nobody to tell
+  config.reports_damage = false;  // there are no peers to notify
   return config;
 }
 
@@ -70,14 +70,14 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
     node_.observation().keeps_log = true;
     recorder_->add_machine(node_, true);
     for (const io::sim::StoredFile& file : files) {
-      if (file.bytes) looks_on_for_ += static_cast<std::int64_t>(file.bytes->size() >> 20U) * kPerMebibyte;
+      if (file.bytes) observation_time_ += static_cast<std::int64_t>(file.bytes->size() >> 20U) * kPerMebibyte;
     }
     node_.run(*this);
   }
 
   Start run() {
     bool is_over = false;
-    while (!is_over && may_go_on() && sim_.step(until_)) {
+    while (!is_over && may_continue() && sim_.step(until_)) {
       recorder_->on_turn_end();
       is_over = failed_.has_value();
     }
@@ -105,12 +105,12 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
     recorder_->on_event(kLane, event);
     if (!std::holds_alternative<io::Recovered>(event)) return;
     recorder_->on_process(kLane, sim::StoryKind::group, group_text(facts_));
-    look_on();
+    extend_observation();
   }
   void on_ready() override {
     end_ = StartEnd::serves;
     recorder_->on_process(kLane, sim::StoryKind::ready);
-    look_on();
+    extend_observation();
   }
   void on_failed(const base::Error& error) override { fail(StartEnd::refuses, error); }
   void on_removed(const base::Error& error) override { fail(StartEnd::removed, error); }
@@ -120,10 +120,10 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
     failed_ = error.detail;
     recorder_->on_process(kLane, sim::StoryKind::stopped, error.detail);
   }
-  // From now on.
-  void look_on() { until_ = sim_.now() + looks_on_for_; }
+  // Restarts the observation period.
+  void extend_observation() { until_ = sim_.now() + observation_time_; }
 
-  bool may_go_on() {
+  bool may_continue() {
     const std::uint64_t turns = sim_.turns().count();
     if (attempt_.turns_max > 0 && turns >= attempt_.turns_max) {
       is_cut_short_ = true;
@@ -155,9 +155,9 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
   StartEnd end_ = StartEnd::waits;
   std::optional<std::string> failed_;
   bool is_cut_short_ = false;
-  base::Duration looks_on_for_ = kLooksOnFor;
-  io::sim::VirtualTime until_{kStartPatience};
-  std::unique_ptr<sim::Recorder> recorder_;  // outlives the simulation, whose wire it hears
+  base::Duration observation_time_ = kObservationTime;
+  io::sim::VirtualTime until_{kStartTimeout};
+  std::unique_ptr<sim::Recorder> recorder_;  // must outlive the simulation, whose network it observes
   io::sim::Simulation sim_;
   io::sim::Node& node_;
 };

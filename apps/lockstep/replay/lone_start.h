@@ -1,7 +1,7 @@
-// apps/lockstep/replay/lone_start.h: a member starts on a copy of its files, in a simulated world in which it is alone.
+// apps/lockstep/replay/lone_start.h: starts a member on a copy of its files, alone in a simulated world.
 //
-// The daemon runs the same server. Its flags are not in the files: what it publishes of itself is taken from there, and the rest has the
-// defaults. A function of the files: two starts are the same, turn by turn.
+// It runs the same server as the daemon. The files do not contain the daemon's flags, so the member's name and URLs come from what it has
+// published, and all other settings have their defaults. The start is deterministic: the same files give the same turns.
 #pragma once
 
 #include <cstdint>
@@ -20,27 +20,28 @@
 namespace lockstep {
 
 enum class StartEnd : std::uint8_t {
-  serves,      // clients, if there were any
-  waits,       // its files are open, and it cannot decide alone
-  refuses,     // to start, or to go on
-  removed,     // its group goes on without it, and it knows
-  crashes,     // its code ends the process
-  unfinished,  // at the turn up to which it was to run
+  serves,      // it is ready to serve clients
+  waits,       // it opened its files, and needs peers for a quorum
+  refuses,     // it refused to start, or stopped with an error
+  removed,     // it knows that it was removed from its cluster
+  crashes,     // its process crashed
+  unfinished,  // the run stopped at the requested turn
 };
 std::string_view to_text(StartEnd end);
 
 struct Start {
   StartEnd end = StartEnd::unfinished;
-  std::string why;  // it refuses, was removed, or crashes: the words of the daemon
+  std::string why;  // the daemon's message for `refuses`, `removed` and `crashes`
   std::uint64_t turns = 0;
   base::Duration simulated{};
   base::Hash128 digest;
-  std::vector<std::string> log;  // as `lockstep replay TRACE --log` has it
+  std::vector<std::string> log;  // in the format of `lockstep replay TRACE --log`
   sim::Story story;
   sim::MachineStanding machine;
 };
 
-// Up to a while after it serves, or cannot: a rotten page is found by then. `attempt` as runs::run_up_to_crash() gives it.
+// Keeps running for a while after the start succeeds or stalls, long enough to find a corrupt page. `attempt` comes from
+// runs::run_up_to_crash().
 Start start_alone(const std::vector<io::sim::StoredFile>& files, const ReplayFacts& facts, LogEnd end, const runs::Attempt& attempt);
 
 }  // namespace lockstep

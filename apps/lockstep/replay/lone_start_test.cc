@@ -29,7 +29,7 @@ TEST_CASE("a member alone starts and serves, and each start is the same") {
   CHECK_EQ(cut.turns, 100);
 }
 
-TEST_CASE("one of three waits for the others, and decides alone when its log is taken as committed") {
+TEST_CASE("one member of three waits for its peers, but serves if its log is treated as committed") {
   etcd::testing::TestCluster cluster(3);
   cluster.start();
   cluster[0].crash(io::sim::CrashKind::process_kill);
@@ -41,7 +41,7 @@ TEST_CASE("one of three waits for the others, and decides alone when its log is 
   CHECK_EQ(start_alone(files, facts, LogEnd::as_committed, {}).end, StartEnd::serves);
 }
 
-TEST_CASE("who refuses to start says why, in the words of the daemon") {
+TEST_CASE("a member that refuses to start reports the daemon's error") {
   etcd::testing::TestServer server;
   server.start();
   server.crash(io::sim::CrashKind::process_kill);

@@ -6,7 +6,7 @@
 namespace lockstep {
 namespace {
 
-// Each field by its name, for both directions.
+// Visits each field with its JSON name, for both writing and reading.
 template <typename Facts, typename Visit>
 void for_each_fact(Facts& facts, Visit&& visit) requires std::is_same_v<std::remove_const_t<Facts>, GroupFact> {
   visit("id", facts.id);
@@ -65,7 +65,7 @@ Facts read_back(const FactsJson& json) {
   return facts;
 }
 
-// Where there is a failure, nothing else is known.
+// After a failure, the other fields are unknown.
 template <typename Facts>
 FactsJson written_if_known(const Facts& facts) {
   return facts.failure.empty() ? written(facts) : FactsJson{{"failure", facts.failure}};
@@ -81,7 +81,7 @@ Facts read_back_if_known(const FactsJson& json) {
 
 }  // namespace
 
-// Found by the library, for lists of them.
+// nlohmann::json finds these by argument-dependent lookup, for vectors of GroupFact.
 void to_json(FactsJson& json, const GroupFact& fact) { json = written(fact); }
 void from_json(const FactsJson& json, GroupFact& fact) { fact = read_back<GroupFact>(json); }
 

@@ -1,4 +1,4 @@
-// apps/lockstep/replay/member_facts.h: what a member's files say of it.
+// apps/lockstep/replay/member_facts.h: the facts that a member's files contain, and their JSON form.
 #pragma once
 
 #include <cstdint>
@@ -17,25 +17,25 @@ struct GroupFact {
   bool is_learner = false;
 };
 
-// What the log promises: others rely on it.
+// The Raft state in the WAL, which other members rely on.
 struct LogFacts {
-  std::string failure;  // why the log cannot be read; then nothing below is known
-  std::string cluster;  // ids as etcd writes them
+  std::string failure;  // why the WAL cannot be read; if set, the other fields are unknown
+  std::string cluster;  // ids are in hexadecimal, as in etcd
   std::string member;
   std::uint64_t term = 0;
-  std::string voted_for;    // in that term; empty: for nobody
-  std::uint64_t first = 0;  // index of the oldest entry that is there; behind `last` without any
+  std::string voted_for;    // in that term; empty: no vote
+  std::uint64_t first = 0;  // index of the oldest entry; greater than `last` if there is none
   std::uint64_t last = 0;
   std::uint64_t last_term = 0;
-  std::uint64_t committed = 0;   // at least; nobody has told this member of more
-  std::vector<GroupFact> group;  // in force: that of the newest change in the log
-  std::string group_failure;     // why it cannot be read
-  bool is_changing = false;      // from one group to another
+  std::uint64_t committed = 0;   // a lower bound: the highest commit index that this member knows
+  std::vector<GroupFact> group;  // the current configuration: the newest one in the log
+  std::string group_failure;     // why the configuration cannot be read
+  bool is_changing = false;      // the configuration is joint
 };
 
-// What the state machine holds once it has applied the log, as far as that is known to be committed.
+// The contents of the state machine after it has applied the entries that are known to be committed.
 struct StateFacts {
-  std::string failure;  // why the store cannot be opened, or an entry not applied; then nothing below is known
+  std::string failure;  // why opening the store or applying an entry failed; if set, the other fields are unknown
   std::uint64_t applied = 0;
   std::int64_t revision = 0;
   std::int64_t compacted = 0;  // 0: never
@@ -47,14 +47,14 @@ struct StateFacts {
   std::vector<std::string> alarms;  // `NOSPACE 8e9e05c52164694d`
   std::string cluster_version;      // empty: not decided
   std::uint64_t feature_level = 0;
-  std::int64_t bytes = 0;  // of the database, as etcd counts
+  std::int64_t bytes = 0;  // of the database, as etcd reports it
   std::int64_t bytes_in_use = 0;
-  std::map<std::string, std::string> names;  // of members, by id, as they have published them
-  std::vector<std::string> client_urls;      // of this member, likewise
-  bool is_removed = false;                   // from the group, for ever
+  std::map<std::string, std::string> names;  // the published names of the members, by id
+  std::vector<std::string> client_urls;      // the published URLs of this member
+  bool is_removed = false;                   // permanently removed from the cluster
 };
 
-// It alone is all voters: whatever is in its log is committed.
+// Whether this member is the only voter, so that every entry in its log is committed.
 bool is_alone(const LogFacts& log);
 
 struct ReplayFacts {
@@ -64,7 +64,7 @@ struct ReplayFacts {
 
 FactsJson json_of(const LogFacts& facts);
 FactsJson json_of(const StateFacts& facts);
-// Requires: json_of() made it.
+// Requires: `json` comes from json_of().
 LogFacts log_facts_of(const FactsJson& json);
 StateFacts state_facts_of(const FactsJson& json);
 

@@ -16,7 +16,7 @@ sim::VerdictKind verdict_of(StartEnd end) {
 }  // namespace
 
 base::Result<std::size_t> write_replay_page(const Replay& replay, const std::string& path) {
-  // The page is about a run, and this one had no plan.
+  // The report needs a trace, but this run had no plan, so make a minimal one.
   sim::Trace trace;
   trace.plan.scenario = "start";
   trace.plan.members = 1;

@@ -1,4 +1,4 @@
-// apps/lockstep/replay/replay_page.h: a member's start as the page that `lockstep report` makes of simulated runs.
+// apps/lockstep/replay/replay_page.h: writes a member's start as an HTML report, like those of `lockstep report` for simulated runs.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace lockstep {
 
-// How many bytes it has.
+// Returns the size of the page in bytes.
 base::Result<std::size_t> write_replay_page(const Replay& replay, const std::string& path);
 
 }  // namespace lockstep

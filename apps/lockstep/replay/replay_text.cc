@@ -21,7 +21,7 @@ std::string joined(const std::vector<std::string>& texts) {
   return out;
 }
 
-// Files may hold anything, and terminals obey some of it.
+// The files may contain any bytes, so replace control characters.
 std::string printable(std::string text) {
   for (char& c : text) {
     if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
@@ -38,7 +38,7 @@ std::string line(std::string_view title, const std::string& text) {
 
 // `m1 (8e9e05c52164694d)`
 std::string who(const ReplayFacts& facts, const std::string& id) {
-  if (id.empty()) return "nobody";
+  if (id.empty()) return "no candidate";
   const auto name = facts.state.names.find(id);
   return name == facts.state.names.end() ? id : name->second + " (" + id + ")";
 }
@@ -54,34 +54,34 @@ bool is_learner(const LogFacts& log) {
 
 std::string group_lines(const ReplayFacts& facts) {
   if (!facts.log.group_failure.empty())
-    return line("cluster", facts.log.cluster + "; who belongs to it cannot be read: " + facts.log.group_failure);
+    return line("cluster", facts.log.cluster + "; cannot read its membership: " + facts.log.group_failure);
   std::string out = line("cluster", facts.log.cluster + ", " + counted(facts.log.group.size(), "member") +
-                                        (facts.log.is_changing ? "; a change is under way" : ""));
+                                        (facts.log.is_changing ? "; a membership change is in progress" : ""));
   for (const GroupFact& one : facts.log.group) {
     out += line("", who(facts, one.id) + " " + joined(one.peer_urls) + (one.is_learner ? ", a learner" : "") +
-                        (one.id == facts.log.member ? ", this one" : ""));
+                        (one.id == facts.log.member ? ", this member" : ""));
   }
   return out;
 }
 
 std::string log_lines(const ReplayFacts& facts) {
   const LogFacts& log = facts.log;
-  std::string out = line("promised", "term " + std::to_string(log.term) + ", in which it voted for " + who(facts, log.voted_for));
-  const std::string entries = log.first > log.last ? "no entry behind index " + std::to_string(log.last)
+  std::string out = line("vote", "term " + std::to_string(log.term) + ", voted for " + who(facts, log.voted_for));
+  const std::string entries = log.first > log.last ? "no entries after index " + std::to_string(log.last)
                                                    : "entries " + std::to_string(log.first) + " to " + std::to_string(log.last) +
                                                          ", the last of term " + std::to_string(log.last_term);
-  return out + line("log", entries + "; committed at least up to " + std::to_string(log.committed));
+  return out + line("WAL", entries + "; committed at least up to " + std::to_string(log.committed));
 }
 
 std::string state_lines(const Replay& replay) {
   const StateFacts& state = replay.facts.state;
   const std::uint64_t behind = replay.facts.log.last - std::min(replay.facts.log.last, state.applied);
   std::string applied = "applied up to " + std::to_string(state.applied);
-  if (is_alone(replay.facts.log)) applied += ", the whole log";
-  else if (replay.end == LogEnd::as_committed) applied += ", the whole log as if it had been committed";
+  if (is_alone(replay.facts.log)) applied += ", the whole WAL";
+  else if (replay.end == LogEnd::as_committed) applied += ", the whole WAL as if it were committed";
   else if (behind > 0)
-    applied += "; whether " + counted(behind, "later entry").append(behind == 1 ? " is" : " are") +
-               " committed it does not know (--as-committed applies them)";
+    applied += "; " + std::to_string(behind) + (behind == 1 ? " later entry is" : " later entries are") +
+               " not known to be committed (--as-committed applies them)";
   std::string out = line("state", applied);
   out += line("", "revision " + std::to_string(state.revision) +
                       (state.compacted > 0 ? ", compacted up to " + std::to_string(state.compacted) : ""));
@@ -100,18 +100,18 @@ std::string state_lines(const Replay& replay) {
 std::string answer_of(const Replay& replay) {
   const Start& start = replay.start;
   switch (start.end) {
-    case StartEnd::serves: return "it starts, and serves clients";
+    case StartEnd::serves: return "the member starts and serves clients";
     case StartEnd::waits: {
       if (is_learner(replay.facts.log))
-        return "it opens its files, and waits for a leader: it is a learner, and serves once the others reach it";
+        return "the member opens its files and waits for a leader: it is a learner, and serves once a leader reaches it";
       const std::uint64_t voters = voters_of(replay.facts.log);
-      return "it opens its files, and waits for the others: " + std::to_string(voters / 2 + 1) + " of " + counted(voters, "voter") +
-             " have to agree before it serves";
+      return "the member opens its files and waits for its peers: it needs a quorum of " + std::to_string(voters / 2 + 1) + " of " +
+             counted(voters, "voter") + " before it serves";
     }
-    case StartEnd::refuses: return "it refuses to run: " + start.why;
-    case StartEnd::removed: return "it ends: " + start.why;
-    case StartEnd::crashes: return "it crashes: " + start.why;
-    case StartEnd::unfinished: return "it runs, up to the turn that was asked for";
+    case StartEnd::refuses: return "the member refuses to run: " + start.why;
+    case StartEnd::removed: return "the member exits: " + start.why;
+    case StartEnd::crashes: return "the member crashes: " + start.why;
+    case StartEnd::unfinished: return "the member is still running at the requested turn";
   }
   ASSERT(false && "an end outside the enumeration");
   return {};
@@ -120,14 +120,14 @@ std::string answer_of(const Replay& replay) {
 std::string text_of(const Replay& replay) {
   const ReplayFacts& facts = replay.facts;
   std::string out = line("start", answer_of(replay));
-  out += line("", "turn " + std::to_string(replay.start.turns) + " was the last, digest " + base::to_text(replay.start.digest));
+  out += line("", "ran for " + std::to_string(replay.start.turns) + " turns, digest " + base::to_text(replay.start.digest));
   out += line("directory",
-              replay.directory + ", " + counted(replay.copy.file_count, "file") + ", " + as_size(replay.copy.bytes) + "; left as it was");
-  if (!facts.log.failure.empty()) return out + line("log", "cannot be read, so nothing more is known");
+              replay.directory + ", " + counted(replay.copy.file_count, "file") + ", " + as_size(replay.copy.bytes) + "; not modified");
+  if (!facts.log.failure.empty()) return out + line("WAL", "cannot be read, so no further details are available");
   out += line("member", who(facts, facts.log.member) + (facts.state.is_removed ? ", removed from its cluster" : ""));
   out += group_lines(facts) + log_lines(facts);
   if (!facts.state.failure.empty())
-    return out + line("state", facts.state.failure == replay.start.why ? "cannot be read, and that is why"
+    return out + line("state", facts.state.failure == replay.start.why ? "cannot be read, for the reason above"
                                                                        : "cannot be read: " + facts.state.failure);
   return out + state_lines(replay);
 }

@@ -1,4 +1,4 @@
-// apps/lockstep/replay/replay_text.h: what a replay of a data directory found, for people and for programs.
+// apps/lockstep/replay/replay_text.h: formats the results of replaying a data directory as text or JSON.
 #pragma once
 
 #include <string>
@@ -17,9 +17,9 @@ struct Replay {
   const Start& start;
 };
 
-// One sentence: does it start, and if not, why?
+// One sentence that says whether the member starts, and if not, why.
 std::string answer_of(const Replay& replay);
-// That, and a fact a line. With the end of the last line, and so below.
+// That sentence, followed by one fact per line. This text and the JSON end with a newline.
 std::string text_of(const Replay& replay);
 enum class WithLog : bool { no, yes };
 std::string json_text(const Replay& replay, WithLog log);

@@ -1,4 +1,4 @@
-// apps/lockstep/replay/test_files.h: what a simulated member has left on its disk, as a replay gets it.
+// apps/lockstep/replay/test_files.h: reads the files that a simulated member left on its disk, as input for a replay.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -35,7 +35,7 @@ inline void add_files(io::Disk& disk, const std::string& directory, std::vector<
   }
 }
 
-// Requires: its process was killed, and all that the process had is gone.
+// Requires: the member's process was killed and has released everything.
 inline std::vector<io::sim::StoredFile> files_left_on(io::sim::Node& node) {
   node.restart();
   std::vector<io::sim::StoredFile> files;
