@@ -1,4 +1,4 @@
-"""A machine to install packages on: this one's files under a layer that takes all changes, and goes with the test."""
+"""A disposable root file system for installing packages: an overlay on this machine's root that is discarded after the test."""
 import os
 import subprocess
 import tempfile
@@ -6,7 +6,7 @@ from pathlib import Path
 
 
 class FreshRoot:
-    """`with FreshRoot() as root:` needs a mount namespace of its own. OSError: this machine cannot do that."""
+    """`with FreshRoot() as root:` needs a private mount namespace. Raises OSError if this machine cannot mount the overlay."""
 
     def __init__(self) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix='lockstep-root-'))
@@ -36,7 +36,7 @@ class FreshRoot:
         return ['chroot', str(self.path), *as_user, *(str(word) for word in words)]
 
     def run(self, *words: str | Path) -> str:
-        """What it printed. CalledProcessError, with that, when it fails."""
+        """Runs a command in the root and returns its output. Raises RuntimeError with that output if the command fails."""
         environment = {**os.environ, 'DEBIAN_FRONTEND': 'noninteractive', 'PATH': '/usr/sbin:/usr/bin:/sbin:/bin'}
         done = subprocess.run(self.command(*words), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
                               env=environment)

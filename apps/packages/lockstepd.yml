@@ -1,25 +1,26 @@
-# The configuration of lockstepd, started by `systemctl start lockstepd`.
+# Configuration file of lockstepd.service.
 #
-# Keys are the names of flags: `lockstepd --help` has all of them. After a change:
+# Most keys have the names of the flags in `lockstepd --help`. After a change, run:
 #   lockstepd --check --config-file /etc/lockstep/lockstepd.yml
 #   systemctl restart lockstepd
 
-# Another name for each member of a cluster.
+# Each member of a cluster needs a unique name.
 name: default
 data-dir: /var/lib/lockstep/member
 
-# This machine alone reaches the server. For others: the machine's own address in all four lines.
+# These URLs are reachable only from this machine. To serve other machines, put this machine's IP address in all four.
 listen-client-urls: http://localhost:2379
 advertise-client-urls: http://localhost:2379
 listen-peer-urls: http://localhost:2380
 initial-advertise-peer-urls: http://localhost:2380
 
-# A cluster of several members: all of them, on each machine the same, at the first start.
+# For a cluster of several members, list all of them, identically on every machine, and choose a token that
+# no other cluster uses. These settings apply only at the first start.
 #initial-cluster: first=http://10.0.0.1:2380,second=http://10.0.0.2:2380,third=http://10.0.0.3:2380
-#initial-cluster-token: a name of its own for each cluster
+#initial-cluster-token: my-cluster
 #initial-cluster-state: new
 
-# TLS for clients, and between members. Without it anybody who reaches the ports may read and write.
+# TLS for clients and peers. Without it, anyone who can reach the ports can read and write.
 #client-transport-security:
 #  cert-file: /etc/lockstep/server.crt
 #  key-file: /etc/lockstep/server.key
@@ -31,10 +32,13 @@ initial-advertise-peer-urls: http://localhost:2380
 #  trusted-ca-file: /etc/lockstep/ca.crt
 #  client-cert-auth: true
 
-# The size in bytes at which the store takes no more data; 0: 2 GiB.
+# Store size at which the member raises the NOSPACE alarm and rejects puts, in bytes. 0 means 2 GiB.
 #quota-backend-bytes: 0
 
-# What the leader compacts by itself: here what is older than an hour. 0: nothing.
+# Memory that the member may use, in bytes or with a unit. The default is 75% of the machine's or container's memory.
+#memory-limit: 2GiB
+
+# Automatic compaction. This example keeps one hour of history. The default retention, 0, disables it.
 #auto-compaction-mode: periodic
 #auto-compaction-retention: "1h"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes Debian's packages and a tarball of what `meson install` installs, in BUILD/packages.
+"""Builds Debian packages and a tarball from the output of `meson install`, and puts them in BUILD/packages.
 
 usage: make_packages.py BUILD VERSION
 """
@@ -21,7 +21,7 @@ MAINTAINER = 'The Lockstep authors <lockstep@localhost>'
 class Package:
     name: str
     section: str
-    paths: tuple[str, ...]  # of what was installed, as patterns
+    paths: tuple[str, ...]  # glob patterns for the installed files
     summary: str
     description: str
     depends: list[str] = field(default_factory=list)
@@ -33,13 +33,13 @@ PACKAGES = (
     Package('lockstepd', 'database',
             ('etc/lockstep/*', 'usr/bin/lockstepd', 'usr/lib/systemd/system/*', 'usr/lib/sysusers.d/*', 'usr/share/lockstep/*',
              'usr/share/man/man8/*', 'usr/share/bash-completion/completions/lockstepd'),
-            'etcd v3 server', 'One member of a cluster that serves the API of etcd 3.7 to unmodified clients.',
+            'etcd v3 server', 'Runs one member of a cluster that serves the etcd 3.7 API to unmodified clients.',
             ['systemd | systemd-standalone-sysusers'], 'lockstep, etcd-client', ('/etc/lockstep/lockstepd.yml',)),
     Package('lockstep', 'database', ('usr/bin/lockstep', 'usr/share/man/man1/*', 'usr/share/bash-completion/completions/lockstep'),
-            'backups, measurements and simulated clusters of etcd servers',
-            'Saves, checks and restores backups, measures any etcd server, and runs whole clusters in a simulator.'),
+            'backup, benchmark and simulation tool for etcd servers',
+            'Saves, verifies and restores backups, benchmarks any etcd server, and runs whole clusters in a deterministic simulator.'),
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',
-            'Headers and a static library: consensus, log, snapshots and transport for a state machine of your own, and its simulator.',
+            'Headers and a static library that provide Raft, a WAL, snapshots, transport and a simulator for your own state machine.',
             ['libabsl-dev', 'libcrypt-dev', 'libexpected-dev', 'libnghttp2-dev', 'libprotobuf-dev', 'libsqlite3-dev', 'libssl-dev',
              'libxxhash-dev', 'libyaml-dev', 'zlib1g-dev']),
 )
@@ -50,7 +50,7 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
 
 
 def install(build: Path, into: Path) -> None:
-    """Below /usr: what a build directory with the default prefix installs in /usr/local moves there."""
+    """Installs under /usr. If the build has the default prefix, moves the files there from /usr/local."""
     options = {option['name']: option['value'] for option in json.loads(run('meson', 'introspect', '--buildoptions', build))}
     if options['prefix'] not in {'/usr', '/usr/local'}:
         sys.exit(f'{build} installs in {options["prefix"]}: packages need a build directory with --prefix=/usr')
@@ -68,7 +68,7 @@ def install(build: Path, into: Path) -> None:
 
 
 def shared_libraries(folder: Path, programs: list[Path]) -> list[str]:
-    """The packages whose libraries the programs need, as dpkg-shlibdeps knows them."""
+    """Returns the packages that provide the programs' shared libraries, according to dpkg-shlibdeps."""
     if not programs:
         return []
     (folder / 'debian').mkdir()
@@ -121,7 +121,7 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
 
 
 def make_tarball(tree: Path, version: str, into: Path) -> Path:
-    """Programs with the libraries that a small Debian lacks. They start through a script that knows where these lie."""
+    """Bundles the programs with the libraries that a minimal Debian lacks. A wrapper script sets the library path."""
     name = f'lockstep-{version}-{os.uname().machine}'
     root = into / name
     (root / 'lib/programs').mkdir(parents=True)

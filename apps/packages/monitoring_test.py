@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Debian's Prometheus loads the alerts and evaluates them over a member, which has every figure that they and the dashboard name.
+"""Checks that Debian's Prometheus evaluates the alerts, and that a member exports every metric that the alerts and the dashboard use.
 
-usage: monitoring_test.py LOCKSTEPD PROMETHEUS   (promtool lies beside it)
+usage: monitoring_test.py LOCKSTEPD PROMETHEUS   (promtool must be in the same directory)
 """
 import json
 import re
@@ -22,9 +22,9 @@ LOCKSTEPD, PROMETHEUS = sys.argv[1:3]
 PROMTOOL = Path(PROMETHEUS).with_name('promtool')
 ALERTS = HERE / 'monitoring/alerts.yml'
 DASHBOARD = HERE / 'monitoring/dashboard.json'
-FIGURE = re.compile(r'\b(?:etcd|grpc|process|lockstep)_[a-z_]+\b(?!\()')
+METRIC = re.compile(r'\b(?:etcd|grpc|process|lockstep)_[a-z_]+\b(?!\()')
 LABELS = {'grpc_method', 'grpc_code', 'grpc_service'}
-PATIENCE_SECONDS = 60
+TIMEOUT_SECONDS = 60
 
 
 def expressions() -> list[str]:
@@ -34,7 +34,7 @@ def expressions() -> list[str]:
 
 
 def read(url: str) -> str:
-    with urllib.request.urlopen(url, timeout=PATIENCE_SECONDS) as answer:
+    with urllib.request.urlopen(url, timeout=TIMEOUT_SECONDS) as answer:
         text = answer.read().decode()
     assert isinstance(text, str)
     return text
@@ -45,13 +45,13 @@ class MonitoringTest(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.member = self.enterContext(Member(LOCKSTEPD, str(self.folder / 'data')))
 
-    def test_a_member_has_every_figure(self) -> None:
+    def test_a_member_has_every_metric(self) -> None:
         request = urllib.request.Request(self.member.client_url + '/v3/kv/put', b'{"key": "YQ=="}')
-        urllib.request.urlopen(request, timeout=PATIENCE_SECONDS).close()
+        urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS).close()
         known = set(re.findall(r'^# TYPE (\S+)', read(self.member.client_url + '/metrics'), re.MULTILINE))
-        # These come with their first value.
+        # A member exports these only once they have a value.
         known |= {'etcd_debugging_server_alarms', 'etcd_network_peer_round_trip_time_seconds'}
-        asked = {name.removesuffix('_bucket') for text in expressions() for name in FIGURE.findall(text)} - LABELS
+        asked = {name.removesuffix('_bucket') for text in expressions() for name in METRIC.findall(text)} - LABELS
         self.assertGreater(len(asked), 12)
         self.assertEqual(asked - known, set())
 
@@ -67,7 +67,7 @@ class MonitoringTest(unittest.TestCase):
                                     f'--web.listen-address=127.0.0.1:{port}'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.terminate)
-        deadline = time.monotonic() + PATIENCE_SECONDS
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         states: set[str] = set()
         while states != {'ok'}:
             self.assertLess(time.monotonic(), deadline, states)

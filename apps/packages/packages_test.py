@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Debian's packages of a build are installed, serve, are upgraded and purged; and somebody builds a service of his own on the framework's.
+"""Installs, runs, upgrades and purges the Debian packages of a build, and builds a service against the framework package.
 
 usage: packages_test.py BUILD VERSION
 """
@@ -28,11 +28,11 @@ from mounts import enter_namespace  # noqa: E402
 BUILD, VERSION = Path(sys.argv[1]), sys.argv[2]
 PACKAGES = BUILD / 'packages'
 CONFIGURATION = '/etc/lockstep/lockstepd.yml'
-PATIENCE_SECONDS = 60
+TIMEOUT_SECONDS = 60
 
 
 class Service:
-    """What systemd would start: the unit's command as the unit's user, with the directory that it would make."""
+    """Starts the service as systemd would: runs the unit's command as the unit's user, after creating its state directory."""
 
     def __init__(self, root: FreshRoot) -> None:
         self.root = root
@@ -58,7 +58,7 @@ class Service:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as heard:
             heard.bind(str(notices))
             notices.chmod(0o777)
-            heard.settimeout(PATIENCE_SECONDS)
+            heard.settimeout(TIMEOUT_SECONDS)
             command = self.root.command(*self.setting('ExecStart').split(), user=user)
             environment = {'NOTIFY_SOCKET': '/run/notify', 'PATH': '/usr/sbin:/usr/bin'}
             self.process = subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL, cwd='/')
@@ -68,11 +68,11 @@ class Service:
 
     def __exit__(self, *_: object) -> None:
         self.process.send_signal(signal.SIGTERM)
-        self.process.wait(PATIENCE_SECONDS)
+        self.process.wait(TIMEOUT_SECONDS)
 
     def ask(self, path: str, **fields: str) -> dict[str, object]:
         body = json.dumps({name: base64.b64encode(value.encode()).decode() for name, value in fields.items()}).encode()
-        with urllib.request.urlopen(f'http://127.0.0.1:{self.client_port}/v3/{path}', body, timeout=PATIENCE_SECONDS) as answer:
+        with urllib.request.urlopen(f'http://127.0.0.1:{self.client_port}/v3/{path}', body, timeout=TIMEOUT_SECONDS) as answer:
             said = json.load(answer)
         assert isinstance(said, dict)
         return said
@@ -83,7 +83,7 @@ def package(name: str, version: str = VERSION) -> Path:
 
 
 def newer(path: Path, version: str) -> Path:
-    """The same package under a later version."""
+    """Returns a copy of the package with a later version number."""
     tree = path.with_suffix('.tree')
     subprocess.run(['dpkg-deb', '-R', path, tree], check=True)
     control = tree / 'DEBIAN/control'
@@ -100,7 +100,7 @@ class PackagesTest(unittest.TestCase):
         try:
             self.root = self.enterContext(root)
         except OSError as error:
-            self.skipTest(f'no machine of its own to install on: {error}')
+            self.skipTest(f'cannot create a root file system to install in: {error}')
 
     def install(self, *paths: Path) -> str:
         for path in paths:
@@ -146,7 +146,7 @@ class PackagesTest(unittest.TestCase):
         for number, port in enumerate(client_ports, 1):
             command = self.root.command('/run/seats/build/seatsd', str(number), f'127.0.0.1:{port}', members, f'/run/seats/data-{number}')
             process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True, cwd='/')
-            self.addCleanup(process.wait, PATIENCE_SECONDS)
+            self.addCleanup(process.wait, TIMEOUT_SECONDS)
             self.addCleanup(process.terminate)
             assert process.stderr is not None
             self.addCleanup(process.stderr.close)
@@ -154,9 +154,9 @@ class PackagesTest(unittest.TestCase):
         for stream in lines:
             self.assertTrue(any('ready to serve client requests' in line for line in stream))
         with grpc.insecure_channel(f'127.0.0.1:{client_ports[0]}') as channel:
-            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=PATIENCE_SECONDS)
+            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
         with grpc.insecure_channel(f'127.0.0.1:{client_ports[2]}') as channel:
-            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=PATIENCE_SECONDS))
+            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=TIMEOUT_SECONDS))
 
 
 if __name__ == '__main__':

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""From the source alone, in empty folders: a clone serves, and somebody's own project gets the framework as a Meson subproject.
+"""Builds from source in empty directories: a fresh clone serves requests, and another project uses the framework as a Meson subproject.
 
 usage: source_test.py SOURCE_ROOT
 """
@@ -20,9 +20,9 @@ ROOT = Path(sys.argv[1]).resolve()
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 import member  # noqa: E402
 
-# Nothing may be in the compiler's cache.
+# The compiler cache may be empty.
 member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 1200
-PATIENCE_SECONDS = 60
+TIMEOUT_SECONDS = 60
 COMPILATIONS_MAX = 20  # of the 45 that all libraries take
 SEATS = ROOT / 'apps/examples/seats'
 
@@ -36,17 +36,17 @@ def run(*command: str | Path, cwd: Path) -> str:
 
 
 def block(page: str, language: str, which: int = 0) -> str:
-    """The text of a page's code in this language."""
+    """Returns a code block in this language from a Markdown page."""
     found: list[str] = re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL)
     return found[which]
 
 
 class SourceTest(unittest.TestCase):
-    """The repository is made of what stands in the tree, committed or not."""
+    """Creates a repository from the working tree, including uncommitted changes."""
 
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        # Both builds are at other places each time, and find again what they have compiled.
+        # The build paths differ from run to run. These settings let ccache reuse its results anyway.
         os.environ.update(CCACHE_BASEDIR=str(self.folder), CCACHE_NOHASHDIR='1')
         origin = self.folder / 'origin'
         shutil.copytree(ROOT, origin, ignore=shutil.ignore_patterns('.git', 'build*', '*.etcd'), symlinks=True)
@@ -60,7 +60,7 @@ class SourceTest(unittest.TestCase):
         with member.Member(str(self.folder / 'clone/run'), str(self.folder / 'data')) as server:
             for path, request in (('put', {'key': 'Zm9v', 'value': 'YmFy'}), ('range', {'key': 'Zm9v'})):
                 body = json.dumps(request).encode()
-                with urllib.request.urlopen(f'{server.client_url}/v3/kv/{path}', body, timeout=PATIENCE_SECONDS) as answer:
+                with urllib.request.urlopen(f'{server.client_url}/v3/kv/{path}', body, timeout=TIMEOUT_SECONDS) as answer:
                     said = json.load(answer)
             self.assertEqual(said['kvs'][0]['value'], 'YmFy')
 
@@ -90,11 +90,11 @@ class SourceTest(unittest.TestCase):
         port = member.free_port()
         command = [str(program), '1', f'127.0.0.1:{port}', f'1=127.0.0.1:{member.free_port()}', str(self.folder / 'data')]
         process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait, PATIENCE_SECONDS)
+        self.addCleanup(process.wait, TIMEOUT_SECONDS)
         self.addCleanup(process.terminate)
         with grpc.insecure_channel(f'127.0.0.1:{port}') as channel:
-            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=PATIENCE_SECONDS)
-            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=PATIENCE_SECONDS))
+            channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
+            self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=TIMEOUT_SECONDS))
 
 
 if __name__ == '__main__':

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts the program of this name with the libraries that came with it.
+# Runs the program that has this script's name, with the shared libraries from the tarball.
 here=$(dirname "$(readlink -f "$0")")/..
 LD_LIBRARY_PATH=$here/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
 export LD_LIBRARY_PATH

@@ -1,4 +1,4 @@
-# Alerts for Prometheus. Members are expected under job="lockstep"; `promtool check rules` reads this file.
+# Prometheus alerting rules. They expect the members under job="lockstep". Validate changes with `promtool check rules`.
 groups:
   - name: lockstep
     rules:
@@ -7,48 +7,48 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No member knows a leader, so nobody can write
-          description: A majority of the members has to run and to reach each other. Start those that are down.
+          summary: The cluster has no leader and cannot accept writes
+          description: A majority of the members must be running and able to reach each other. Start the members that are down.
       - alert: LockstepWritesRefused
         expr: max by (job, alarm_type) (etcd_debugging_server_alarms{job="lockstep"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'Writes are refused: alarm {{ $labels.alarm_type }}'
-          description: 'NOSPACE: compact, then etcdctl alarm disarm. CORRUPT: replace the member that etcdctl alarm list names.'
+          summary: 'Writes are rejected because of a {{ $labels.alarm_type }} alarm'
+          description: 'For NOSPACE, compact and then run etcdctl alarm disarm. For CORRUPT, replace the member that etcdctl alarm list shows.'
       - alert: LockstepMemberDown
         expr: up{job="lockstep"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
-          description: The others serve as long as they are a majority.
+          summary: '{{ $labels.instance }} is down or unreachable'
+          description: Prometheus cannot scrape this member. The cluster keeps serving as long as the other members form a quorum.
       - alert: LockstepStoreNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes{job="lockstep"} / (etcd_server_quota_backend_bytes{job="lockstep"} > 0) > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The store of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota'
-          description: Compact old revisions, or raise --quota-backend-bytes. At the quota all members refuse writes.
+          summary: 'The store of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota'
+          description: Compact old revisions, or raise --quota-backend-bytes. When the store reaches the quota, all members reject puts.
       - alert: LockstepDiskNearlyFull
         expr: lockstep_disk_free_bytes{job="lockstep"} < 512e6
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left'
-          description: Enlarge it, or take away what does not belong there. With less than about 32 MB the member refuses puts.
+          description: Enlarge the disk, or remove unrelated files from it. The member rejects puts when less than about 32 MB is free.
       - alert: LockstepLeaderChangesOften
         expr: increase(etcd_server_leader_changes_seen_total{job="lockstep"}[15m]) >= 4
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes'
-          description: Look at disks that are slow to sync, at the network between members, and at machines without processor time.
+          summary: '{{ $labels.instance }} has seen {{ $value | humanize }} leader changes in 15 minutes'
+          description: Check for slow fsyncs, for network problems between the members, and for machines that are short of CPU.
       - alert: LockstepSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="lockstep"}[5m]))) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'One sync in a hundred takes {{ $value | humanizeDuration }} on {{ $labels.instance }}'
-          description: Each write waits for a sync on a majority of the members. Give the log a disk of its own with --wal-dir.
+          summary: 'p99 WAL fsync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          description: Every write waits for an fsync on a majority of the members. Put the WAL on a dedicated disk with --wal-dir.
       - alert: LockstepRequestsFail
         expr: >-
           sum by (job, grpc_service, grpc_method)
@@ -57,19 +57,19 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of {{ $labels.grpc_method }} fail'
-          description: The log of the members says why.
+          summary: '{{ $value | humanizePercentage }} of {{ $labels.grpc_method }} requests fail'
+          description: Check the members' logs for the cause.
       - alert: LockstepFewDescriptors
         expr: process_open_fds{job="lockstep"} / process_max_fds{job="lockstep"} > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
-          description: Raise LimitNOFILE, or look who opens so many connections.
+          description: Raise LimitNOFILE, or find out which client opens so many connections.
       - alert: LockstepClientsWaitForMemory
         expr: rate(lockstep_client_memory_waits_total{job="lockstep"}[5m]) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Clients of {{ $labels.instance }} wait for memory'
-          description: They take their answers slowly, or ask for much at once. --memory-limit is what they may have together.
+          summary: 'Clients of {{ $labels.instance }} are waiting for memory'
+          description: Look for clients that request large ranges or read their responses slowly, or raise --memory-limit.
