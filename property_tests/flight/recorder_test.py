@@ -65,7 +65,7 @@ class Replays(FlightTest):
             etcdctl(member.client_url, 'put', '/b', 'two')
         found = re.findall(r'^turn (\d+)\t.*\t(.*)$', self.assert_done('replay', self.current, '--find', 'put /a'), re.MULTILINE)
         self.assertRegex('\n'.join(words for _, words in found),
-                         r'^.*asks: put /a "one"\n.*is appended.*\n.*is applied\n.*is told: done, revision 2$')
+                         r'^.*request: put /a "one"\n.*is appended.*\n.*is applied\n.*response: done, revision 2$')
         applied = int(found[2][0])
         before, after = (replayed(self.current, '--until', str(turn)) for turn in (applied - 1, applied))
         self.assertEqual((after['end'], after['turn']), ('early', applied))
@@ -166,7 +166,7 @@ class TheMemberComesFirst(FlightTest):
         foreign.write_text('not ours')
         with self.member('--flight-recorder-dir', str(self.scratch / 'releases')) as member:
             etcdctl(member.client_url, 'put', 'a', 'b')
-        self.assertIn('the flight recorder cannot begin', ''.join(member.lines))
+        self.assertIn('cannot start the flight recorder', ''.join(member.lines))
         self.assertEqual(foreign.read_text(), 'not ours')
 
 
@@ -177,11 +177,11 @@ class BadInput(FlightTest):
         tape, head = (self.current / 'tape').read_bytes(), (self.current / 'head.json').read_bytes()
         middle = len(tape) // 2
         for name, content, code, words in (
-                ('tape', tape[:middle] + bytes([tape[middle] ^ 1]) + tape[middle + 1:], 1, 'the tape is damaged behind turn'),
-                ('tape', tape[:middle], 1, 'cut short'),
-                ('head.json', head[:50], 2, 'not as the recorder wrote it'),
+                ('tape', tape[:middle] + bytes([tape[middle] ^ 1]) + tape[middle + 1:], 1, 'the recording is damaged after turn'),
+                ('tape', tape[:middle], 1, 'is truncated'),
+                ('head.json', head[:50], 2, 'is damaged or was modified'),
                 ('head.json', head.replace(b'"format": 1', b'"format": 2'), 2, 'use the version that made it'),
-                ('head.json', head.replace(b'"files": []', b'"files": [{"path": "../x", "size": 1}]'), 2, 'not as the recorder wrote it'),
+                ('head.json', head.replace(b'"files": []', b'"files": [{"path": "../x", "size": 1}]'), 2, 'is damaged or was modified'),
                 ('head.json', head.replace(b'"name": ', b'"heartbeat-interval": "90", "name": '), 1, 'A second replay ends alike'),
                 ('head.json', b'\xef\xbb\xbf' + head.replace(b'\n', b'\r\n'), 0, 'to the recorded end')):
             with self.subTest(words):

@@ -112,7 +112,7 @@ class ConfigurationFile(Case):
                         break
                 said = ''.join(lines)
                 self.assertIn('ready to serve client requests', said)
-                self.assertIn('ignored, since all settings come from', said)
+                self.assertIn('so these flags are ignored', said)
                 self.assertIn('"name":"first"', said.replace('": "', '":"'))
             finally:
                 process.terminate()
@@ -121,15 +121,15 @@ class ConfigurationFile(Case):
     def test_a_check_says_what_a_start_would_do_and_does_nothing(self):
         result = run('--check', '--config-file', self.write())
         self.assertEqual((result.returncode, result.stderr), (0, ''))
-        self.assertIn(f'data in {self.data}, which is new', result.stdout)
-        self.assertIn(f'clients at http://127.0.0.1:{self.client}', result.stdout)
+        self.assertIn(f'data directory: {self.data} (new)', result.stdout)
+        self.assertIn(f'client URLs: listens on http://127.0.0.1:{self.client}', result.stdout)
         self.assertIn('(' + os.path.join(self.folder, 'member.yml') + ':1)', result.stdout)
         self.assertEqual(os.listdir(self.data) if os.path.exists(self.data) else [], [])
 
     def test_a_check_finds_what_a_start_passes_over(self):
         result = run('--check', '--config-file', self.write('client-transport-security:\n  trusted-ca-flie: ca.crt\n'))
         self.assertEqual(result.returncode, 1)
-        self.assertIn(':6: unknown key trusted-ca-flie has no effect; is it trusted-ca-file?', result.stdout)
+        self.assertIn(':6: unknown key trusted-ca-flie has no effect; did you mean trusted-ca-file?', result.stdout)
         self.assertIn('has unknown keys', result.stderr)
 
 
@@ -147,7 +147,7 @@ class Places(Case):
         self.assert_refused(run(*local_flags(self.data)), "looks like etcd's own")
         self.assertEqual(os.listdir(self.data), ['member'])
         os.rename(os.path.join(self.data, 'member'), os.path.join(self.data, 'letters'))
-        self.assert_refused(run(*local_flags(self.data)), 'holds "letters"')
+        self.assert_refused(run(*local_flags(self.data)), 'contains "letters"')
         self.assertEqual(os.listdir(self.data), ['letters'])
 
     def test_what_storage_and_charts_put_there_is_left_alone(self):
@@ -160,12 +160,12 @@ class Places(Case):
                 member.stop()
                 messages = [line['msg'] for line in member.log() if line['level'] == 'warn']
             for name in names:
-                self.assertTrue(any(f'{folder} holds "{name}"' in message for message in messages), messages)
+                self.assertTrue(any(f'{folder} contains "{name}"' in message for message in messages), messages)
                 self.assertTrue(os.path.isdir(os.path.join(self.data, folder, name)))
 
     def test_a_home_is_something_else(self):
         os.makedirs(os.path.join(self.data, '.ssh'))
-        self.assert_refused(run(*local_flags(self.data)), 'holds ".ssh"')
+        self.assert_refused(run(*local_flags(self.data)), 'contains ".ssh"')
         self.assertEqual(os.listdir(self.data), ['.ssh'])
 
     def test_a_log_of_something_else_is_refused(self):

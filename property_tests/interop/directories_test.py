@@ -53,7 +53,7 @@ class Case(unittest.TestCase):
         member = Member(LOCKSTEPD, data, [*QUICK, *flags])
         checked = run(*member.command(), '--check')
         self.assertEqual(checked.returncode, 0, checked.stderr)
-        self.assertIn('which is there' if has_key else 'which is new', checked.stdout)
+        self.assertIn('(has data' if has_key else '(new)', checked.stdout)
         with member:
             self.assertEqual(etcdctl(member.client_url, 'put', 'b/two', 'y', '--prev-kv'), 'OK\nb/two\ny\n' if has_key else 'OK\n')
 
@@ -204,12 +204,12 @@ class WalDirectory(Case):
     def test_a_missing_or_foreign_log_is_refused(self) -> None:
         self.assert_starts('--wal-dir', 'log')
         create('log/server.log')
-        self.assert_refused('server.log: not a file of a log')
+        self.assert_refused('server.log: not a WAL file')
         os.rename('log', 'unmounted')
-        self.assert_refused('the log of this member is missing')
-        self.assert_refused('the log of this member is missing', '--wal-dir', 'data/wal')
+        self.assert_refused('the WAL of this member is missing')
+        self.assert_refused('the WAL of this member is missing', '--wal-dir', 'data/wal')
         os.remove('data/wal')  # a new log would replace the store with an empty one
-        self.assert_refused('the log of this member is missing')
+        self.assert_refused('the WAL of this member is missing')
 
 
 class OwnFiles(Case):
@@ -220,7 +220,7 @@ class OwnFiles(Case):
 
     def test_certificates(self) -> None:
         certificate, key = Authority(os.path.abspath('data/tls')).issue('member')
-        self.assert_refused('holds "tls"')
+        self.assert_refused('contains "tls"')
         self.assert_starts('--peer-cert-file', certificate, '--peer-key-file', key)
 
     def test_configuration(self) -> None:
@@ -237,7 +237,7 @@ class OwnFiles(Case):
         create('data/server.log')
         for name in ('.bashrc', 'letters/first', 'unfinished-restore/x'):
             create(f'data/{name}')
-            self.assert_refused(f'holds "{name.split("/")[0]}"', '--log-outputs', 'data/server.log')
+            self.assert_refused(f'contains "{name.split("/")[0]}"', '--log-outputs', 'data/server.log')
             shutil.rmtree('data')
             create('data/server.log')
 

@@ -124,7 +124,7 @@ class DiscoveryTest(unittest.TestCase):
             json.dump(settings, file)
         command = [LOCKSTEPD, '--config-file', self.path('conf')]
         check = subprocess.run([*command, '--check'], capture_output=True, text=True, check=True, env=environment())
-        self.assertIn(f'finds its cluster by the token file at {registry.client_url}', check.stdout)
+        self.assertIn(f'discovers its cluster with the token file at {registry.client_url}', check.stdout)
         with subprocess.Popen(command, stderr=subprocess.DEVNULL, env=environment()) as process:
             deadline = time.monotonic() + PATIENCE
             while True:

@@ -109,7 +109,7 @@ class Quick(DoctorTest):
         while self.findings(self.one(cluster)):  # the last one may still be on its way
             self.assertLess(time.monotonic(), deadline)
         said = doctor(self.one(cluster), *TIMES)
-        self.assertRegex(said.stdout, r'\Ahealthy: 3 members, m\d leads\n')
+        self.assertRegex(said.stdout, r'\Ahealthy: 3 members, the leader is m\d\n')
         self.assertNotIn('\x1b', said.stdout)
         for name in ('m1', 'm2'):
             self.assertIn(self.one(cluster, name), said.stdout)
@@ -144,7 +144,7 @@ class Quick(DoctorTest):
         before = os.stat(file).st_mtime_ns, os.path.getsize(file)
         again = doctor(self.one(cluster), '--bundle', file)
         self.assertEqual((again.returncode, again.stdout), (2, ''))
-        self.assertIn('it stays as it is', again.stderr)
+        self.assertIn('the file already exists', again.stderr)
         self.assertEqual((os.stat(file).st_mtime_ns, os.path.getsize(file)), before)
 
     def text_in(self, bundle: tarfile.TarFile, name: str) -> str:
@@ -189,7 +189,7 @@ class Incidents(DoctorTest):
         cluster.pause('m1')
         wrong = self.findings(self.one(cluster))
         self.assertEqual((wrong[0]['cause'], wrong[0]['members']), ('member-silent', ['m1']))
-        self.assertIn('takes connections, and says nothing', wrong[0]['seen'])
+        self.assertIn('accepts connections but does not respond', wrong[0]['seen'])
 
     def test_a_member_is_cut_off_from_the_others(self) -> None:
         cluster = self.start_ready(3, is_proxied=True)
@@ -222,7 +222,7 @@ class Incidents(DoctorTest):
     def test_a_certificate_ends_soon(self) -> None:
         wrong = self.wait_for_door(self.secure((-300, 5)))
         self.assertEqual((wrong[0]['cause'], wrong[0]['members']), ('certificate-ends', ['m0']))
-        self.assertRegex(wrong[0]['what'], 'ends in [45] days')
+        self.assertRegex(wrong[0]['what'], 'expires in [45] days')
 
     def test_a_certificate_has_ended(self) -> None:
         self.assertEqual(self.wait_for_door(self.secure((-300, -1)))[0]['cause'], 'certificate-ended')

@@ -187,13 +187,13 @@ class Doors(unittest.TestCase):
         with Member(LOCKSTEPD, data) as member:  # it finds the log without the flag
             self.assertIn('a\n1\n', etcdctl(member.client_url, 'get', 'a'))
         refused = self.refusal('--data-dir', data, '--wal-dir', log)
-        self.assertIn(f'the log of this member stands in {self.path("log0")}; move it', refused)
+        self.assertIn(f'the WAL of this member is in {self.path("log0")}; stop the member, run `mv', refused)
         os.rename(self.path('log0'), log)
         with Member(LOCKSTEPD, data, ['--wal-dir', log]) as member:
             self.assertIn('a\n1\n', etcdctl(member.client_url, 'get', 'a'))
             second = subprocess.run([LOCKSTEPD, '--data-dir', self.path('second'), '--wal-dir', log], capture_output=True, text=True,
                                     timeout=SECONDS_MAX, check=False, env=environment())
-            self.assertIn('holds the log of another member', second.stderr)
+            self.assertIn('contains the WAL of another member', second.stderr)
         self.assertFalse(os.path.exists(self.path('second', 'wal')))
 
     def test_a_port_may_be_shared_and_syncs_and_swap_given_up(self) -> None:
@@ -222,9 +222,9 @@ class Doors(unittest.TestCase):
             (['--listen-client-http-urls', 'http://127.0.0.1:2379'],
              '--listen-client-urls and --listen-client-http-urls both name 127.0.0.1:2379: give one of them another port'),
             (['--listen-peer-urls', 'unix://a'],
-             '--listen-peer-urls: members reach each other by http and https, and not by unix://a'),
+             '--listen-peer-urls: peer URLs must use http or https, not unix://a'),
             (['--listen-client-urls', 'unix://', '--advertise-client-urls', 'http://a:1'],
-             '--listen-client-urls: URL names no file for the socket: unix://'),
+             '--listen-client-urls: URL has no file name for the unix socket: unix://'),
         )
         for flags, text in cases:
             with self.subTest(flags=flags):
@@ -249,9 +249,9 @@ class Doors(unittest.TestCase):
                                     env=environment(**more))
             self.assertEqual(result.returncode, 0, result.stderr)
             said.append([line.partition('  (')[0] for line in result.stdout.splitlines()])
-        self.assertIn('their pages at http://127.0.0.1:1', said[0])
-        self.assertIn('metrics at http://127.0.0.1:2,http://127.0.0.1:3', said[0])
-        self.assertIn('log in ' + self.path('log'), said[0])
+        self.assertIn('client HTTP URLs: http://127.0.0.1:1', said[0])
+        self.assertIn('metrics URLs: http://127.0.0.1:2,http://127.0.0.1:3', said[0])
+        self.assertIn('WAL directory: ' + self.path('log'), said[0])
         self.assertEqual(said[0], said[1])
         self.assertEqual(said[0], [line for line in said[2] if 'config-file' not in line])
         self.assertFalse(os.path.exists(self.path('data')))

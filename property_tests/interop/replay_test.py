@@ -120,7 +120,7 @@ class ReplayTest(unittest.TestCase):
         self.assertEqual(daemon.stderr.splitlines()[-1], 'lockstepd: ' + said['start']['why'])
         text = lockstep('replay', self.data)
         self.assertEqual(text.returncode, 1)
-        self.assertTrue(text.stdout.startswith('start       it refuses to run: ' + said['start']['why']), text.stdout)
+        self.assertTrue(text.stdout.startswith('start       the member refuses to run: ' + said['start']['why']), text.stdout)
 
     def test_one_of_three(self) -> None:
         with Cluster(LOCKSTEPD, self.folder, 3) as cluster:
@@ -132,7 +132,7 @@ class ReplayTest(unittest.TestCase):
         known = self.replay(0, path=data)
         self.assertEqual(known['start']['end'], 'waits')
         self.assertEqual(len(known['log']['group']), 3)
-        self.assertIn('2 of 3 voters have to agree', lockstep('replay', data).stdout)
+        self.assertIn('a quorum of 2 of 3 voters', lockstep('replay', data).stdout)
         everything = self.replay(0, '--as-committed', path=data)
         self.assertEqual(everything['start']['end'], 'serves')
         self.assertEqual(everything['state']['applied'], everything['log']['lastIndex'])
@@ -149,7 +149,7 @@ class ReplayTest(unittest.TestCase):
 
     def test_wrong_paths(self) -> None:
         os.makedirs(self.data)
-        for path, words in ((self.data, 'no member has begun there'), (self.folder, 'no data directory of a member'),
+        for path, words in ((self.data, 'no member has started there'), (self.folder, "not a member's data directory"),
                             (LOCKSTEP, 'neither a trace'), (self.data + '/x', 'No such file')):
             done = lockstep('replay', path)
             self.assertEqual((done.returncode, done.stdout), (2, ''), path)

@@ -221,7 +221,7 @@ class Mistakes(Restoring):
                 start = subprocess.run([LOCKSTEPD, '--data-dir', data], capture_output=True, text=True, timeout=30, check=False,
                                        env=environment())
                 self.assertEqual(start.returncode, 1)
-                self.assertIn('a restore was cut short', start.stderr)
+                self.assertIn('a restore was interrupted', start.stderr)
                 ends.add('refused')
             else:
                 self.assertLessEqual(names, {'LOCK'})

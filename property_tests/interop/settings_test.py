@@ -219,10 +219,10 @@ class Limits(Case):
 
     def test_files_without_an_end(self) -> None:
         os.mkfifo(os.path.join(self.folder, 'fifo'))
-        self.assert_refused(['--check', '--config-file=/dev/zero'], 'it has more than 1 MiB')
-        self.assert_refused(['--check', '--config-file=fifo'], 'its input did not end')
-        self.assert_refused(['--check', '--auth-token=jwt,sign-method=HS256,priv-key=/dev/zero'], 'it has more than 1 MiB')
-        self.assertIn('member piped\n', self.run_to_end('--check', '--config-file=/dev/stdin', stdin='name: piped').stdout)
+        self.assert_refused(['--check', '--config-file=/dev/zero'], 'the file is larger than 1 MiB')
+        self.assert_refused(['--check', '--config-file=fifo'], 'the input did not end')
+        self.assert_refused(['--check', '--auth-token=jwt,sign-method=HS256,priv-key=/dev/zero'], 'the file is larger than 1 MiB')
+        self.assertIn('member: piped\n', self.run_to_end('--check', '--config-file=/dev/stdin', stdin='name: piped').stdout)
         self.assert_starts([*self.flags(), '--log-outputs=fifo,stderr'])
 
     def test_a_member_serves_with_extreme_numbers(self) -> None:
