@@ -161,7 +161,7 @@ class Mistakes(Restoring):
         changed = bytearray(whole)
         changed[5000] ^= 1
         self.assertRegex(self.restore(self.write('changed', bytes(changed))), r'expected sha256 \[\d+( \d+){31}\], got \[')
-        self.assertIn('cut short', self.restore(self.write('cut', whole[:8192])))
+        self.assertIn('truncated', self.restore(self.write('cut', whole[:8192])))
         self.assertIn('gunzip', self.restore(self.write('backup.db', gzip.compress(whole))))
         self.assertIn('empty', self.restore(self.write('nothing', b'')))
         self.assertIn('zeros', self.restore(self.write('zeros', bytes(8192))))
@@ -221,7 +221,7 @@ class Mistakes(Restoring):
                 start = subprocess.run([LOCKSTEPD, '--data-dir', data], capture_output=True, text=True, timeout=30, check=False,
                                        env=environment())
                 self.assertEqual(start.returncode, 1)
-                self.assertIn('a restore was cut short', start.stderr)
+                self.assertIn('a restore was interrupted', start.stderr)
                 ends.add('refused')
             else:
                 self.assertLessEqual(names, {'LOCK'})
@@ -247,7 +247,7 @@ class Clusters(Restoring):
 
 
 class Moves(Restoring):
-    """The way in: whatever a client can ask of the member that was saved, it is told by the restored one."""
+    """Migration: the restored member gives the same responses as the member that was saved."""
 
     def questions(self, client_url: str, revisions: range) -> Iterator[object]:
         user = ['--user', 'root:secret']

@@ -111,8 +111,8 @@ class Descriptors(Case):
                 self.assertEqual(len(late.get(b'0')), 1)
             deadline = time.monotonic() + PATIENCE
             while True:  # the late client may have its answer before the line is written and read
-                begun = len(messages(member, 'new connections wait until others end'))
-                if begun == len(messages(member, 'no connection waits to be accepted any more')):
+                begun = len(messages(member, 'not accepting new connections until others close'))
+                if begun == len(messages(member, 'accepting new connections again')):
                     return begun
                 self.assertLess(time.monotonic(), deadline, ''.join(member.lines))
                 time.sleep(0.1)
@@ -230,7 +230,7 @@ class FullDisk(Case):
 class Threads(Case):
     @unittest.skipIf(os.geteuid() != 0 or os.environ.get(IN_NAMESPACE) == '-rm', 'only root can act as a user without threads')
     def test_a_start_without_threads_ends_with_a_clear_error(self) -> None:
-        user = 54_321  # nobody's, so that the limit counts this process alone
+        user = 54_321  # unused, so that the limit counts only this process
         os.chown(self.folder, user, user)
 
         def become_user() -> None:
@@ -244,7 +244,7 @@ class Threads(Case):
              '--advertise-client-urls', f'http://127.0.0.1:{port}', '--listen-peer-urls', f'http://127.0.0.1:{free_port()}'],
             capture_output=True, text=True, timeout=PATIENCE, check=False, preexec_fn=become_user, env=environment())
         self.assertEqual(result.returncode, 1, result.stderr)
-        self.assertIn('cannot start, the system has no thread for', result.stderr)
+        self.assertIn('cannot start: failed to allocate thread for', result.stderr)
 
 
 if __name__ == '__main__':

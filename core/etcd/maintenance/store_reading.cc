@@ -8,18 +8,18 @@
 namespace etcd {
 
 namespace {
-constexpr std::size_t kReaderBytes = 3U << 20U;  // of a connection to the store, its pages, and what a job makes of them
+constexpr std::size_t kReaderBytes = 3U << 20U;  // a SQLite connection, its page cache, and one job's output
 }  // namespace
 
-StoreReading::~StoreReading() { room_.memory.change(io::MemoryUse::building, counted_bytes_, 0); }
+StoreReading::~StoreReading() { reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, 0); }
 
 void StoreReading::begin_reading(unsigned times) {
   ASSERT(stage_ == Stage::idle);
   times_ = times;
-  if (room_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
-  ++room_.readers;
+  if (reader_pool_.readers == StoreReaderPool::kReadersMax) return on_unreadable(to_status(ErrorId::request_too_many_requests));
+  ++reader_pool_.readers;
   stage_ = Stage::waiting;
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes);
   if (!context_.machine.wait_for_commit(*this)) take();
 }
 
@@ -44,7 +44,7 @@ void StoreReading::finished(const base::Status& done) {
   if (stage_ == Stage::leaving) return release();
   ASSERT(stage_ == Stage::working);
   stage_ = Stage::resting;
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes + held_bytes());
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, kReaderBytes + held_bytes());
   if (!done) return refuse(done.error());
   on_worked();
 }
@@ -52,11 +52,11 @@ void StoreReading::finished(const base::Status& done) {
 void StoreReading::refuse(const base::Error& error) {
   const auto text = [&](std::string_view what) { return "etcdserver: " + std::string(what) + ": " + error.detail; };
   switch (error.code) {
-    case base::Code::unavailable:  // the store closes, or another one is about to take its place
+    case base::Code::unavailable:  // the store is closing, or a snapshot is about to replace it
       if (context_.is_stopped) return on_unreadable(to_status(ErrorId::stopped));
-      return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member gets another store from its leader; try again"});
-    case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("the store cannot be read on")});
-    case base::Code::invalid: return on_unreadable({rpc::StatusCode::failed_precondition, text("no backup can be made of the store")});
+      return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member is installing a snapshot from the leader; try again"});
+    case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("cannot continue reading the store")});
+    case base::Code::invalid: return on_unreadable({rpc::StatusCode::failed_precondition, text("cannot back up the store")});
     case base::Code::io:
     case base::Code::no_space:
     case base::Code::not_found:
@@ -81,8 +81,8 @@ void StoreReading::end_reading() {
 void StoreReading::release() {
   CommitWait::unlink();
   rows_.reset();
-  room_.memory.change(io::MemoryUse::building, counted_bytes_, 0);
-  if (std::exchange(stage_, Stage::idle) != Stage::idle) --room_.readers;
+  reader_pool_.memory.change(io::MemoryUse::building, counted_bytes_, 0);
+  if (std::exchange(stage_, Stage::idle) != Stage::idle) --reader_pool_.readers;
   on_idle();
 }
 

@@ -63,12 +63,12 @@ Service& ClientPort::add(Args&&... args) {
   return service;
 }
 
-ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& door)
+ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyClientListener& early_listener)
     : context_(member.context()),
       memory_(context_),
       access_(context_),
       watch_(context_),
-      server_(std::make_unique<rpc::Server>(io::with_network(context_.world, door),
+      server_(std::make_unique<rpc::Server>(io::with_network(context_.world, early_listener),
                                             client_options(context_.config, memory_.ledger(), memory_.http_ledger(), access_, &watch_))) {
   auto& kv = add<KvService>(context_);
   auto& lease = add<LeaseService>(member.lease_context());
@@ -76,7 +76,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
   add<MaintenanceService>(context_, memory_.ledger());
   add<ClusterService>(member.cluster_context());
   auto& watch = add<WatchService>(context_);
-  // What the recipes are made of.
+  // The Lock and Election services are built on these.
   auto& local = make<LocalServices>(kv.range(), kv.txn(), kv.delete_range(), lease.grant(), watch.watch());
   add<LockService>(context_, local);
   add<ElectionService>(context_, local);
@@ -92,7 +92,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
   if (!context_.config.listen_metrics.empty()) {
     rpc::ServerOptions options;
     options.memory = &memory_.ledger();
-    metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, door), std::move(options));
+    metrics_server_ = std::make_unique<rpc::Server>(io::with_network(context_.world, early_listener), std::move(options));
   }
   auto& metrics = make<MetricsEndpoint>(context_, *server_);
   auto& health = make<HealthPage>(context_);
@@ -110,7 +110,7 @@ ClientPort::ClientPort(RunningMember& member, PasswordQueue& passwords, EarlyCli
     life.add_to(*server);
     readiness.add_to(*server);
   }
-  // These have keys in them.
+  // These endpoints show key names.
   if (context_.config.has_json_gateway) {
     server_->add_http("/ui/load", make<LoadEndpoint>(context_, watch_, watch));
     server_->add_http("/ui/sizes", make<SizesEndpoint>(context_));

@@ -6,15 +6,15 @@ namespace etcd {
 
 namespace {
 
-// Who was removed is known to the others for so long, so that it hears of it (etcd server.go).
-constexpr base::Duration kRemovedPatience = std::chrono::seconds(3);
+// Peers keep the connection to a removed member for this long, so that it learns of its removal (etcd server.go).
+constexpr base::Duration kRemovedGracePeriod = std::chrono::seconds(3);
 
 bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
   const raft::Member* const member = configuration.find(id);
   return member != nullptr && member->is_learner;
 }
 
-// Ids are odd, and this leaves so many of them.
+// Client stream IDs are odd. Returns the first ID such that `calls` IDs remain.
 std::int32_t first_stream_id(std::uint64_t calls) {
   return static_cast<std::int32_t>(INT32_MAX - 2 * (static_cast<std::int64_t>(calls) - 1));
 }
@@ -25,7 +25,7 @@ RunningMember::RunningMember(const io::World& world, const ServerConfig& config,
                              RequestTimeouts& timeouts, Leadership& leadership, Listener& listener)
     : replica_(member.replica()),
       listener_(listener),
-      peer_group_(world, member, machine, kRemovedPatience),
+      peer_group_(world, member, machine, kRemovedGracePeriod),
       membership_(world, config, replica_, machine, member.transport()),
       group_watch_(world, config.election_timeout, replica_, leadership, peer_group_, *this),
       callers_(world, config, machine),

@@ -10,8 +10,8 @@
 
 namespace etcd {
 
-StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& door, const std::vector<io::Address>& addresses)
-    : world_(io::with_network(world, door)), addresses_(addresses) {
+StartingProbes::StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses)
+    : world_(io::with_network(world, early_listener)), addresses_(addresses) {
   world_.clock.arm(*this, world_.clock.now() + std::chrono::seconds(1));
 }
 
@@ -35,7 +35,7 @@ void StartingProbes::handle(rpc::HttpCall& call) {
   response.body = "ok\n";
   if (request.path == "/metrics") {
     MetricsText text;
-    text.gauge("etcd_server_has_leader", "Whether a leader is known.", 0);
+    text.gauge("etcd_server_has_leader", "1 if this member knows a leader, otherwise 0.", 0);
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = text.take();
   }

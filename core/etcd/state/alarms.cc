@@ -18,13 +18,13 @@ void Alarms::on_row(const sqlite::RowView& row) {
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
   const Alarm alarm{record.alarm(), base::MemberId(record.memberid())};
   if (!is_record || row.id == 0 || alarm.first == etcdserverpb::NONE || !alarms_.emplace(alarm, Stored{row.id, hash(row)}).second) {
-    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `alarm` is no alarm");
+    status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `alarm` is not a valid alarm");
     return;
   }
   rows_.insert(row.id);
 }
 
-// The next row is one above the highest that stands, and no counter: a member that was restarted knows no more than the rows.
+// The new row ID is the highest existing one plus 1. A counter would not do, because a restarted member knows only the rows.
 bool Alarms::activate(Alarm alarm) {
   ASSERT(alarm.first != etcdserverpb::NONE);
   if (alarms_.count(alarm) > 0) return false;
