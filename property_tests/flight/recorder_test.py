@@ -182,7 +182,7 @@ class BadInput(FlightTest):
                 ('head.json', head[:50], 2, 'is damaged or was modified'),
                 ('head.json', head.replace(b'"format": 1', b'"format": 2'), 2, 'use the version that made it'),
                 ('head.json', head.replace(b'"files": []', b'"files": [{"path": "../x", "size": 1}]'), 2, 'is damaged or was modified'),
-                ('head.json', head.replace(b'"name": ', b'"heartbeat-interval": "90", "name": '), 1, 'A second replay ends alike'),
+                ('head.json', head.replace(b'"name": ', b'"heartbeat-interval": "90", "name": '), 1, 'A second replay ends the same way'),
                 ('head.json', b'\xef\xbb\xbf' + head.replace(b'\n', b'\r\n'), 0, 'to the recorded end')):
             with self.subTest(words):
                 copy = Path(shutil.copytree(self.current, self.scratch / 'copy', dirs_exist_ok=True))

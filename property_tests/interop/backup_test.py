@@ -244,7 +244,7 @@ class Backup(unittest.TestCase):
                 ((file, '--endpoints', '127.0.0.1:1,127.0.0.1:2'), 5,
                  'Error: snapshot must be requested to one selected node, not multiple [127.0.0.1:1 127.0.0.1:2]'),
                 ((self.path('nowhere/backup.db'),), 5, 'nowhere/backup.db.part (No such file or directory)'),
-                ((self.folder,), 5, 'is no regular file'),
+                ((self.folder,), 5, 'is not a regular file'),
                 ((), 128, 'Error: snapshot save expects one argument <filename>'),
                 ((file, '--endpoint', 'a:1'), 128, 'Error: unknown flag: --endpoint')):
             with self.subTest(says):

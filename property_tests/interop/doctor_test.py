@@ -157,8 +157,8 @@ class Quick(DoctorTest):
         here = f'127.0.0.1:{free_port()}'
         missing = os.path.join(self.folder, 'missing')
         cases: list[tuple[list[str], str]] = [
-            ([], 'name a member'), (['nowhere'], 'an endpoint is HOST:PORT, not `nowhere`'),
-            ([here, '--cert', 'x'], '--cert and --key go together'), ([here, '--user', 'ann'], 'a user and a password'),
+            ([], 'name a member'), (['nowhere'], 'an endpoint must be HOST:PORT, not `nowhere`'),
+            ([here, '--cert', 'x'], '--cert and --key must be given together'), ([here, '--user', 'ann'], 'a user and a password'),
             ([here, '--dial-timeout', 'soon'], 'takes a time such as 2s'), ([here, '--what'], 'unknown flag: --what'),
             ([here, '--bundle', missing], 'ends with .tar.gz'), ([here, '--cacert', missing], missing)]
         for arguments, says in cases:

@@ -94,7 +94,7 @@ class ReplayTest(unittest.TestCase):
         self.assertEqual(standing.returncode, 0, standing.stderr)
         self.assertIn('turn 50, ', standing.stdout)
         beyond = lockstep('replay', self.data, '--until', '99999999')
-        self.assertIn(f'the replay ends behind turn {said["start"]["turns"]}', beyond.stdout)
+        self.assertIn(f'the replay ends after turn {said["start"]["turns"]}', beyond.stdout)
 
         page = os.path.join(self.folder, 'page.html')
         self.assertEqual(lockstep('report', self.data, '-o', page).returncode, 0)

@@ -176,7 +176,7 @@ class Mistakes(Restoring):
         for flags in (['--bump-revision', '5'], ['--mark-compacted']):
             self.assertEqual(self.restore(file, *flags, code=128), '--mark-compacted required if --revision-bump > 0')
         self.assertIn('couldn\'t find local name "m1" in the initial cluster configuration', self.restore(file, '--name', 'm1'))
-        self.assertIn('has other URLs', self.restore(file, '--initial-advertise-peer-urls', 'http://127.0.0.1:1,http://127.0.0.1:2'))
+        self.assertIn('has different URLs', self.restore(file, '--initial-advertise-peer-urls', 'http://127.0.0.1:1,http://127.0.0.1:2'))
         self.assertIn('unknown flag', self.restore(file, '--no-such-flag', code=128))
 
     def test_what_is_there_stays(self) -> None:

@@ -87,7 +87,7 @@ TEST_HEADERS = ['property_tests/property.h']
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests'],
-    'cxxopts': ['apps', 'apps/runs'],
+    'cxxopts': ['apps'],
     'nghttp2/': ['core/rpc', 'core/etcd/redaction', 'property_tests'],
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
