@@ -26,7 +26,7 @@ class Words(unittest.TestCase):
         self.assertEqual(findings('a.py', '"""Nobody waits."""\n', is_new=False), [])
 
     def test_names_are_not_prose(self) -> None:
-        self.assertEqual(findings('docs/a.md', 'See sim/tenant.h, sim::Tenant, `calm`, calm_at and --until-told. The header has this.\n'), [])
+        self.assertEqual(findings('docs/a.md', 'See sim/tenant.h, sim::Tenant, `calm`, calm_at and --until-told in the header.\n'), [])
         self.assertEqual(findings('sim/a.cc', 'Tenant& tenant = draw("drill");\n'), [])
 
 

@@ -107,7 +107,9 @@ base::Result<bool> BackupRecords::next_key(sqlite::Rows& rows, RecordSink& sink)
   }
   std::string key;
   mvcc::append_row_key(key, row.main, row.sub);
-  if (key <= key_) return base::fail(base::Code::invalid, "row " + std::to_string(row.id) + " of the bucket `key` has a lower revision than the row before it");
+  if (key <= key_)
+    return base::fail(base::Code::invalid,
+                      "row " + std::to_string(row.id) + " of the bucket `key` has a lower revision than the row before it");
   key_.swap(key);
   sink.add(key_, row.value, value_bytes);
   return true;

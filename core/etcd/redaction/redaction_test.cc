@@ -97,8 +97,8 @@ TEST_CASE("paths and names of HTTP/2 count by their index too, behind padding an
   CHECK_EQ(redacted(connection("\x85xyzzy", "secret")), connection(counted("AAAAA"), "AAAAAA"));
 }
 
-TEST_CASE("secrets are still redacted after a client resizes its header table") {  // RFC 7541 §6.3
-  for (const std::string& update : {" "s, ">"s, "\x3f\xe1\x1f"s, " \x3f\xe1\x1f"s}) {            // to 0, to 30, to 4096, and twice
+TEST_CASE("secrets are still redacted after a client resizes its header table") {      // RFC 7541 §6.3
+  for (const std::string& update : {" "s, ">"s, "\x3f\xe1\x1f"s, " \x3f\xe1\x1f"s}) {  // to 0, to 30, to 4096, and twice
     const auto connection = [&update](const std::string& secret) {
       const std::string headers = update + '\4' + counted("/etcdserverpb.Auth/Authenticate") + '\0' + counted("token") + counted(secret);
       return h2_call("/first", "") + h2_frame(1, 4, 3, headers) + h2_frame(0, 1, 3, grpc_message(proto_field(2, secret)));

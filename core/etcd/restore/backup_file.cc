@@ -58,7 +58,8 @@ base::Result<BackupFile> BackupFile::open(bbolt::Source& source) {
   const base::Result<std::optional<bbolt::Cursor>> keys = pages->find("key");
   if (!keys) return base::fail(keys.error());
   if (!*keys)
-    return base::fail(base::Code::invalid, "the file is not an etcd snapshot: it is a bbolt file of another program, without a bucket `key`");
+    return base::fail(base::Code::invalid,
+                      "the file is not an etcd snapshot: it is a bbolt file of another program, without a bucket `key`");
   BackupFile file(*pages);
   if (base::Status read = file.read_meta(); !read) return base::fail(read.error());
   return file;

@@ -48,8 +48,8 @@ base::Status check_checksum(bbolt::Source& source) {
   if (base::Status read = read_whole(source, end, kChecksumBytes, bytes); !read) return read;
   const std::string found = sum.value();
   if (found == bytes) return {};
-  return base::fail(base::Code::damaged, "expected sha256 " + listed_bytes(bytes) + ", got " + listed_bytes(found) +
-                                             ": the file is corrupt; use another copy");
+  return base::fail(base::Code::damaged,
+                    "expected sha256 " + listed_bytes(bytes) + ", got " + listed_bytes(found) + ": the file is corrupt; use another copy");
 }
 
 }  // namespace etcd
