@@ -1,7 +1,7 @@
-// Calls to this member and others, and texts that came from strangers. Nothing of theirs ever becomes HTML: element() sets text.
+// API calls and formatting. Keys, values and names are untrusted, so element() sets them as text and never as HTML.
 'use strict';
 
-let token = '';  // of this page alone; gone when it is closed
+let token = '';  // the auth token; kept only in memory, until the page is closed
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', {fatal: true});
@@ -12,34 +12,34 @@ function toBase64(bytes) {
   for (const byte of bytes) text += String.fromCharCode(byte);
   return btoa(text);
 }
-// As text where it is some, or byte by byte.
+// Decodes printable UTF-8 as text. Otherwise escapes each non-printable byte.
 function readable(base64) {
   const bytes = bytesOf(base64);
   try {
     const text = decoder.decode(bytes);
     if (!/[\u0000-\u0008\u000b-\u001f\u007f]/.test(text)) return text;
-  } catch { /* no text */ }
+  } catch { /* not UTF-8 */ }
   return Array.from(bytes, (byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '\\x' + byte.toString(16).padStart(2, '0'))).join('');
 }
 
-class Refused extends Error {}
+class ApiError extends Error {}
 
-// `at`: another member's client URL; nothing: this one's.
-async function ask(path, request = {}, at = '', patience = 5000) {
+// Calls the JSON gateway. `at` is the client URL of another member, or empty for this member.
+async function callApi(path, request = {}, at = '', timeoutMs = 5000) {
   const headers = token ? {Authorization: token} : {};
-  const answer = await fetch(at + '/v3/' + path,
-      {method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(patience)});
-  const said = await answer.json();
-  if (!answer.ok) throw new Refused(said.message || answer.statusText);
-  return said;
+  const response = await fetch(at + '/v3/' + path,
+      {method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(timeoutMs)});
+  const body = await response.json();
+  if (!response.ok) throw new ApiError(body.message || response.statusText);
+  return body;
 }
 
-// Of this member, below /ui/.
-async function fetchPage(path, patience = 5000) {
-  const answer = await fetch(path, {headers: token ? {Authorization: token} : {}, signal: AbortSignal.timeout(patience)});
-  const said = await answer.json();
-  if (!answer.ok) throw new Refused(said.message || answer.statusText);
-  return said;
+// Fetches a JSON endpoint of this member under /ui/.
+async function fetchJson(path, timeoutMs = 5000) {
+  const response = await fetch(path, {headers: token ? {Authorization: token} : {}, signal: AbortSignal.timeout(timeoutMs)});
+  const body = await response.json();
+  if (!response.ok) throw new ApiError(body.message || response.statusText);
+  return body;
 }
 
 function element(name, text = '', className = '') {
@@ -77,7 +77,7 @@ function inSeconds(seconds) {
 }
 function grouped(number) { return Math.round(number).toLocaleString('en'); }
 function inFew(number) { return number > 0 && number < 10 ? number.toFixed(1) : grouped(number); }
-function counted(number, one) { return number === 1 ? `one ${one}` : `${grouped(number)} ${one}s`; }
+function counted(number, one) { return number === 1 ? `1 ${one}` : `${grouped(number)} ${one}s`; }
 function ago(milliseconds) {
   const seconds = Math.round(milliseconds / 1000);
   if (seconds < 2) return 'now';

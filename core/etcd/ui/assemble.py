@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Makes one page of its parts, and a C++ source of that.
+"""Assembles the /ui page from its parts and writes it as a C++ source file.
 
-usage: assemble.py OUT.cc PAGE.html STYLE.css SCRIPT.js…   (scripts follow each other)
+usage: assemble.py OUT.cc PAGE.html STYLE.css SCRIPT.js…   (the scripts are concatenated in this order)
 
-Browsers run no other script and use no other style than these: the policy names them by their hashes.
+The Content-Security-Policy lists the hashes of this script and this style sheet, so browsers reject any other.
 """
 import base64
 import hashlib

@@ -6,7 +6,7 @@
 namespace etcd {
 namespace {
 
-// Leaves those of the most keys and of the most bytes.
+// Keeps only the groups with the most bytes and the groups with the most keys.
 void prune(std::vector<GroupSizes::Group>& groups) {
   using Group = GroupSizes::Group;
   const auto count = static_cast<std::ptrdiff_t>(std::min(groups.size(), GroupSizes::kGroupsMax));

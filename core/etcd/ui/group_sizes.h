@@ -1,6 +1,7 @@
-// core/etcd/ui/group_sizes.h: how many keys and bytes groups of keys have (tracing/key_groups.h), in a bounded room.
+// core/etcd/ui/group_sizes.h: counts the keys and bytes of each key prefix group (tracing/key_groups.h) in bounded memory.
 //
-// Keys come in order, so that a group is complete when a key of another one comes. The groups with the most keys and those with the most bytes stay.
+// The caller adds keys in sorted order, so a group is complete as soon as a key of another group arrives. Only the groups with the most
+// keys and the groups with the most bytes are kept.
 #pragma once
 
 #include <array>
@@ -16,7 +17,7 @@ namespace etcd {
 
 class GroupSizes {
  public:
-  static constexpr std::size_t kGroupsMax = 100;  // of each level, by keys, and as many by bytes
+  static constexpr std::size_t kGroupsMax = 100;  // per level: this many by key count, and this many by bytes
 
   struct Size {
     std::uint64_t keys = 0;
@@ -27,9 +28,9 @@ class GroupSizes {
     Size size;
   };
 
-  // `key` follows those before it.
+  // `key` must sort after all keys added before.
   void add(std::string_view key, std::uint64_t bytes);
-  // No key follows. By level.
+  // Call after the last key. Returns the groups of each level.
   const std::array<std::vector<Group>, kGroupLevels>& finish();
   const Size& total() const { return total_; }
 
@@ -37,7 +38,7 @@ class GroupSizes {
   void close(std::size_t level);
 
   Size total_;
-  std::array<Group, kGroupLevels> open_;  // without a name: there is none
+  std::array<Group, kGroupLevels> open_;  // an empty name means that no group is open
   std::array<std::vector<Group>, kGroupLevels> closed_;
 };
 

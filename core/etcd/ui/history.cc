@@ -32,7 +32,7 @@ Durations Durations::since(const Durations& before) const {
   return now;
 }
 
-std::optional<std::int64_t> Durations::within(std::uint64_t percent) const {
+std::optional<std::int64_t> Durations::percentile(std::uint64_t percent) const {
   const std::uint64_t all = std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0});
   if (all == 0) return std::nullopt;
   const std::uint64_t wanted = (all * percent + 99) / 100;
@@ -48,7 +48,7 @@ std::optional<std::int64_t> Durations::within(std::uint64_t percent) const {
     below += counts_[at];
     lower = upper;
   }
-  return microseconds(lower);  // longer than all bounds
+  return microseconds(lower);  // above the highest bucket bound
 }
 
 History::History(ServiceContext& context, const rpc::Server& server)
@@ -58,20 +58,20 @@ History::History(ServiceContext& context, const rpc::Server& server)
 
 void History::stop() {
   context_.world.clock.disarm(*this);
-  if (look_ != nullptr) std::exchange(look_, nullptr)->forget();
+  if (pending_ != nullptr) std::exchange(pending_, nullptr)->forget();
 }
 
 void History::on_timer() {
   if (context_.config.process == nullptr) return sample();
   ProcessSampleListener& listener = *this;
-  auto look = std::make_unique<ProcessSample>(context_.config.process, listener);
-  look_ = look.get();
-  context_.machine.off_loop().run(std::move(look));
+  auto process_sample = std::make_unique<ProcessSample>(context_.config.process, listener);
+  pending_ = process_sample.get();
+  context_.machine.off_loop().run(std::move(process_sample));
 }
 
-void History::on_sampled(const ProcessStats& figures) {
-  look_ = nullptr;
-  process_ = figures;
+void History::on_sampled(const ProcessStats& stats) {
+  pending_ = nullptr;
+  process_ = stats;
   sample();
 }
 
@@ -86,10 +86,10 @@ void History::sample() {
   sample.length = now - last_;
   sample.writes = all.writes - before_.writes;
   sample.reads = all.reads - before_.reads;
-  sample.half_of_requests = requests.within(50);
-  sample.most_requests = requests.within(99);
-  sample.half_of_syncs = syncs.within(50);
-  sample.most_syncs = syncs.within(99);
+  sample.request_p50 = requests.percentile(50);
+  sample.request_p99 = requests.percentile(99);
+  sample.sync_p50 = syncs.percentile(50);
+  sample.sync_p99 = syncs.percentile(99);
   sample.leader_changes = all.leader_changes - before_.leader_changes;
   sample.store_bytes = context_.machine.backend().size_in_use_bytes();
   sample.memory_bytes = process_.resident_bytes;
@@ -109,7 +109,7 @@ History::Totals History::totals() const {
     if (is_among(kWrites, path)) all.writes += ended;
     if (is_among(kReads, path)) all.reads += ended;
   });
-  all.leader_changes = std::max<std::uint64_t>(context_.leadership.changes(), 1) - 1;  // the first one followed nobody
+  all.leader_changes = std::max<std::uint64_t>(context_.leadership.changes(), 1) - 1;  // the first election is not a change
   const io::Measures& measures = context_.world.observer.measures();
   for (const auto& kind : measures.of(io::TimedByKind::request)) all.requests.add(kind.second);
   all.syncs.add(measures.of(io::Timed::log_sync));

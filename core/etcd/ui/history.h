@@ -1,6 +1,6 @@
-// core/etcd/ui/history.h: how this member has done in the last hour: a sample each ten seconds, for the pictures of its page.
+// core/etcd/ui/history.h: the last hour of this member's metrics, sampled every ten seconds for the charts of /ui.
 //
-// Each of these figures follows from the page of metrics as well. All of them come to 50 KB, whatever the load.
+// Every value can also be derived from /metrics. The history takes 50 KB, regardless of the load.
 #pragma once
 
 #include <array>
@@ -19,14 +19,14 @@
 
 namespace etcd {
 
-// Durations of any number of histograms with the same bounds.
+// The sum of any number of latency histograms that have the same bucket bounds.
 class Durations {
  public:
   void add(const io::Histogram& histogram);
-  // Those that came since `before`.
+  // The observations that were added after `before` was taken.
   Durations since(const Durations& before) const;
-  // So many of a hundred took no longer, in microseconds; between two bounds in proportion. Nothing: there are none.
-  std::optional<std::int64_t> within(std::uint64_t percent) const;
+  // The percentile in microseconds, interpolated linearly percentile its bucket. Empty if there are no observations.
+  std::optional<std::int64_t> percentile(std::uint64_t percent) const;
 
  private:
   io::Histogram::Bounds bounds_;
@@ -36,15 +36,15 @@ class Durations {
 struct HistorySample {
   base::Instant ended;
   base::Duration length{};
-  // Since the one before.
+  // Measured since the previous sample. Latencies are in microseconds.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;
-  std::optional<std::int64_t> half_of_requests;  // took no longer, in microseconds,
-  std::optional<std::int64_t> most_requests;     // and 99 of a hundred
-  std::optional<std::int64_t> half_of_syncs;
-  std::optional<std::int64_t> most_syncs;
+  std::optional<std::int64_t> request_p50;
+  std::optional<std::int64_t> request_p99;
+  std::optional<std::int64_t> sync_p50;
+  std::optional<std::int64_t> sync_p99;
   std::uint64_t leader_changes = 0;
-  // As it ended.
+  // Measured at the end of the interval.
   std::uint64_t store_bytes = 0;
   std::uint64_t memory_bytes = 0;
   std::int64_t watchers = 0;
@@ -55,15 +55,15 @@ class History final : private io::Timer, private ProcessSampleListener {
  public:
   static constexpr std::size_t kSamplesMax = 360;
   static constexpr base::Duration kInterval = std::chrono::seconds(10);
-  static constexpr base::Duration kFirst = std::chrono::seconds(2);  // whoever has just started a member looks at once
+  static constexpr base::Duration kFirst = std::chrono::seconds(2);  // early, so that a new member has data to show
 
-  // `server` outlives it, or stop() comes before its end.
+  // `server` must outlive this object, unless stop() is called first.
   History(ServiceContext& context, const rpc::Server& server);
   ~History() { stop(); }
   void stop();
 
-  const std::deque<HistorySample>& samples() const { return samples_; }  // the oldest first
-  const ProcessStats& process() const { return process_; }               // at the last one
+  const std::deque<HistorySample>& samples() const { return samples_; }  // oldest first
+  const ProcessStats& process() const { return process_; }               // as of the last sample
 
  private:
   struct Totals {
@@ -74,16 +74,16 @@ class History final : private io::Timer, private ProcessSampleListener {
     Durations syncs;
   };
   void on_timer() override;
-  void on_sampled(const ProcessStats& figures) override;
+  void on_sampled(const ProcessStats& stats) override;
   void sample();
   Totals totals() const;
 
   ServiceContext& context_;
   const rpc::Server& server_;
-  ProcessSample* look_ = nullptr;  // under way
+  ProcessSample* pending_ = nullptr;  // the process sample in flight, if any
   ProcessStats process_;
-  base::Instant last_;  // when that was:
-  Totals before_;
+  base::Instant last_;  // the time of the last sample
+  Totals before_;       // the totals at that time
   std::deque<HistorySample> samples_;
 };
 

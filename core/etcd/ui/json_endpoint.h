@@ -1,4 +1,4 @@
-// core/etcd/ui/json_endpoint.h: how the pages below /ui/ answer the scripts of /ui.
+// core/etcd/ui/json_endpoint.h: builds the JSON responses of the endpoints under /ui/.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -7,7 +7,7 @@
 
 namespace etcd {
 
-// Texts may have any bytes: what is no UTF-8 is replaced.
+// Strings may contain any bytes. Invalid UTF-8 is replaced with U+FFFD.
 rpc::HttpResponse json_page(const nlohmann::json& page);
 
 }  // namespace etcd

@@ -1,11 +1,11 @@
-// The browser of keys: with what they were before, and what has changed between two revisions.
+// The key browser: lists keys, their earlier versions, and the difference between two versions.
 'use strict';
 
 const PAGE = 100;
 const VERSIONS = 20;
 let shown = {from: '', end: '', revision: '0'};  // where the next page begins
 
-// The first key behind all that begin with it; a zero byte: there is none.
+// The range end for a prefix: the first key after all keys with the prefix, or a zero byte if there is none.
 function endOfPrefix(bytes) {
   const end = Array.from(bytes);
   while (end.length > 0 && end[end.length - 1] === 255) end.pop();
@@ -13,7 +13,7 @@ function endOfPrefix(bytes) {
   ++end[end.length - 1];
   return Uint8Array.from(end);
 }
-const behind = (key) => toBase64([...bytesOf(key), 0]);
+const keyAfter = (key) => toBase64([...bytesOf(key), 0]);
 
 async function searchKeys(prefix, revision) {
   const bytes = encoder.encode(prefix);
@@ -24,8 +24,8 @@ async function searchKeys(prefix, revision) {
 }
 
 async function showMore() {
-  const answer = await ask('kv/range', {key: shown.from, range_end: shown.end, revision: shown.revision, limit: PAGE});
-  const found = answer.kvs || [];
+  const response = await callApi('kv/range', {key: shown.from, range_end: shown.end, revision: shown.revision, limit: PAGE});
+  const found = response.kvs || [];
   for (const pair of found) {
     const open = element('button', readable(pair.key), 'text');
     open.type = 'button';
@@ -33,25 +33,25 @@ async function showMore() {
     byId('keys').append(row(open, element('span', readable(pair.value), 'text'), element('span', pair.mod_revision, 'number'),
         element('span', pair.version, 'number')));
   }
-  if (found.length > 0) shown.from = behind(found[found.length - 1].key);
-  byId('more').hidden = !answer.more;
+  if (found.length > 0) shown.from = keyAfter(found[found.length - 1].key);
+  byId('more').hidden = !response.more;
   const rows = byId('keys').childElementCount;
-  byId('found').textContent = rows === 0 ? 'no such keys' : answer.more ? `the first ${rows}` : `${rows} keys`;
+  byId('found').textContent = rows === 0 ? 'No keys found.' : response.more ? `The first ${rows} keys` : counted(rows, 'key');
 }
 
-// Newest first, as far as compaction has left them.
+// The versions of a key that are not compacted yet, newest first.
 async function versionsOf(key) {
   const versions = [];
   let revision = '0';
   while (versions.length < VERSIONS) {
-    let answer;
+    let response;
     try {
-      answer = await ask('kv/range', {key, revision});
+      response = await callApi('kv/range', {key, revision});
     } catch (error) {
-      if (error instanceof Refused && error.message.includes('compacted')) break;
+      if (error instanceof ApiError && error.message.includes('compacted')) break;
       throw error;
     }
-    const pair = (answer.kvs || [])[0];
+    const pair = (response.kvs || [])[0];
     if (!pair) break;
     versions.push(pair);
     if (pair.version === '1') break;
@@ -60,7 +60,7 @@ async function versionsOf(key) {
   return versions;
 }
 
-// Line by line: what both have in the same order, by the longest common subsequence of short texts.
+// A line diff by longest common subsequence. Very long texts are shown as replaced entirely.
 function difference(before, after) {
   const old = before.split('\n');
   const now = after.split('\n');
@@ -90,7 +90,7 @@ async function showKey(key) {
   const place = byId('key');
   place.hidden = false;
   place.replaceChildren(element('h3', readable(key), 'text'));
-  if (versions.length === 0) return place.append(element('p', 'is deleted, or was compacted', 'note'));
+  if (versions.length === 0) return place.append(element('p', 'The key was deleted or compacted.', 'note'));
   const choices = [versions.length > 1 ? 1 : 0, 0].map((chosen, index) => {
     const choice = element('select');
     choice.setAttribute('aria-label', index === 0 ? 'before' : 'after');
@@ -105,7 +105,7 @@ async function showKey(key) {
     text.replaceChildren(...lines.map(([kind, line]) => element('span', line + '\n', kind)));
   };
   for (const choice of choices) choice.addEventListener('change', compare);
-  const lease = versions[0].lease ? `, on lease ${BigInt(versions[0].lease).toString(16)}` : '';
-  place.append(element('p', `created at revision ${versions[0].create_revision}${lease}`, 'note'), choices[0], ' → ', choices[1], text);
+  const lease = versions[0].lease ? `, attached to lease ${BigInt(versions[0].lease).toString(16)}` : '';
+  place.append(element('p', `Created at revision ${versions[0].create_revision}${lease}`, 'note'), choices[0], ' → ', choices[1], text);
   compare();
 }

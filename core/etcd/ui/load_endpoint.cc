@@ -19,11 +19,11 @@ constexpr std::size_t kStreamsShown = 10;
 
 std::int64_t in_milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }
 
-nlohmann::json busy_groups(const BusyGroups& groups, const Access& asker) {
+nlohmann::json busy_groups(const BusyGroups& groups, const Access& access) {
   nlohmann::json list = nlohmann::json::array();
   for (const BusyGroups::Level& level : groups.levels()) {
     for (const auto& [name, requests] : level) {
-      if (asker.reads(name, end_of_group(name))) continue;
+      if (access.reads(name, end_of_group(name))) continue;
       list.push_back({{"name", rpc::base64_encode(name)}, {"requests", requests.all}, {"writes", requests.writes}});
     }
   }
@@ -63,14 +63,14 @@ void LoadEndpoint::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
   GatewayCaller caller;
   caller.begin(call, std::nullopt);
-  const tl::expected<Access, ErrorId> asker = context_.callers.access_without_waiting(caller);
-  if (const Refusal refused = asker ? asker->as_any_user() : asker.error()) return call.respond(gateway_error(to_status(*refused)));
-  const bool is_root = !asker->as_admin();
+  const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller);
+  if (const Refusal refused = access ? access->as_any_user() : access.error()) return call.respond(gateway_error(to_status(*refused)));
+  const bool is_root = !access->as_admin();
   const io::Measures& measures = context_.world.observer.measures();
   nlohmann::json page;
   page["is_root"] = is_root;
   page["requests"] = requests_.groups().total().all;
-  page["groups"] = busy_groups(requests_.groups(), *asker);
+  page["groups"] = busy_groups(requests_.groups(), *access);
   page["slowest"] = slowest_requests(requests_.slowest(), context_.world.clock.now(), is_root);
   page["watchers"] = measures.of(io::Present::watchers);
   page["watchers_behind"] = measures.of(io::Present::watchers) - measures.of(io::Present::synced_watchers);

@@ -1,7 +1,7 @@
-// core/etcd/ui/load_endpoint.h: /ui/load: what clients ask this member for, what takes long, and who listens too slowly.
+// core/etcd/ui/load_endpoint.h: /ui/load reports this member's busiest key prefixes, slowest requests and slow watchers.
 //
-// Keys are there for who may read them: groups by the ranges of each user, the slowest requests and the watchers' clients for root alone. While
-// authentication is off that is everybody, as it is for the keys themselves.
+// The response reveals only keys that the caller may read. A user sees the prefixes that its permissions cover. Only root sees the content
+// of slow requests and the clients of slow watchers. With authentication disabled, every caller sees everything, as with the KV API.
 #pragma once
 
 #include "core/etcd/request/service_context.h"
@@ -13,7 +13,7 @@ namespace etcd {
 
 class LoadEndpoint final : public rpc::HttpHandler {
  public:
-  // All of them outlive it.
+  // All arguments must outlive the endpoint.
   LoadEndpoint(ServiceContext& context, RequestObserver& requests, const WatchService& watchers)
       : context_(context), requests_(requests), watchers_(watchers) {}
   void handle(rpc::HttpCall& call) override;

@@ -1,14 +1,14 @@
-// What the page asks for by itself, and when.
+// The periodic refresh, the member table and the event handlers.
 'use strict';
 
-const LOOK_EVERY_MS = 5000;
+const REFRESH_INTERVAL_MS = 5000;
 
-// Shows what went wrong where the user looks.
+// Runs `work` and shows any error in the element with the id `place`.
 async function guarded(place, work) {
   try {
     await work();
   } catch (error) {
-    byId(place).textContent = error.name === 'TimeoutError' ? 'no answer' : error.message;
+    byId(place).textContent = error.name === 'TimeoutError' ? 'The request timed out.' : error.message;
     if (/user name is empty|invalid auth token/.test(error.message)) showLogin();
   }
 }
@@ -20,69 +20,77 @@ function showLogin() {
 
 const nameOf = (member) => member.name || (member.peerURLs || ['a new member'])[0];
 
-// Each member is asked itself. Where the browser does not reach it the connection of this one counts.
-async function lookAtMembers(figures) {
-  const list = await ask('cluster/member/list', {linearizable: false});
+// The size of the database files against the quota. A member without a quota reports a negative one.
+function databaseSizeOf(status) {
+  const [size, quota] = [Number(status.dbSize || 0), Number(status.dbSizeQuota || 0)];
+  if (quota <= 0) return inBytes(size) + (quota < 0 ? ' (no quota)' : '');
+  return `${inBytes(size)} of ${inBytes(quota)} quota (${size < quota / 100 ? '< 1 %' : percent(size, quota)})`;
+}
+
+// Requests the status from each member directly. If the browser cannot reach one, this member's peer connection to it decides.
+async function refreshMembers(stats) {
+  const list = await callApi('cluster/member/list', {linearizable: false});
   const self = list.header.member_id;
   const status = await Promise.all((list.members || []).map((member) =>
-    ask('maintenance/status', {}, member.ID === self ? '' : (member.clientURLs || [''])[0]).catch(() => null)));
+    callApi('maintenance/status', {}, member.ID === self ? '' : (member.clientURLs || [''])[0]).catch(() => null)));
   const indices = status.filter(Boolean).map((one) => Number(one.raftAppliedIndex || 0));
-  const isReached = (id) => figures.reached_members.includes(id);
+  const isReached = (id) => stats.reached_members.includes(id);
   const members = (list.members || []).map((member, index) => ({
     id: member.ID, name: nameOf(member), isLearner: Boolean(member.isLearner), url: (member.clientURLs || [''])[0], status: status[index],
-    answers: status[index] !== null || isReached(member.ID),
+    isReachable: status[index] !== null || isReached(member.ID),
     behind: status[index] ? Math.max(...indices) - Number(status[index].raftAppliedIndex || 0) : 0,
   })).sort((a, b) => a.name.localeCompare(b.name));
   const leader = status.find((one) => one && one.leader && one.leader !== '0')?.leader;
   byId('members').replaceChildren(...members.map((member) => {
     const {status: own} = member;
-    const state = own ? element('span', 'answers', 'good') : member.answers ? element('span', 'in the cluster; not reached by this browser', 'open')
-      : element('span', 'does not answer', 'bad');
+    const state = own ? element('span', 'healthy', 'good') : member.isReachable
+      ? element('span', 'connected, but not reachable from this browser', 'open') : element('span', 'unreachable', 'bad');
     const link = element('a', member.url);
     if (/^https?:\/\//.test(member.url)) link.href = member.url + '/ui';
-    const name = element('strong', member.name + (member.id === self ? ' (this one)' : ''));
-    return row(name, member.id === leader ? 'leads' : member.isLearner ? 'learner' : member.answers ? 'follower' : '–', state, own ? grouped(member.behind) : '–',
-        own ? `${inBytes(own.dbSizeInUse || 0)} of ${inBytes(own.dbSize || 0)}` : '–', own ? own.version : '–', link);
+    const name = element('strong', member.name + (member.id === self ? ' (this member)' : ''));
+    const role = member.id === leader ? 'leader' : member.isLearner ? 'learner' : member.isReachable ? 'follower' : '–';
+    const details = own ? [grouped(member.behind), databaseSizeOf(own), inBytes(own.dbSizeInUse || 0), own.version] : Array(4).fill('–');
+    return row(name, role, state, ...details, link);
   }));
   return {members, hasLeader: Boolean(leader), self};
 }
 
-async function lookAtAlarms(members) {
-  const answer = await ask('maintenance/alarm');
-  return (answer.alarms || []).map((alarm) => ({
+async function fetchAlarms(members) {
+  const response = await callApi('maintenance/alarm');
+  return (response.alarms || []).map((alarm) => ({
     kind: alarm.alarm, member: members.find((member) => member.id === alarm.memberID)?.name || 'a member'}));
 }
 
-let hasFiguresAlone = false;  // a port without the API
+let isMetricsOnly = false;  // true on a port without the JSON gateway
 
-async function look() {
+async function refresh() {
   try {
-    const figures = await lookAtFigures();
+    const stats = await refreshCharts();
     const facts = {
-      hasLeader: figures.has_leader, members: [], alarms: [], used: figures.store_bytes, quota: figures.quota_bytes,
-      descriptors: figures.descriptors, descriptorsMax: figures.descriptors_max};
+      hasLeader: stats.has_leader, members: [], alarms: [], used: stats.store_bytes, quota: stats.quota_bytes,
+      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max};
     byId('where').textContent = location.host;
-    if (!hasFiguresAlone && byId('login').hidden) {
+    if (!isMetricsOnly && byId('login').hidden) {
       try {
-        const seen = await lookAtMembers(figures);
-        Object.assign(facts, {members: seen.members, hasLeader: seen.hasLeader || facts.hasLeader, alarms: await lookAtAlarms(seen.members)});
+        const seen = await refreshMembers(stats);
+        Object.assign(facts, {members: seen.members, hasLeader: seen.hasLeader || facts.hasLeader, alarms: await fetchAlarms(seen.members)});
       } catch (error) {
         if (/user name is empty|invalid auth token/.test(error.message)) showLogin();
-        else if (error instanceof SyntaxError || /Not Found|404/.test(error.message)) hasFiguresAlone = true;
+        else if (error instanceof SyntaxError || /Not Found|404/.test(error.message)) isMetricsOnly = true;
         else if (!/permission denied/.test(error.message)) throw error;
       }
     }
-    if (!hasFiguresAlone && byId('login').hidden) {
-      await lookAtLoad(figures.store_bytes).catch((error) => { byId('slowest-found').textContent = error.message; });
+    if (!isMetricsOnly && byId('login').hidden) {
+      await refreshLoad(stats.store_bytes).catch((error) => { byId('slowest-found').textContent = error.message; });
     }
-    for (const section of document.querySelectorAll('.with-keys')) section.hidden = hasFiguresAlone || !byId('login').hidden;
+    for (const section of document.querySelectorAll('.with-keys')) section.hidden = isMetricsOnly || !byId('login').hidden;
     showVerdict(facts);
   } catch {
     byId('verdict').className = 'bad';
-    byId('verdict').textContent = document.title = 'This member does not answer';
-    byId('causes').replaceChildren(element('li', 'Look at its log: it may have ended, or may be starting'));
+    byId('verdict').textContent = document.title = 'This member is unreachable';
+    byId('causes').replaceChildren(element('li', 'Check its log. The process may have exited, or may still be starting.'));
   }
-  setTimeout(look, LOOK_EVERY_MS);
+  setTimeout(refresh, REFRESH_INTERVAL_MS);
 }
 
 byId('login').addEventListener('submit', (event) => {
@@ -90,8 +98,8 @@ byId('login').addEventListener('submit', (event) => {
   const form = event.target;
   guarded('login-error', async () => {
     byId('login-error').textContent = '';
-    const answer = await ask('auth/authenticate', {name: form.user.value, password: form.password.value});
-    token = answer.token;
+    const response = await callApi('auth/authenticate', {name: form.user.value, password: form.password.value});
+    token = response.token;
     form.password.value = '';
     form.hidden = true;
   });
@@ -105,5 +113,5 @@ byId('measure').addEventListener('submit', (event) => {
   event.preventDefault();
   guarded('sizes-found', () => measure(event.target.prefix.value));
 });
-byId('look-at-leases').addEventListener('click', () => guarded('leases-found', showLeases));
-look();
+byId('list-leases').addEventListener('click', () => guarded('leases-found', showLeases));
+refresh();

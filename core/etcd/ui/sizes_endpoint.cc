@@ -15,7 +15,7 @@
 
 namespace etcd {
 namespace {
-constexpr std::uint64_t kKeysAtOnce = 50;  // some 0.25 ms, by the prices of io/budget.h
+constexpr std::uint64_t kKeysPerStep = 50;  // about 0.25 ms at the costs in io/budget.h
 }
 
 void SizesEndpoint::handle(rpc::HttpCall& call) {
@@ -59,7 +59,7 @@ bool SizesWalk::read_some() {
   mvcc::Store& store = context_.machine.store();
   std::vector<Seen> seen;
   const std::optional<std::string_view> next =
-      store.visit_slice({next_, end_}, store.current(), kKeysAtOnce, [&seen](std::string_view key, const mvcc::KeyVersion& version) {
+      store.visit_slice({next_, end_}, store.current(), kKeysPerStep, [&seen](std::string_view key, const mvcc::KeyVersion& version) {
         seen.push_back({key, version});
         return true;
       });
@@ -76,12 +76,12 @@ bool SizesWalk::read_some() {
     next_ = std::string(*next);
     return true;
   }
-  answer();
+  respond();
   return false;
 }
 
-void SizesWalk::answer() {
-  if (is_refused()) return;  // by now
+void SizesWalk::respond() {
+  if (is_refused()) return;  // permissions may have changed during the scan
   nlohmann::json page;
   page["keys"] = sizes_.total().keys;
   page["bytes"] = sizes_.total().bytes;

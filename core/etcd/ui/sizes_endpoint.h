@@ -1,6 +1,7 @@
-// core/etcd/ui/sizes_endpoint.h: /ui/sizes?prefix=…: which groups of keys have the most keys, and the most bytes; for who may read all keys that begin so.
+// core/etcd/ui/sizes_endpoint.h: /ui/sizes?prefix=… reports the key prefixes with the most keys and the most bytes.
 //
-// Each row is read once, slice by slice, as a large range is. Keys that change meanwhile may count or not.
+// The caller needs read permission for the whole prefix. The scan reads each row once, in slices, like a large Range. Keys that change
+// during the scan may or may not be counted.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@
 
 namespace etcd {
 
-// idle -> reading, over any number of turns -> idle
+// One scan. States: idle -> reading (any number of turns) -> idle.
 class SizesWalk final : private Sliced, private rpc::CallCancelled {
  public:
   SizesWalk(ServiceContext& context, SliceQueue& queue, Pool<SizesWalk>& pool) : context_(context), queue_(queue), pool_(pool) {}
@@ -24,19 +25,19 @@ class SizesWalk final : private Sliced, private rpc::CallCancelled {
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
   void on_cancelled() override { finish(); }
-  bool read_some();  // false: it is over, and was answered
-  void answer();
+  bool read_some();  // returns false once the response has been sent
+  void respond();
   bool is_refused();
-  rpc::HttpCall& finish();  // back to the pool; the call is the caller's
+  rpc::HttpCall& finish();  // returns this object to the pool; the caller must respond to the call
 
   ServiceContext& context_;
   SliceQueue& queue_;
   Pool<SizesWalk>& pool_;
-  rpc::HttpCall* call_ = nullptr;  // null: idle
+  rpc::HttpCall* call_ = nullptr;  // null while idle
   GatewayCaller caller_;
-  std::string begin_;  // of all that is read,
-  std::string end_;    // as mvcc::KeyRange has it
-  std::string next_;   // where to go on
+  std::string begin_;  // the range to scan,
+  std::string end_;    // encoded as in mvcc::KeyRange
+  std::string next_;   // the key at which the next slice starts
   GroupSizes sizes_;
 };
 

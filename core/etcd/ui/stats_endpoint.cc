@@ -15,7 +15,7 @@ namespace {
 
 std::int64_t milliseconds(base::Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }
 
-// One list for each figure, so that their names stand there once. An hour has thousands of numbers: no tree is made of them first.
+// Writes one JSON array per metric, so each name appears once. An hour has thousands of numbers, so no JSON tree is built for them.
 class Columns {
  public:
   explicit Columns(const std::deque<HistorySample>& samples) : samples_(samples) {}
@@ -63,17 +63,17 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   history.add("milliseconds", [](const HistorySample& sample) { return milliseconds(sample.length); });
   history.add("writes", [](const HistorySample& sample) { return sample.writes; });
   history.add("reads", [](const HistorySample& sample) { return sample.reads; });
-  history.add("half_of_requests_us", [](const HistorySample& sample) { return sample.half_of_requests; });
-  history.add("most_requests_us", [](const HistorySample& sample) { return sample.most_requests; });
-  history.add("half_of_syncs_us", [](const HistorySample& sample) { return sample.half_of_syncs; });
-  history.add("most_syncs_us", [](const HistorySample& sample) { return sample.most_syncs; });
+  history.add("half_of_requests_us", [](const HistorySample& sample) { return sample.request_p50; });
+  history.add("most_requests_us", [](const HistorySample& sample) { return sample.request_p99; });
+  history.add("half_of_syncs_us", [](const HistorySample& sample) { return sample.sync_p50; });
+  history.add("most_syncs_us", [](const HistorySample& sample) { return sample.sync_p99; });
   history.add("leader_changes", [](const HistorySample& sample) { return sample.leader_changes; });
   history.add("store_bytes", [](const HistorySample& sample) { return sample.store_bytes; });
   history.add("memory_bytes", [](const HistorySample& sample) { return sample.memory_bytes; });
   history.add("watchers", [](const HistorySample& sample) { return sample.watchers; });
   history.add("slow_watchers", [](const HistorySample& sample) { return sample.slow_watchers; });
   rpc::HttpResponse response = json_page(page);
-  response.body.pop_back();  // its brace
+  response.body.pop_back();  // the closing brace
   response.body += ",\"history\":{" + history.text() + "}}";
   call.respond(std::move(response));
 }

@@ -1,6 +1,6 @@
-// core/etcd/ui/stats_endpoint.h: /ui/figures: the last hour of this member in JSON, and what its page needs to say whether all is well.
+// core/etcd/ui/stats_endpoint.h: /ui/figures returns the last hour of metrics and the inputs of the health summary as JSON.
 //
-// Nothing that /metrics does not tell, so it is there wherever that is.
+// It reveals nothing beyond /metrics, so it is served on every listener that serves /metrics.
 #pragma once
 
 #include "core/etcd/request/service_context.h"
@@ -11,7 +11,7 @@ namespace etcd {
 
 class StatsEndpoint final : public rpc::HttpHandler {
  public:
-  // Both outlive it.
+  // Both arguments must outlive the endpoint.
   StatsEndpoint(const ServiceContext& context, const History& history) : context_(context), history_(history) {}
   void handle(rpc::HttpCall& call) override;
 

@@ -1,7 +1,8 @@
-// core/etcd/ui/ui_page.h: /ui, one page for whoever wants to see whether all is well.
+// core/etcd/ui/ui_page.h: serves /ui, the status page for operators.
 //
-// It holds nothing of this member. The browser asks the JSON gateway and /metrics for all that it shows, as the user who has logged in there; on a port
-// without the gateway it shows figures alone. Keys, values and names are strangers' bytes: the scripts make text of them, never HTML.
+// The page is static. The browser fetches all data from the JSON gateway and the endpoints under /ui/, as the user who logged in on the
+// page. On a port without the gateway, the page shows only metrics. Keys, values and names are untrusted, so the scripts insert them as
+// text and never as HTML.
 #pragma once
 
 #include <string_view>
@@ -10,7 +11,7 @@
 
 namespace etcd {
 
-// Made of the files of this folder (assemble.py).
+// assemble.py generates these from the files in this directory.
 extern const std::string_view kUiPage;
 extern const std::string_view kUiPolicy;
 
