@@ -82,7 +82,7 @@ TEST_CASE("the data of a page say what was found, about which operation, and eve
   CHECK_EQ(json["single_faults"], Json::array({Json::array({5'000'000'000, 0, "a sync of the disk fails"})}));
   CHECK_EQ(json["detail_from"], 0);
   REQUIRE_EQ(json["schedule"]["actions"].size(), 2);
-  CHECK_EQ(json["schedule"]["actions"][0], Json::array({2'000'000'000, "m1 loses its power, and is back 1.000 s later", true}));
+  CHECK_EQ(json["schedule"]["actions"][0], Json::array({2'000'000'000, "m1 loses power and restarts 1.000 s later", true}));
   CHECK_EQ(json["schedule"]["actions"][1][2], false);
   CHECK_EQ(json["schedule"]["rates"].size(), 1);
   CHECK_EQ(json["glossary"], Json::array({Json::array({"quorum", "a majority"})}));

@@ -62,10 +62,10 @@ class Chromium:
         while b'\0' not in self.buffer:
             ready, _, _ = select.select([self.receive_end], [], [], max(0, deadline - time.monotonic()))
             if not ready:
-                raise TimeoutError('the browser does not answer')
+                raise TimeoutError('the browser did not respond in time')
             part = os.read(self.receive_end, 1 << 20)
             if not part:
-                raise EOFError('the browser has ended')
+                raise EOFError('the browser exited')
             self.buffer += part
         message, _, self.buffer = self.buffer.partition(b'\0')
         return json.loads(message)

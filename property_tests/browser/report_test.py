@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The page of `lockstep report`, in a real browser: it works without a network, shows what broke, and follows the cursor.
 
-usage: report_test.py LOCKSTEP TRACE BANK_SIM_WITH_A_MISTAKE
+usage: report_test.py LOCKSTEP TRACE BANK_SIM_WITH_A_BUG
 
 No run of a good build breaks a promise, so the trace is cut short: it ends before a client can have its last answer. A wrong answer
 comes from the bank's simulator with a planted mistake.
@@ -83,16 +83,28 @@ class ReportPage(unittest.TestCase):
     def test_it_needs_nothing_from_anywhere(self):
         self.assertEqual([url for url in self.page.requests() if url != self.file.as_uri()], [])
 
-    def test_it_says_what_was_promised_and_broken(self):
+    def test_it_says_which_oracle_failed_and_why(self):
         sentence = self.text('#sentence')
-        self.assertTrue(sentence.startswith('Promised: '), sentence)
-        self.assertIn('Broken: client 0 still waits', sentence)
+        self.assertTrue(sentence.startswith('The “progress” oracle failed: client 0 '), sentence)
+        self.assertIn(self.page.run('raw.verdict.message')[:100], sentence)
+        self.assertIn('Invariant: after all faults have ended', self.text('#detail'))
+
+    def test_a_large_run_lists_its_last_faults_and_opens_on_the_operation(self):
+        self.assertIn(QUESTION, self.text('#cause-operations .is-violation'))
+        self.assertIn(self.page.run("document.querySelectorAll('#cause-faults a.event').length"), range(1, 6))
+        self.assertIn('more faults', self.text('#cause-faults'))
+        self.assertTrue(self.page.run('view.from <= guilty.askedAt && view.to >= endAt'))
+
+    def test_it_fits_a_narrow_screen(self):
+        page = self.browser.open(self.file.as_uri(), width=400)
+        self.assertEqual(page.run('document.documentElement.scrollWidth'), 400)
+        page.call('Page.close')
 
     def test_the_operation_that_it_is_about_is_marked(self):
         self.assertEqual(self.page.run("document.querySelectorAll('#history .guilty').length"), 1)
         row = self.text('#guilty-operation')
         self.assertIn(QUESTION, row)
-        self.assertIn('never answered', row)
+        self.assertIn('no response', row)
 
     def test_the_cursor_moves_and_the_state_follows(self):
         at_end = self.text('#cursor-time'), self.text('#state tbody')
@@ -137,12 +149,12 @@ class ReportPage(unittest.TestCase):
         self.assertNotEqual(self.text('#cursor-time'), before)
 
     def test_the_faults_are_told_in_words_and_the_commands_can_be_pasted(self):
-        self.assertIn('loses its power', self.text('#schedule'))
+        self.assertIn('loses power', self.text('#schedule'))
         self.assertIn("it'\\''s cut.trace.json' --log", self.text('#commands'))
 
     def test_a_fault_that_the_trace_names_is_told_also_when_nothing_came_of_it(self):
-        self.assertIn('Single faults, which the trace names one by one', self.text('#schedule'))
-        self.assertIn('1 more is named, and nothing had come of it by the end.', self.text('#schedule'))
+        self.assertIn('Individual faults pinned by the trace', self.text('#schedule'))
+        self.assertIn('1 more pinned fault did not trigger before the run ended.', self.text('#schedule'))
 
     def test_a_heartbeat_is_shown_where_it_commits_something(self):
         shown = "messages.filter((one) => one.kind === 'heartbeat' && isMessageShown(one))"
@@ -191,9 +203,50 @@ class WrongAnswer(unittest.TestCase):
             page = browser.open(file.as_uri())
             self.assertEqual(page.errors(), [])
             row = page.run("document.getElementById('guilty-operation').innerText")
-            self.assertIn('first illegal operation', row)
-            self.assertIn('Promised: a write takes effect once', page.run("document.getElementById('sentence').innerText"))
+            self.assertIn('first invalid response', row)
+            self.assertIn('Invariant: ' + page.run('raw.verdict.promise'), page.run("document.getElementById('detail').innerText"))
+            self.assertIn('takes effect', page.run('raw.verdict.promise'))
             self.assertLess(file.stat().st_size, BYTES_MAX)
+
+
+class SmallFailure(unittest.TestCase):
+    """The report of a shrunk trace opens on the cause."""
+
+    @classmethod
+    def setUpClass(cls):
+        directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        subprocess.run([BANK, 'sim', '--seeds', '1..100', '--stop-at-failure', '--traces', directory], capture_output=True)
+        small, cls.file = directory / 'small.json', directory / 'page.html'
+        subprocess.run([BANK, 'shrink', next(directory.glob('*.trace.json')), '-o', small], capture_output=True)
+        report(BANK, small, cls.file)
+        cls.browser = cls.enterClassContext(chromium.Chromium())
+
+    def setUp(self):
+        self.page = self.browser.open(self.file.as_uri(), width=1280, height=720)
+
+    def tearDown(self):
+        self.assertEqual(self.page.errors(), [])
+
+    def test_the_first_screen_lists_faults_entries_and_operations(self):
+        for name in ('faults', 'entries', 'operations'):
+            self.assertGreater(self.page.run(f"document.querySelectorAll('#cause-{name} a.event').length"), 0, name)
+        self.assertRegex(self.page.run("document.getElementById('cause-entries').innerText"), r'entry \d+ \(term \d+\).*\n.*appended by m\d')
+        self.assertLess(self.page.run("document.getElementById('diagram').getBoundingClientRect().top"), 720)
+
+    def test_the_initial_view_spans_from_the_first_listed_event_to_the_failure(self):
+        first, end, begin, to = self.page.run('[causeEvents[0].at, endAt, view.from, view.to]')
+        self.assertTrue(begin <= first < end <= to, (begin, first, end, to))
+        self.assertLess(to - begin, 1.5 * (end - first))
+
+    def test_each_listed_event_links_to_the_timeline_and_home_returns(self):
+        initial = self.page.run('[view.from, view.to, view.cursor]')
+        for number, at in self.page.run('causeEvents.map((one) => [one.number, one.at])'):
+            self.page.run(f"[...document.querySelectorAll('#cause .pin')].find((pin) => pin.textContent === '{number}').click()")
+            self.page.settle()
+            self.assertEqual(self.page.run('view.cursor.at'), at)
+            self.assertTrue(self.page.run('view.from <= view.cursor.at && view.cursor.at <= view.to'))
+        self.page.press('Home')
+        self.assertEqual(self.page.run('[view.from, view.to, view.cursor]'), initial)
 
 
 if __name__ == '__main__':

@@ -1,17 +1,21 @@
 #!/usr/bin/python3
-"""The recordings of three members on one page, in a real browser.
+"""Tests the report page for the recordings of three members in a real browser.
 
 usage: page_test.py LOCKSTEPD LOCKSTEP TROUBLES-LIBRARY
 """
 import sys
-import time
 import unittest
 from pathlib import Path
 
-from rig import LOCKSTEPD, RECORDS, Cluster, FlightTest, etcdctl, leader_of, wait_for
+from rig import LOCKSTEPD, RECORDS, Cluster, FlightTest, etcdctl, leader_of, lockstep, until, wait_for
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'browser'))
 import chromium  # noqa: E402
+
+
+def has_recorded(data: Path, command: str) -> bool:
+    """Whether the recording on disk reaches the turn in which the member applies the command."""
+    return 'applied' in lockstep('replay', data / 'flight/current', '--find', command).stdout
 
 
 class Page(FlightTest):
@@ -24,7 +28,8 @@ class Page(FlightTest):
             wait_for(cluster)
             new = leader_of(cluster)
             etcdctl(cluster.client_url(new), 'put', '/after', '</script>')
-            time.sleep(1)  # the tapes are written
+            # A member writes its recording in the background.
+            until(lambda: all(has_recorded(self.scratch / name, 'put /after') for name in cluster.names))
         recordings = [self.scratch / name / 'flight/current' for name in dict.fromkeys([new, old, *cluster.names])]
         whole, part = self.scratch / 'whole.html', self.scratch / 'part.html'
         self.assert_done('report', *recordings, '-o', whole)
@@ -36,11 +41,12 @@ class Page(FlightTest):
             self.assertRegex(page.run("document.getElementById('cursor-time').innerText"), rf'turn \d+ of {new}')
             self.assertRegex(page.run("document.getElementById('state').innerText"), rf'\n{old}\t.*killed.*\t{old} in term')
             self.assertIn('put /after "</script>"', page.run('operations.map((one) => one.what)'))
-            # Both ends of a message are turns of recordings.
+            # Both ends of a message map to recorded turns.
             self.assertGreater(page.run("""messages.filter((one) => one.kind === 'append' && one.fate === 'read' &&
                 raw.own_turns[one.sentTurn - 1][1] > 0 && raw.own_turns[one.endedTurn - 1][1] > 0).length"""), 3)
+            self.assertTrue(page.run("document.getElementById('cause').hidden"))
             page.run("document.getElementById('diagram').focus()")
-            for key in ('ArrowLeft', '0', 'Home'):
+            for key in ('ArrowLeft', '0', 'End', 'Home'):
                 page.press(key)
             self.assertEqual(page.errors(), [])
             page = browser.open(part.as_uri())

@@ -67,7 +67,7 @@ class Conversations::Connection final : private rpc::OverheardListener {
   }
   void on_reset(rpc::Side from, const rpc::OverheardCall& call) override {
     readers_.erase(call.stream);
-    say(from, MessageKind::error, "never mind " + call.path.substr(call.path.rfind('/') + 1));
+    say(from, MessageKind::error, "cancel " + call.path.substr(call.path.rfind('/') + 1));
   }
 
   void on_packet(const rpc::OverheardCall& call, peer::Lane lane, std::string_view packet) {
@@ -81,17 +81,17 @@ class Conversations::Connection final : private rpc::OverheardListener {
     if (!content) return say(rpc::Side::caller, MessageKind::other, bytes_text(packet.size()));
     const auto say_so = [this](MessageKind kind, std::string text, base::Term term = {}) { say(rpc::Side::caller, kind, std::move(text), term); };
     std::visit(base::Overloaded{[&](const std::monostate&) {
-                                  if (packet.size() > kKeepAliveBytes) say_so(MessageKind::other, "a part of a message, " + bytes_text(packet.size()));
+                                  if (packet.size() > kKeepAliveBytes) say_so(MessageKind::other, "message fragment, " + bytes_text(packet.size()));
                                 },
                                 [&](const raft::Message& message) {
                                   MessageWords words = to_words(message);
                                   say_so(words.kind, std::move(words.text), raft::term_of(message));
                                 },
                                 [&](const peer::SnapshotPiece& piece) {
-                                  say_so(MessageKind::snapshot, "a piece of the state, " + bytes_text(piece.bytes.size()));
+                                  say_so(MessageKind::snapshot, "snapshot chunk, " + bytes_text(piece.bytes.size()));
                                 },
                                 [&](const peer::SnapshotEnd& end) {
-                                  say_so(MessageKind::snapshot, "that was the whole state, " + bytes_text(static_cast<std::size_t>(end.bytes)));
+                                  say_so(MessageKind::snapshot, "end of snapshot, " + bytes_text(static_cast<std::size_t>(end.bytes)));
                                 }},
                *content);
   }

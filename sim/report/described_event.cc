@@ -37,7 +37,7 @@ std::vector<DescribedEvent> told_events(const io::Event& event) {
           [&](const io::Appended& e) { add(StoryKind::appended, e.id); },
           [&](const io::WroteEntries& e) { add(StoryKind::written, e.last); },
           [&](const io::WroteVote& e) {
-            add(StoryKind::vote, {e.term, {}}, e.voted_for, "on its way to the disk");
+            add(StoryKind::vote, {e.term, {}}, e.voted_for, "being written to the WAL");
           },
           [&](const io::WroteStart&) {},
           [&](const io::LogSynced& e) { add(StoryKind::log_synced, of_index(e.last)); },
@@ -46,7 +46,7 @@ std::vector<DescribedEvent> told_events(const io::Event& event) {
             add(StoryKind::part, {e.term, {}}, e.leader, std::string(part_text(e.part)));
           },
           [&](const io::VoteGiven& e) {
-            add(StoryKind::vote, {e.term, {}}, e.to, "given");
+            add(StoryKind::vote, {e.term, {}}, e.to, "granted");
           },
           [&](const io::Applied& e) { add(StoryKind::applied, e.id); },
           [&](const io::StoreDurable& e) { add(StoryKind::store_durable, of_index(e.mark.applied)); },
@@ -59,13 +59,13 @@ std::vector<DescribedEvent> told_events(const io::Event& event) {
           [&](const io::LogTruncated& e) { add(StoryKind::log_truncated, of_index(e.through)); },
           [&](const io::LogReplaced& e) { add(StoryKind::log_replaced, e.last); },
           [&](const io::Installed& e) { add(StoryKind::installed, e.last); },
-          [&](const io::AppendAnswered&) {},  // a message of its own
-          [&](const io::Forwarding&) {},      // likewise
-          [&](const io::InvalidMessage&) {},  // a log line of its own
-          [&](const io::SnapshotRefused& e) { add(StoryKind::log_line, e.last, e.from, "refuses a snapshot: " + std::string(e.why)); },
+          [&](const io::AppendAnswered&) {},  // shown as a message
+          [&](const io::Forwarding&) {},      // shown as a message
+          [&](const io::InvalidMessage&) {},  // shown as a log line
+          [&](const io::SnapshotRefused& e) { add(StoryKind::log_line, e.last, e.from, "rejected a snapshot: " + std::string(e.why)); },
           [&](const io::SnapshotBegun& e) { add(StoryKind::snapshot_begun, e.last, e.to); },
-          [&](const io::SnapshotEnded& e) { add(StoryKind::snapshot_ended, {}, e.to, e.is_complete ? "complete" : "broken off"); },
-          [&](const io::Stopped& e) { add(StoryKind::log_line, {}, {}, "stops: " + std::string(e.reason)); },
+          [&](const io::SnapshotEnded& e) { add(StoryKind::snapshot_ended, {}, e.to, e.is_complete ? "complete" : "aborted"); },
+          [&](const io::Stopped& e) { add(StoryKind::log_line, {}, {}, "stopping: " + std::string(e.reason)); },
       },
       event);
   return all;

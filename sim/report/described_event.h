@@ -1,4 +1,4 @@
-// sim/report/described_event.h: what a story makes of a member's event, be the member simulated or replayed.
+// sim/report/described_event.h: converts an event of a simulated or replayed member into timeline events.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace sim {
 
-// A StoryEvent without its moment and its lanes.
+// A StoryEvent without its time and its lanes.
 struct DescribedEvent {
   StoryKind kind = StoryKind::started;
   base::EntryId entry;
@@ -18,7 +18,7 @@ struct DescribedEvent {
 };
 
 std::vector<DescribedEvent> told_events(const io::Event& event);
-// Who the member says that it is; none if this event does not say.
+// The member's own id, or none if this event does not carry it.
 base::MemberId self_in(const io::Event& event);
 
 }  // namespace sim

@@ -41,10 +41,10 @@ void fold(MemberStanding& member, const StoryEvent& event) {
     case StoryKind::ready: member.is_ready = true; return;
     case StoryKind::crashed:
     case StoryKind::stopped: return end(member, event.text);
-    case StoryKind::retired: return end(member, "removed from the group");
+    case StoryKind::retired: return end(member, "removed from the cluster");
     case StoryKind::wiped:
       member = {};
-      member.why = "an empty disk";
+      member.why = "disk replaced";
       return;
     case StoryKind::recovered:
       member.last = event.entry;
@@ -93,41 +93,41 @@ void fold(MemberStanding& member, const StoryEvent& event) {
 }
 
 std::string lane_name(const Story& story, std::int32_t lane) {
-  return lane == kNoLane ? "nobody that is known here" : story.lanes[static_cast<std::size_t>(lane)].name;
+  return lane == kNoLane ? "an unknown member" : story.lanes[static_cast<std::size_t>(lane)].name;
 }
 
 void add_member(std::string& out, const Story& story, const MemberStanding& member, const MachineStanding* machine) {
   if (member.is_up) {
-    out += member.is_ready ? "serves" : "opens its files";
+    out += member.is_ready ? "serving" : "recovering";
   } else {
     out += "down: " + member.why;
   }
   if (machine != nullptr && machine->incarnation > 0) {
-    out += ", process " + std::to_string(machine->incarnation);
+    out += ", incarnation " + std::to_string(machine->incarnation);
     if (machine->is_up) {
-      out += "; its clock: " + seconds_text(machine->clock) + ", " + std::to_string(machine->wall.nanoseconds) + " ns since 1970";
+      out += "; monotonic clock " + seconds_text(machine->clock) + ", wall clock " + std::to_string(machine->wall.nanoseconds) + " ns since 1970";
       if (machine->busy > base::Duration::zero()) out += "; busy for another " + seconds_text(machine->busy);
     }
   }
-  out += "\n  raft: " + (member.part.empty() ? "no part yet" : member.part) + ", term " + base::to_text(member.term);
+  out += "\n  raft: " + (member.part.empty() ? "no role yet" : member.part) + ", term " + base::to_text(member.term);
   if (member.part == "follower") out += ", leader: " + (member.leader == kNoLane ? "unknown" : lane_name(story, member.leader));
   if (member.vote_term != base::Term()) {
-    out += ", voted in term " + base::to_text(member.vote_term) + " for " + (member.voted_for == kNoLane ? "nobody" : lane_name(story, member.voted_for));
+    out += ", voted in term " + base::to_text(member.vote_term) + " for " + (member.voted_for == kNoLane ? "no candidate" : lane_name(story, member.voted_for));
   }
   const base::LogIndex first = std::max(member.first, base::LogIndex(1));
   out += "\n  log: ";
-  if (member.last.index < first) out += "empty behind index " + base::to_text(first.previous());
-  else out += "indices " + base::to_text(first) + " to " + base::to_text(member.last.index) + ", of which the last is of term " + base::to_text(member.last.term);
+  if (member.last.index < first) out += "empty after index " + base::to_text(first.previous());
+  else out += "indices " + base::to_text(first) + " to " + base::to_text(member.last.index) + ", last term " + base::to_text(member.last.term);
   out += "; durable up to " + base::to_text(member.durable) + ", committed " + base::to_text(member.committed) + ", applied " +
          base::to_text(member.applied) + ", store durable up to " + base::to_text(member.store_durable);
-  if (!member.holds.empty()) out += "\n  holds: " + member.holds;
-  if (!member.group.empty()) out += "\n  group: " + member.group;
-  for (const std::int32_t to : member.snapshots_to) out += "\n  sends a snapshot to " + lane_name(story, to);
+  if (!member.holds.empty()) out += "\n  state: " + member.holds;
+  if (!member.group.empty()) out += "\n  configuration: " + member.group;
+  for (const std::int32_t to : member.snapshots_to) out += "\n  sending a snapshot to " + lane_name(story, to);
   if (machine == nullptr) {
     out += "\n";
     return;
   }
-  for (const std::string& job : machine->jobs) out += "\n  job under way: " + job;
+  for (const std::string& job : machine->jobs) out += "\n  running job: " + job;
   out += "\n  files:" + std::string(machine->files.empty() ? " none" : "");
   for (const io::sim::FileStanding& file : machine->files) out += "\n    " + io::sim::to_text(file);
   out += "\n";
@@ -161,34 +161,34 @@ std::vector<MemberStanding> standings(const Story& story) {
 }
 
 std::string standing_text(const Story& story, const std::vector<MachineStanding>& machines) {
-  std::string out = "turn " + std::to_string(story.end.turn) + ", " + seconds_text(story.end.at) + " after the run began\n";
+  std::string out = "turn " + std::to_string(story.end.turn) + ", " + seconds_text(story.end.at) + " into the run\n";
   const std::vector<MemberStanding> members = standings(story);
   for (std::size_t i = 0; i < members.size(); ++i) {
-    out += "\n" + story.lanes[i].name + " ";
+    out += "\n" + story.lanes[i].name + " is ";
     add_member(out, story, members[i], i < machines.size() ? &machines[i] : nullptr);
   }
-  out += "\nwhat goes wrong just now:";
+  out += "\nactive faults:";
   const std::size_t nothing = out.size();
   for (const StoryFault& fault : story.faults) {
     if (fault.begin <= story.end.at && fault.end >= story.end.at && fault.end > fault.begin) out += "\n  since " + seconds_text(fault.begin) + ": " + fault.text;
   }
-  out += out.size() == nothing ? " nothing that was planned\n" : "\n";
-  out += "\nclients wait for:";
+  out += out.size() == nothing ? " none from the schedule\n" : "\n";
+  out += "\npending client operations:";
   const std::size_t nobody = out.size();
   for (const StoryOperation& one : story.operations) {
     if (one.ended.turn > 0) continue;
-    out += "\n  client " + std::to_string(one.name.client) + ", operation " + std::to_string(one.name.number) + ": " + one.what + " (asked " +
+    out += "\n  client " + std::to_string(one.name.client) + ", operation " + std::to_string(one.name.number) + ": " + one.what + " (sent " +
            seconds_text(one.asked.at) + ", turn " + std::to_string(one.asked.turn) + ")";
   }
-  out += out.size() == nobody ? " nothing\n" : "\n";
-  out += "\non the wire:";
+  out += out.size() == nobody ? " none\n" : "\n";
+  out += "\nmessages in flight:";
   const std::size_t silent = out.size();
   for (const StoryMessage& one : story.messages) {
     if (one.fate != MessageFate::under_way) continue;
     out += "\n  " + story.lanes[one.from].name + " to " + story.lanes[one.to].name + ", " + std::string(to_text(one.kind)) + ": " + one.text + " (sent " +
            seconds_text(one.sent.at) + ", turn " + std::to_string(one.sent.turn) + ")";
   }
-  out += out.size() == silent ? " nothing\n" : "\n";
+  out += out.size() == silent ? " none\n" : "\n";
   return out;
 }
 

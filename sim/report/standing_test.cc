@@ -86,9 +86,9 @@ TEST_CASE("the text names everything that is known, and what goes on") {
   file.has_durable_name = true;
   machine.files = {file};
   const std::string text = standing_text(story, {machine});
-  for (const char* const part : {"turn 20, 2.000 s", "m1 serves, process 3", "raft: leader, term 4, voted in term 4 for m1", "indices 31 to 43", "durable up to 42",
-                                 "committed 41", "applied 36", "store durable up to 35", "holds: revision 9", "group: m1, m2", "sends a snapshot to m2",
-                                 "job under way: store", "wal/7.log  65536 bytes; not durable: 2 sectors from 4096 on",
+  for (const char* const part : {"turn 20, 2.000 s", "m1 is serving, incarnation 3", "raft: leader, term 4, voted in term 4 for m1", "indices 31 to 43", "durable up to 42",
+                                 "committed 41", "applied 36", "store durable up to 35", "state: revision 9", "configuration: m1, m2", "sending a snapshot to m2",
+                                 "running job: store", "wal/7.log  65536 bytes; not durable: 2 sectors from 4096 on",
                                  "raft: follower, term 4, leader: m1", "m2 executes nothing", "client 0, operation 7: put k1 90",
                                  "m1 to m2, append: entries 41 to 43"}) {
     CAPTURE(part);

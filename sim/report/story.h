@@ -49,7 +49,7 @@ enum class StoryKind : std::uint8_t {
   log_replaced,    // by a snapshot that ends with this entry
   installed,       // the store of a snapshot that ends with this entry
   snapshot_begun,  // one with this last entry is on its way to `other`
-  snapshot_ended,  // `text`: complete, or broken off
+  snapshot_ended,  // `text`: complete or aborted
   group,           // `text`: the one that its log names last
   rare_branch,     // it went one; `text`: the mark (core/base/mark.h)
   fault,           // that was counted in a turn of this machine; `text`: which

@@ -13,10 +13,10 @@ namespace sim {
 
 std::string seconds_text(base::Duration time);  // `3.201 s`, `12 ms`
 
-// What happens, to whom and for how long; when stands elsewhere. `m2 loses its power while a sync of its log is in flight, and is back 1.2 s later`
+// What happens, to whom and for how long; when stands elsewhere. `m2 loses power during a sync of its WAL and restarts 1.2 s later`
 std::string to_words(const Action& action);
 std::string to_words(const Broken& broken);
-// `of a million writes to a disk, 50 fail`. Of a name that nobody knows: the name and the number.
+// `50 per million disk writes fail`. Of a name that nobody knows: the name and the number.
 std::string rate_words(std::string_view name, std::uint64_t per_million);
 
 // What a single thing that happened by chance is, by the purpose of its decision (io/sim/decisions.h); one that nobody knows as it is.

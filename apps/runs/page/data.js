@@ -37,7 +37,7 @@ const guilty = named(raw.subject.operation);
 const witness = named(raw.subject.witness);  // whose answer shows that the guilty one's is wrong
 
 // Numbers of requests that no plan has are those that a client asked anew until it had an answer.
-const operationName = (one) => `${lanes[one.lane].name}, ` + (one.number >= 1000000 ? `asked anew ${one.number - 1000000 + 1}` : `operation ${one.number}`);
+const operationName = (one) => `${lanes[one.lane].name}, ` + (one.number >= 1000000 ? `retry ${one.number - 1000000 + 1}` : `operation ${one.number}`);
 
 // `23.456789 s`, with as many digits as a step of this many nanoseconds needs.
 function timeText(at, step = 1000) {
@@ -52,50 +52,50 @@ function durationText(time) {
 
 // What an event says, for somebody who has not seen one.
 function eventWords(event) {
-  const other = event.other < 0 ? "nobody" : lanes[event.other].name;
+  const other = event.other < 0 ? "an unknown member" : lanes[event.other].name;
   const entry = event.term ? `${event.index} (term ${event.term})` : `${event.index}`;
   switch (event.kind) {
-    case "started": return isRecorded ? "starts" : `starts, for the ${event.text === "1" ? "first time" : event.text + ". time"}`;
-    case "ready": return "is ready and serves";
+    case "started": return isRecorded || event.text === "1" ? "starts" : `restarts (incarnation ${event.text})`;
+    case "ready": return "is ready to serve clients";
     case "crashed": return event.text;
-    case "stopped": return `gives up: ${event.text}`;
-    case "retired": return "has learned that it was removed from the group, and ends";
-    case "wiped": return "gets an empty disk, for another member";
-    case "recovered": return `has opened its files: its log ends with ${entry}`;
+    case "stopped": return `stops with an error: ${event.text}`;
+    case "retired": return "exits because it was removed from the cluster";
+    case "wiped": return "gets an empty disk, to be reused for a new member";
+    case "recovered": return event.index ? `finishes recovery; its last log entry is ${entry}` : "finishes recovery with an empty log";
     case "part":
-      if (event.text === "leader") return `becomes leader, in term ${event.term}`;
-      if (event.text === "candidate") return `campaigns, for term ${event.term}`;
-      return event.other < 0 ? `follows nobody yet, in term ${event.term}` : `follows ${other}, in term ${event.term}`;
-    case "group": return `the group is, by its log, ${event.text}`;
-    case "vote": return `vote for ${other} in term ${event.term}: ${event.text}`;
-    case "appended": return `has entry ${entry} in its log, in memory`;
-    case "written": return `writes its log up to ${entry}`;
-    case "log_synced": return `its log is on its disk up to ${event.index}`;
-    case "committed": return `calls entry ${entry} committed, a promise${event.text ? `. It says: ${event.text}` : ""}`;
-    case "applied": return `has applied index ${event.index}` + (event.text ? `: ${event.text}` : "");
-    case "store_durable": return `its store is on its disk up to index ${event.index}`;
-    case "log_truncated": return `drops the beginning of its log, through ${event.index}`;
-    case "log_replaced": return `a snapshot takes the place of its log, up to ${entry}`;
-    case "installed": return `works on the store of a snapshot, up to ${entry}` + (event.text ? `: ${event.text}` : "");
-    case "snapshot_begun": return `sends a snapshot up to ${entry} to ${other}`;
-    case "snapshot_ended": return `its snapshot for ${other}: ${event.text}`;
-    case "rare_branch": return `takes a rare branch of its code, which is no fault: ${event.text.replaceAll("_", " ")}${raw.marks[event.text] ? ` (${raw.marks[event.text]})` : ""}`;
-    case "fault": return `meets a fault: ${event.text.replaceAll("_", " ")}`;
-    case "log_line": return `says: ${event.text}`;
+      if (event.text === "leader") return `becomes leader in term ${event.term}`;
+      if (event.text === "candidate") return `becomes a candidate in term ${event.term}`;
+      return event.other < 0 ? `is a follower without a known leader in term ${event.term}` : `follows ${other} in term ${event.term}`;
+    case "group": return `has the cluster configuration ${event.text}`;
+    case "vote": return event.other < 0 ? `term ${event.term}, without a vote: ${event.text}` : `vote for ${other} in term ${event.term}: ${event.text}`;
+    case "appended": return `appends entry ${entry} to its log in memory`;
+    case "written": return `writes its WAL up to entry ${entry}`;
+    case "log_synced": return `has synced its WAL up to index ${event.index}`;
+    case "committed": return `commits entry ${entry}${event.text ? `: ${event.text}` : ""}`;
+    case "applied": return `applies index ${event.index}` + (event.text ? `: ${event.text}` : "");
+    case "store_durable": return `has synced its store up to index ${event.index}`;
+    case "log_truncated": return `compacts its log through index ${event.index}`;
+    case "log_replaced": return `replaces its log with a snapshot up to entry ${entry}`;
+    case "installed": return `installs a snapshot up to entry ${entry}` + (event.text ? `: ${event.text}` : "");
+    case "snapshot_begun": return `starts sending a snapshot up to entry ${entry} to ${other}`;
+    case "snapshot_ended": return `snapshot transfer to ${other}: ${event.text}`;
+    case "rare_branch": return `reaches the coverage probe ${event.text}${raw.marks[event.text] ? ` (${raw.marks[event.text]})` : ""}`;
+    case "fault": return `is hit by a fault: ${event.text.replaceAll("_", " ")}`;
+    case "log_line": return `logs: ${event.text}`;
     default: return event.kind;
   }
 }
 function messageWords(message) {
-  const how = message.fate === "lost" ? " (lost)" : message.fate === "under_way" ? " (still on its way)" : "";
+  const how = message.fate === "lost" ? " (lost)" : message.fate === "under_way" ? " (still in flight)" : "";
   return `${lanes[message.from].name} to ${lanes[message.to].name}${message.term ? `, term ${message.term}` : ""}: ${message.text}${how}`;
 }
 
-// To whom its client spoke while it waited: `m2, since 3.201 s m1`.
+// To whom its client spoke while it waited: `m2, m1 from 3.201 s`.
 function spokenToWords(operation) {
   const shownMax = 4;
   const all = operation.spokenTo, left = Math.max(0, all.length - shownMax);
-  const words = all.slice(left).map((one, index) => (index + left === 0 ? lanes[one.lane].name : `since ${timeText(one.since, 1e6)} ${lanes[one.lane].name}`));
-  return (left > 0 ? `${left} before; ` : "") + words.join(", ");
+  const words = all.slice(left).map((one, index) => (index + left === 0 ? lanes[one.lane].name : `${lanes[one.lane].name} from ${timeText(one.since, 1e6)}`));
+  return (left > 0 ? `${left} earlier; ` : "") + words.join(", ");
 }
 
 // A heartbeat says what is committed. One in whose turn its reader called something committed is why it did.
@@ -110,11 +110,11 @@ for (const event of events) moments.push({ at: event.at, turn: event.turn, rank:
 for (const message of messages) {
   moments.push({ at: message.sentAt, turn: message.sentTurn, rank: 4, lane: message.from, what: `sends to ${lanes[message.to].name}: ${message.text}`, kind: message.kind, message });
   if (message.fate === "read") {
-    moments.push({ at: message.endedAt, turn: message.endedTurn, rank: 0, lane: message.to, what: `reads from ${lanes[message.from].name}: ${message.text}`, kind: message.kind, message });
+    moments.push({ at: message.endedAt, turn: message.endedTurn, rank: 0, lane: message.to, what: `receives from ${lanes[message.from].name}: ${message.text}`, kind: message.kind, message });
   }
 }
 for (const one of operations) {
-  moments.push({ at: one.askedAt, turn: one.askedTurn, rank: 3, lane: one.lane, what: `asks: ${one.what}`, kind: "asked", operation: one });
-  if (one.endedAt !== null) moments.push({ at: one.endedAt, turn: one.endedTurn, rank: 2, lane: one.lane, what: `is told: ${one.answer}`, kind: "ended", operation: one });
+  moments.push({ at: one.askedAt, turn: one.askedTurn, rank: 3, lane: one.lane, what: `request: ${one.what}`, kind: "asked", operation: one });
+  if (one.endedAt !== null) moments.push({ at: one.endedAt, turn: one.endedTurn, rank: 2, lane: one.lane, what: `response: ${one.answer}`, kind: "ended", operation: one });
 }
 moments.sort((one, other) => one.turn - other.turn || one.rank - other.rank || one.at - other.at);

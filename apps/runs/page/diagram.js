@@ -1,7 +1,7 @@
 // The space-time diagram: a row for each machine, time to the right, messages as lines.
 const canvas = document.getElementById("diagram");
 const tip = document.getElementById("tip");
-const gutter = 118, axisHeight = 26, memberHeight = 66, unusedHeight = 28, clientHeight = 44, bottom = 12;
+const gutter = innerWidth < 600 ? 84 : 118, axisHeight = 26, memberHeight = 66, unusedHeight = 28, clientHeight = 44, bottom = 12;
 let shapes = [];  // what was drawn and can be pointed at: { box or line, words, moment }
 
 const everRan = members.map((member) => stretches[member.index].some((stretch) => stretch.isUp));
@@ -128,7 +128,7 @@ function drawOperations(pen) {
     pen.setLineDash([]); pen.lineWidth = 1;
     pen.fillStyle = isGuilty ? css("bad") : css("ink");
     pen.fillText(fitted(pen, one.what, width - 10), x + 5, y + 11.5);
-    const told = one.endedAt === null ? "no answer by the end of the run" : one.answer;
+    const told = one.endedAt === null ? "no response by the end of the run" : one.answer;
     shapes.push({ box: [x, y, width, 22], words: `${operationName(one)}: ${one.what} → ${told}`, moment: { at: one.askedAt, turn: one.askedTurn }, operation: one });
   }
 }
@@ -153,7 +153,7 @@ function drawMessages(pen) {
     if (one.fate === "lost") cross(pen, x1, y1);
     else if (!isWhole) { pen.beginPath(); pen.arc(x1, y1, 3, 0, 7); pen.stroke(); }
     else if (isWhole && !isCrowded) arrow(pen, x0, y0, x1, y1);
-    shapes.push({ line: [x0, y0, x1, y1], words: `${messageWords(one)} · sent ${timeText(one.sentAt)}` + (isWhole ? `, read ${durationText(one.endedAt - one.sentAt)} later` : ""), moment: { at: one.sentAt, turn: one.sentTurn }, message: one });
+    shapes.push({ line: [x0, y0, x1, y1], words: `${messageWords(one)} · sent ${timeText(one.sentAt)}` + (isWhole ? `, received ${durationText(one.endedAt - one.sentAt)} later` : ""), moment: { at: one.sentAt, turn: one.sentTurn }, message: one });
   }
   pen.globalAlpha = 1; pen.lineWidth = 1;
 }
@@ -190,6 +190,25 @@ function drawEvents(pen) {
     if (isSubject) { pen.strokeStyle = css("bad"); pen.lineWidth = 2.5; pen.beginPath(); pen.arc(x, y, 9, 0, 7); pen.stroke(); pen.lineWidth = 1; }
     shapes.push({ box: [x - 6, y - 8, 12, 16], words: `${timeText(event.at)} · ${lanes[event.lane].name} ${eventWords(event)}`, moment: event });
   }
+}
+
+// Draws the number of each event that the cause section lists. Pins that would overlap are shifted to the left.
+function drawPins(pen) {
+  const leftmost = new Map();  // by lane: the x of the pin drawn last
+  pen.textAlign = "center";
+  pen.font = '650 11px system-ui, "DejaVu Sans", sans-serif';
+  for (const one of [...causeEvents].reverse()) {
+    if (one.lane < 0 || rowHeight(one.lane) === 0 || !isInView(one.at, one.at)) continue;
+    const x = Math.min(xOf(one.at) - 11, (leftmost.get(one.lane) ?? Infinity) - 19), y = rowMiddle(one.lane) - 12;
+    leftmost.set(one.lane, x);
+    pen.fillStyle = css("ink");
+    pen.beginPath(); pen.arc(x, y, 9, 0, 7); pen.fill();
+    pen.fillStyle = css("paper");
+    pen.fillText(String(one.number), x, y + 0.5);
+    shapes.push({ box: [x - 9, y - 9, 18, 18], words: `${timeText(one.at)} · ${one.text}`, moment: one });
+  }
+  pen.textAlign = "left";
+  pen.font = '12px system-ui, "DejaVu Sans", sans-serif';
 }
 
 function drawNames(pen) {
@@ -232,7 +251,8 @@ function drawDiagram() {
   const pen = penOf(canvas, pictureWidth, pictureHeight);
   shapes = [];
   drawRows(pen); drawAxis(pen); drawFaults(pen); drawOperations(pen); drawMessages(pen); drawEvents(pen);
-  verticalLine(pen, endAt, hasFailed ? "bad" : "good", hasFailed ? "found here" : "end of the run", false);
+  drawPins(pen);
+  verticalLine(pen, endAt, hasFailed ? "bad" : "good", hasFailed ? "failure" : "end of the run", false);
   if (view.cursor.turn !== endTurn) verticalLine(pen, view.cursor.at, "cursor", timeText(view.cursor.at, (view.to - view.from) / 1000), true);
   drawNames(pen);
 }

@@ -9,10 +9,10 @@ function brief(words) {
 // Of the start of a member on a copy of its files: nothing was planned, and nobody judged.
 function fillHeaderOfMember() {
   const badge = element("verdict");
-  badge.textContent = { pass: "starts", refused: "does not start", crash: "crashes" }[raw.verdict.kind];
+  badge.textContent = { pass: "member starts", refused: "member does not start", crash: "member crashes" }[raw.verdict.kind];
   if (!hasFailed) badge.classList.add("pass");
-  element("where").textContent = `member in ${raw.trace} · ended at ${timeText(endAt)}, in turn ${endTurn}`;
-  element("sentence").textContent = `Alone, on a copy of its files, ${brief(raw.verdict.message)}`.replace(/\.?$/, ".");
+  element("where").textContent = `data directory ${raw.trace} · ended at ${timeText(endAt)}, in turn ${endTurn}`;
+  element("sentence").textContent = `Started alone on a copy of its files: ${brief(raw.verdict.message)}`.replace(/\.?$/, ".");
   element("detail").append(make("pre", raw.member));
 }
 
@@ -23,9 +23,9 @@ function fillHeaderOfRecordings() {
   element("where").textContent = `${raw.trace} · ends at ${timeText(endAt)}, in ${turnText(endTurn)}`;
   element("sentence").textContent = `Member ${lanes[0].name}: ${brief(raw.verdict.message)}`.replace(/\.?$/, ".");
   element("detail").append(make("pre", raw.member));
-  element("primer-origin").textContent = "All of this happened on real machines. The members recorded it, and it was replayed step by step. " +
-    "Of a client, and of a member without a recording, the page knows only what the others sent and read. Several connections may share the row of a client.";
-  element("to-failure").textContent = "To the end";
+  element("primer-origin").textContent = "This page shows a replay of flight recordings from real members. For clients, and for members without a recording, " +
+    "it shows only the messages that the recorded members sent and received. Several connections may share one client row.";
+  element("to-failure").textContent = "Zoom to end";
   element("schedule").parentElement.hidden = true;
 }
 
@@ -33,34 +33,20 @@ function fillHeader() {
   if (isRecorded) return fillHeaderOfRecordings();
   if (raw.member) return fillHeaderOfMember();
   const { kind, oracle, message, promise } = raw.verdict;
-  const names = { pass: "nothing broken", safety: "a promise was broken", liveness: "no progress", crash: "the code ended itself", refused: "refused, within the rules" };
+  const names = { pass: "passed", safety: "safety violation", liveness: "liveness violation", crash: "crash", refused: "a member refused to start, as permitted" };
   const badge = element("verdict");
   badge.textContent = names[kind] || kind;
   if (!hasFailed) badge.classList.add("pass");
-  element("where").textContent = `scenario ${raw.scenario}, seed ${raw.seed} · ${hasFailed ? "found" : "ended"} at ${timeText(endAt)}, in turn ${endTurn}`;
+  element("where").textContent = `scenario ${raw.scenario}, seed ${raw.seed} · ${hasFailed ? "failed" : "ended"} at ${timeText(endAt)}, in turn ${endTurn}`;
+  if (!hasFailed) return element("sentence").append("No oracle found a violation in this run.");
   const told = brief(message);
-  if (hasFailed) element("sentence").append(make("span", `Promised: ${promise || "what the oracle watches over"}. `, "promise"), `Broken: ${told}`.replace(/\.?$/, "."));
-  else element("sentence").textContent = "Nothing that was promised was broken in this run.";
+  element("sentence").append(make("span", `The “${oracle}” oracle failed: `, "oracle"), told.replace(/\.?$/, "."));
   const detail = element("detail");
-  if (!hasFailed) return;
+  detail.append([promise && `Invariant: ${promise}.`, staleLeaderWords()].filter(Boolean).join(" "));
   if (told !== message) {
     const whole = make("details");
-    whole.append(make("summary", "The finding in full"), make("code", message));
+    whole.append(make("summary", "Full message"), make("code", message));
     detail.after(whole);
-  }
-  detail.append(`Who noticed: the oracle “${oracle}”. `);
-  if (guilty) {
-    const link = make("a", operationName(guilty));
-    link.href = "#guilty-operation";
-    detail.append(raw.verdict.kind === "liveness" ? "Still waiting: " : raw.subject.index ? `It is about index ${raw.subject.index} of the log, the request of ` : "First illegal answer: ", link, `: ${guilty.what}.`);
-    if (witness) {
-      const before = make("a", operationName(witness));
-      before.href = "#witness-operation";
-      detail.append(" What it contradicts had been told to ", before, `: ${witness.what} → ${witness.answer}.`);
-    }
-  } else if (raw.subject.index) {
-    const entry = events.find((event) => event.kind === "committed" && event.index === raw.subject.index && event.text);
-    detail.append(`It is about index ${raw.subject.index} of the log${entry ? `: ${entry.text}` : ""}.`);
   }
 }
 
@@ -77,7 +63,7 @@ function fillFilters() {
     element("filters").append(label);
   }
   const choose = element("lane-filter");
-  for (const [value, words] of [["-1", "everybody"], ...lanes.map((lane) => [String(lane.index), lane.name])]) {
+  for (const [value, words] of [["-1", "all"], ...lanes.map((lane) => [String(lane.index), lane.name])]) {
     const option = make("option", words);
     option.value = value;
     choose.append(option);
@@ -96,29 +82,37 @@ function fillFilters() {
 function fillNotes() {
   const from = raw.detail_from;
   element("thinned").textContent = from <= 0
-    ? `Everything is here: ${raw.told.events} events and ${raw.told.messages} messages.`
-    : isRecorded ? `In full detail from ${timeText(from, 1e6)} on. Before that: who ran, led and voted. For an earlier time, make the page with --until TURN.`
-    : `In full detail from ${timeText(from, 1e6)} on. Before that: who ran, led and voted, snapshots, faults and operations, the last of everything else in each second, ` +
-      `and of the messages only votes; ${events.length} of ${raw.told.events} events and ${messages.length} of ${raw.told.messages} messages are on this page.`;
+    ? `This page contains all ${raw.told.events} events and ${raw.told.messages} messages of the run.`
+    : isRecorded ? `Full detail starts at ${timeText(from, 1e6)}. Before that, the page shows only starts, crashes and elections. To see an earlier time, run the report with --until TURN.`
+    : `Full detail starts at ${timeText(from, 1e6)}. Before that, the page shows starts, crashes, elections, snapshots, faults, operations and vote messages, ` +
+      `and samples other events once per second. It contains ${events.length} of ${raw.told.events} events and ${messages.length} of ${raw.told.messages} messages.`;
   const silent = lanes.length - rows.length;
-  if (silent > 0) element("thinned").append(silent === 1 ? " A client that said nothing is not drawn." : ` ${silent} clients that said nothing are not drawn.`);
-  const entries = [["leader", termColor(1, 0.5)], ["in a term", termColor(1, 0.15)], ["fault", css("fault")], ["answered", css("good-soft")], ["open: may have happened", css("open-soft")], ["refused", css("line")]];
+  if (silent > 0) element("thinned").append(silent === 1 ? " One idle client is hidden." : ` ${silent} idle clients are hidden.`);
+  const entries = [["leader", termColor(1, 0.5)], ["follower", termColor(1, 0.15)], ["fault", css("fault")], ["operation succeeded", css("good-soft")], ["unknown outcome", css("open-soft")], ["failed", css("line")]];
   element("legend").replaceChildren(...entries.map(([words, color]) => {
     const item = make("span");
     const swatch = make("i");
     swatch.style.background = color;
     item.append(swatch, words);
     return item;
-  }), make("span", "✕ at a line's end: the message was lost"), make("span", "○: still on its way at the end"), ...Object.entries({ crashed: "crash", started: "start", ready: "serves", vote: "vote", installed: "snapshot in use" }).map(([kind, words]) => make("span", `${marks[kind][0]} ${words}`)));
+  }), make("span", "✕ on a line: message lost"), make("span", "○ message still in flight"), ...Object.entries({ crashed: "crash", started: "start", ready: "ready", vote: "vote", installed: "snapshot installed" }).map(([kind, words]) => make("span", `${marks[kind][0]} ${words}`)));
   element("primer-members").textContent = `(${members.map((one) => one.name).join(", ")})`;
   element("primer-clients").textContent = clients.length ? `(${clients.length === 1 ? clients[0].name : `${clients[0].name} to ${clients[clients.length - 1].name}`})` : "";
+}
+
+function showInitialView() {
+  if (hasCause) return showCause();
+  if (hasFailed || isRecorded) return showFailure();
+  show(-margin(), endAt + margin());
+  setCursor(endAt, endTurn);
 }
 
 const keys = {
   ArrowLeft: (event) => step(event.shiftKey ? -10 : -1),
   ArrowRight: (event) => step(event.shiftKey ? 10 : 1),
   "+": () => zoom(0.6), "=": () => zoom(0.6), "-": () => zoom(1 / 0.6),
-  Home: showFailure,
+  Home: showInitialView,
+  End: showFailure,
   "0": () => show(-margin(), endAt + margin()),
 };
 canvas.addEventListener("keydown", (event) => {
@@ -127,7 +121,8 @@ canvas.addEventListener("keydown", (event) => {
   event.preventDefault();
   act(event);
 });
-if (!hasFailed) element("to-failure").textContent = "To the end";
+if (!hasFailed) element("to-failure").textContent = "Zoom to end";
+element("to-cause").addEventListener("click", showInitialView);
 element("to-failure").addEventListener("click", showFailure);
 element("zoom-in").addEventListener("click", () => zoom(0.6));
 element("zoom-out").addEventListener("click", () => zoom(1 / 0.6));
@@ -138,18 +133,15 @@ window.addEventListener("resize", draw);
 darkness.addEventListener("change", () => { colors.clear(); fillNotes(); draw(); });
 
 fillHeader();
+fillCause();
 fillFilters();
 fillNotes();
 fillHead(element("state"), columns.map(([name]) => name));
-fillHead(element("history"), ["Client", "Spoke to", "Asked", "What", "Answered", "Outcome", "It was told"]);
+fillHead(element("history"), ["Client", "Member", "Start", "Request", "End", "Outcome", "Response"]);
 drawHistory();
 fillSteps();
 fillSchedule();
 fillCommands();
 fillGlossary();
 for (const box of document.querySelectorAll(".glossed")) gloss(box);
-if (hasFailed || isRecorded) showFailure();
-else {
-  show(-margin(), endAt + margin());
-  setCursor(endAt, endTurn);
-}
+showInitialView();

@@ -11,20 +11,20 @@ const counted = (count, what) => `${count} ${what}${count === 1 ? "" : "s"}`;
 
 const columns = [
   ["Member", null],
-  ["Process", (s) => (s.isUp ? (s.isReady ? "serves" : "starting") : `not running: ${s.why}`)],
-  ["Part", (s) => (s.part !== "follower" ? s.part : s.leader < 0 ? "follower of nobody" : `follower of ${lanes[s.leader].name}`)],
+  ["Process", (s) => (s.isUp ? (s.isReady ? "serving" : "starting") : `not running: ${s.why}`)],
+  ["Role", (s) => (s.part !== "follower" ? s.part : s.leader < 0 ? "follower, no leader" : `follower of ${lanes[s.leader].name}`)],
   ["Term", (s) => (s.term ? String(s.term) : "")],
   ["Vote", (s) => s.vote],
   // Of a group of voters that stays as it is everybody's is the same.
-  ...(raw.schedule.spares + raw.schedule.learners > 0 ? [["Group, by its log", (s) => s.group.replace(/^\{|\}$/g, "")]] : []),
-  ["Log ends", (s) => (s.last ? `${s.last} (term ${s.lastTerm})` : "")],
-  ["Log on disk", (s) => [s.durable ? `${s.durable}` : "", s.isBeingWritten ? `being written: ${s.written}` : ""].filter(Boolean).join(" · ")],
-  ["Committed", (s) => (s.committed ? String(s.committed) : "")],
-  ["Applied", (s) => (s.applied ? String(s.applied) : "")],
-  ["Holds", (s) => s.holds],
-  ["Store on disk", (s) => (s.storeDurable ? `index ${s.storeDurable}` : "")],
+  ...(raw.schedule.spares + raw.schedule.learners > 0 ? [["Configuration", (s) => s.group.replace(/^\{|\}$/g, "")]] : []),
+  ["Last log index", (s) => (s.last ? `${s.last} (term ${s.lastTerm})` : "")],
+  ["WAL synced", (s) => [s.durable ? `${s.durable}` : "", s.isBeingWritten ? `writing up to ${s.written}` : ""].filter(Boolean).join(" · ")],
+  ["Commit index", (s) => (s.committed ? String(s.committed) : "")],
+  ["Applied index", (s) => (s.applied ? String(s.applied) : "")],
+  ["State", (s) => s.holds],
+  ["Store synced", (s) => (s.storeDurable ? `index ${s.storeDurable}` : "")],
   ...(events.some((one) => one.kind === "snapshot_begun") ? [["Snapshot", (s) => s.snapshot]] : []),
-  ...(faults.length > 0 ? [["Faults now", null]] : []),
+  ...(faults.length > 0 ? [["Active faults", null]] : []),
 ];
 
 function faultsOf(lane) {
@@ -46,7 +46,7 @@ function drawState() {
     for (const [name, read] of columns) {
       if (name === "Member") { const head = make("th", member.name); head.scope = "row"; row.append(head); continue; }
       if (!hasRecording(member)) { row.append(make("td", row.children.length === 1 ? "no recording" : "")); continue; }
-      if (name === "Faults now") { row.append(make("td", faultsOf(member.index))); continue; }
+      if (name === "Active faults") { row.append(make("td", faultsOf(member.index))); continue; }
       const value = read(now[member.index]);
       const cell = make("td", value, value !== read(before[member.index]) ? "changed" : "");
       if (value.length > 24) cell.classList.add("long");
@@ -94,14 +94,15 @@ function historyRows() {
   return [chosen.filter((one) => nearest.includes(one) || one === witness), chosen.length];
 }
 
+const witnessMark = "earlier response that it contradicts";
 function guiltyMark() {
-  if (raw.verdict.kind !== "liveness") return raw.subject.index ? "the broken promise is about this" : "first illegal operation";
-  return guilty.end === "open" ? "never answered" : "the last that it was told";
+  if (raw.verdict.kind !== "liveness") return raw.subject.index ? "proposed the affected entry" : "first invalid response";
+  return guilty.end === "open" ? "no response" : "last response received";
 }
 
 function drawHistory() {
   const [rows, count] = historyRows();
-  element("history-count").textContent = rows.length === count ? counted(count, "operation") : `the ${rows.length} of ${count} operations that are nearest to the ${hasFailed ? "failure" : "end"}`;
+  element("history-count").textContent = rows.length === count ? counted(count, "operation") : `Showing the ${rows.length} of ${count} operations closest to the ${hasFailed ? "failure" : "end"}`;
   element("history").tBodies[0].replaceChildren(...rows.map((one) => {
     const isGuilty = one === guilty;
     const row = make("tr", undefined, isGuilty ? "guilty" : one === witness ? "witness" : "");
@@ -110,11 +111,11 @@ function drawHistory() {
     if (isGuilty) row.id = "guilty-operation";
     const what = make("td", undefined, "what");
     if (isGuilty) what.append(make("span", guiltyMark(), "mark"));
-    if (one === witness) what.append(make("span", "had been answered before", "mark witness"));
+    if (one === witness) what.append(make("span", witnessMark, "mark witness"));
     what.append(one.what);
-    const told = one.end === "open" ? "no answer by the end of the run" : one.answer;
+    const told = one.end === "open" ? "no response by the end of the run" : one.answer;
     row.append(make("td", lanes[one.lane].name), make("td", spokenToWords(one), "whom"), make("td", timeText(one.askedAt), "when"), what, make("td", one.end === "open" ? "" : timeText(one.endedAt), "when"),
-      make("td", { answered: "answered", refused: "refused, no effect", unknown: "open: may have happened", open: "waiting" }[one.end], `end-${one.end}`), make("td", told, "told"));
+      make("td", { answered: "succeeded", refused: "failed, no effect", unknown: "unknown outcome", open: "pending" }[one.end], `end-${one.end}`), make("td", told, "told"));
     const look = () => {
       const end = one.endedAt === null ? endAt : one.endedAt;
       const length = Math.max(end - one.askedAt, 2e6);
@@ -140,10 +141,10 @@ function fillHead(table, names) {
 function fillSchedule() {
   const plan = raw.schedule;
   const box = element("schedule");
-  if (raw.member) return box.append(make("p", "Nothing: the disk works, and no other member and no client is there."));
-  const spares = plan.spares ? `, ${counted(plan.spares, "machine")} to spare` : "";
+  if (raw.member) return box.append(make("p", "No faults were injected. The member ran alone, without other members or clients."));
+  const spares = plan.spares ? `, ${counted(plan.spares, "spare machine")}` : "";
   box.append(make("p", `${counted(plan.members, "member")}${plan.learners ? ` (${plan.learners} of them learners)` : ""}${spares}, ${counted(plan.clients, "client")}, ` +
-    `${counted(plan.operations, "operation")}. Faults until ${timeText(plan.faults_until, 1e8)}, then everything heals; the run ends at ${timeText(plan.duration, 1e8)} at the latest.`));
+    `${counted(plan.operations, "operation")}. Fault injection stops and the recovery phase begins at ${timeText(plan.faults_until, 1e8)}. The run ends at ${timeText(plan.duration, 1e8)} at the latest.`));
   const listOf = (actions) => {
     const list = make("ol");
     for (const [at, words] of actions) {
@@ -154,13 +155,13 @@ function fillSchedule() {
     return list;
   };
   const reached = plan.actions.filter(([, , wasReached]) => wasReached), later = plan.actions.filter(([, , wasReached]) => !wasReached);
-  if (reached.length > 0) box.append(make("h3", "One after the other"), listOf(reached));
+  if (reached.length > 0) box.append(make("h3", "Scheduled faults"), listOf(reached));
   if (later.length > 0) {
     const rest = make("details");
-    rest.append(make("summary", `${later.length} more ${later.length === 1 ? "fault was" : "faults were"} to follow; the failure came first`), listOf(later));
+    rest.append(make("summary", `${later.length} more ${later.length === 1 ? "fault was" : "faults were"} scheduled after the run ended`), listOf(later));
     box.append(rest);
   }
-  for (const [title, entries] of [["By chance, at any time", plan.rates], ["For good, when the faults end", plan.broken]]) {
+  for (const [title, entries] of [["Random faults", plan.rates], ["Permanent faults, from the start of the recovery phase", plan.broken]]) {
     if (entries.length === 0) continue;
     box.append(make("h3", title));
     const list = make("ul");
@@ -168,31 +169,31 @@ function fillSchedule() {
     box.append(list);
   }
   if (plan.pins > 0) {
-    box.append(make("h3", "Single faults, which the trace names one by one"), listOf(raw.single_faults.map(([at, lane, words]) => [at, (lane < 0 ? "" : `${lanes[lane].name}: `) + words])));
+    box.append(make("h3", "Individual faults pinned by the trace"), listOf(raw.single_faults.map(([at, lane, words]) => [at, (lane < 0 ? "" : `${lanes[lane].name}: `) + words])));
     const left = plan.pins - raw.single_faults.length;
-    if (left > 0) box.append(make("p", `${left} more ${left === 1 ? "is" : "are"} named, and nothing had come of ${left === 1 ? "it" : "them"} by the end.`, "note"));
+    if (left > 0) box.append(make("p", `${counted(left, "more pinned fault")} did not trigger before the run ended.`, "note"));
   }
-  const begunAnew = events.filter((event) => event.kind === "crashed" && event.text.includes("started anew"));
+  const begunAnew = events.filter((event) => event.kind === "crashed" && event.text.includes("restarted"));
   if (begunAnew.length > 0) {
     const names = [...new Set(begunAnew.map((event) => lanes[event.lane].name))].join(", ");
-    box.append(make("p", `When the faults end, whoever does not serve yet is ended and started anew: here ${names}.`));
+    box.append(make("p", `In the recovery phase, the simulator restarts members that are stuck or not serving yet. It restarted ${names}.`));
   }
-  if (plan.actions.length + plan.rates.length + plan.broken.length + plan.pins + begunAnew.length === 0) box.append(make("p", "No fault at all: clients alone brought this about."));
+  if (plan.actions.length + plan.rates.length + plan.broken.length + plan.pins + begunAnew.length === 0) box.append(make("p", "No faults were injected."));
 }
 
 function fillCommands() {
   const shellWord = (word) => (/^[\w.\/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
   const quoted = shellWord(raw.trace);
-  const lines = [[`${raw.program} replay ${quoted} --log`, "the same run again, with what the members said"]];
-  if (hasFailed && !raw.member) lines.push([`${raw.program} shrink ${quoted} -o smaller.trace.json`, "the smallest schedule that still fails in the same way; a report of that one is easier to read"]);
+  const lines = [[`${raw.program} replay ${quoted} --log`, "Replay the run and print the members' logs."]];
+  if (hasFailed && !raw.member) lines.push([`${raw.program} shrink ${quoted} -o smaller.trace.json`, "Remove the faults and operations that the failure does not need. The smaller trace gives a clearer report."]);
   let named = quoted;
   if (isRecorded) {
     const last = raw.own_turns[endTurn - 1][1];
     named = `${raw.recordings.map(shellWord).join(" ")} --until ${last}`;
-    lines.push([`${raw.program} replay ${quoted} --gdb ${last}`, "a debugger at the last turn"]);
-    lines.push([`${raw.program} stage ${named} -o incident.trace.json`, "the incident as a run of the simulator"]);
+    lines.push([`${raw.program} replay ${quoted} --gdb ${last}`, "Open a debugger at the last turn."]);
+    lines.push([`${raw.program} stage ${named} -o incident.trace.json`, "Convert the incident into a simulator trace."]);
   }
-  lines.push([`${raw.program} report ${named} -o page.html`, "this page"]);
+  lines.push([`${raw.program} report ${named} -o page.html`, "Generate this page."]);
   for (const [command, words] of lines) {
     const line = make("div", undefined, "command");
     const button = make("button", "Copy");
@@ -204,19 +205,19 @@ function fillCommands() {
     element("commands").append(line);
   }
   if (isRecorded) {
-    element("recorded").textContent = `A replay needs the build that recorded (${raw.build}).`;
+    element("recorded").textContent = `A replay needs the build that made the recording (${raw.build}).`;
     return;
   }
   if (raw.member) {
-    element("recorded").textContent = `As long as the files are the same, so is each start, turn by turn (digest ${raw.recorded.digest}; ${raw.build}).`;
+    element("recorded").textContent = `The same files always produce the same startup, turn by turn (digest ${raw.recorded.digest}; ${raw.build}).`;
     return;
   }
   if (raw.verdict.kind === "crash") {
-    element("recorded").textContent = `The run ended its own process; this page shows it up to the turn before (${raw.build}).`;
+    element("recorded").textContent = `The process crashed. This page shows the run up to the turn before the crash (${raw.build}).`;
     return;
   }
-  element("recorded").textContent = (raw.recorded.is_same ? "This is the recorded run, bit for bit" : "This is another run than the recorded one: another build made the trace") +
-    ` (digest ${raw.recorded.digest}; ${raw.build}).` + (raw.recorded.is_same || !raw.recorded.message ? "" : ` Recorded was: ${raw.recorded.message}`);
+  element("recorded").textContent = (raw.recorded.is_same ? "This replay is identical to the original run" : "This replay differs from the original run, because the trace was edited or made by another build") +
+    ` (digest ${raw.recorded.digest}; ${raw.build}).` + (raw.recorded.is_same || !raw.recorded.message ? "" : ` The original run reported: ${raw.recorded.message}`);
 }
 
 // The first time that a word of the glossary stands in an element, its meaning is there to see.

@@ -17,8 +17,8 @@ function applyEvent(state, event) {
     case "started": state.isUp = true; state.isReady = false; state.starts += 1; state.why = ""; return;
     case "ready": state.isReady = true; return;
     case "crashed": case "stopped": state.isUp = false; state.why = event.text; return forget(state);
-    case "retired": state.isUp = false; state.why = "removed from the group"; return forget(state);
-    case "wiped": Object.assign(state, emptyState(), { starts: state.starts, why: "an empty disk" }); return;
+    case "retired": state.isUp = false; state.why = "removed from the cluster"; return forget(state);
+    case "wiped": Object.assign(state, emptyState(), { starts: state.starts, why: "disk replaced" }); return;
     case "recovered":
       Object.assign(state, { last: event.index, lastTerm: event.term, durable: event.index, written: event.index });
       state.term = Math.max(state.term, event.term);
@@ -27,7 +27,7 @@ function applyEvent(state, event) {
     case "part": state.part = event.text; state.term = event.term; state.leader = event.other; return;
     case "vote":
       state.vote = event.other < 0 ? "" : `${lanes[event.other].name} in term ${event.term}`;
-      Object.assign(state, { voteTerm: event.term, isVoteWritten: event.text !== "given", isVoteDurable: false });
+      Object.assign(state, { voteTerm: event.term, isVoteWritten: event.text !== "granted", isVoteDurable: false });
       state.term = Math.max(state.term, event.term);
       return;
     case "appended":
@@ -43,7 +43,7 @@ function applyEvent(state, event) {
     case "log_truncated": state.first = event.index + 1; return;
     case "log_replaced": Object.assign(state, { last: event.index, lastTerm: event.term, first: event.index + 1, committed: Math.max(state.committed, event.index) }); return;
     case "installed": state.applied = event.index; state.holds = event.text || state.holds; state.storeDurable = event.index; state.durable = Math.max(state.durable, event.index); return;
-    case "snapshot_begun": state.snapshot = event.other < 0 ? "" : `sends a snapshot to ${lanes[event.other].name}`; return;
+    case "snapshot_begun": state.snapshot = event.other < 0 ? "" : `sending a snapshot to ${lanes[event.other].name}`; return;
     case "snapshot_ended": state.snapshot = ""; return;
     default:
   }

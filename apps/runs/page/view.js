@@ -1,12 +1,12 @@
 // What is looked at: a stretch of time, a cursor, filters. Whoever draws is told when it changes.
 const filterGroups = [
-  { name: "requests and answers", kinds: ["request", "answer", "error"], color: "request", isOn: true },
-  { name: "log entries", kinds: ["append", "proposal"], color: "append", isOn: true },
-  { name: "acknowledgements", kinds: ["reply"], color: "reply", isOn: true },
+  { name: "client requests and responses", kinds: ["request", "answer", "error"], color: "request", isOn: true },
+  { name: "appends", kinds: ["append", "proposal"], color: "append", isOn: true },
+  { name: "append responses", kinds: ["reply"], color: "reply", isOn: true },
   { name: "votes", kinds: ["vote"], color: "vote", isOn: true },
   { name: "read index", kinds: ["read"], color: "read", isOn: true },
   { name: "snapshots", kinds: ["snapshot"], color: "snapshot", isOn: true },
-  { name: "heartbeats, also those that commit nothing", kinds: ["heartbeat"], color: "heartbeat", isOn: false },
+  { name: "all heartbeats", kinds: ["heartbeat"], color: "heartbeat", isOn: false },
   { name: "other", kinds: ["other"], color: "other", isOn: false },
 ];
 

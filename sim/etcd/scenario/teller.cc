@@ -25,7 +25,7 @@ std::string EtcdTeller::message_words(std::string_view path, bool is_answer, std
 
 std::string EtcdTeller::state_words(base::LogIndex applied) const {
   const std::optional<ModelPosition> position = oracle_.position(applied);
-  if (!position) return {};  // nobody has committed it
+  if (!position) return {};  // not committed yet
   std::string out = "revision " + std::to_string(position->revision);
   if (position->compacted >= 0) out += ", compacted up to " + std::to_string(position->compacted);
   const std::size_t leases = oracle_.leases().count(applied);
@@ -40,34 +40,34 @@ std::string EtcdTeller::entry_words(base::LogIndex index) const {
 
 std::string_view EtcdTeller::promise(std::string_view oracle) const {
   if (oracle == KvOracle::kName) {
-    return "every answer is what one single store would give that does one thing after the other, and nothing that anybody was told is ever taken back";
+    return "every response matches a single store that executes one request at a time, and no acknowledged result is ever undone";
   }
   if (oracle == WatchOracle::kName) {
-    return "a watcher is told every change that it asked for, once, in order and whole, or that history is gone";
+    return "a watcher receives every matching event exactly once, in order and in whole revisions, or else a compaction error";
   }
   if (oracle == LeaseOracle::kName) {
-    return "a lease lasts for its time since it was granted or renewed, whoever leads meanwhile, and ends soon after that, with all that hangs on it";
+    return "a lease lasts for its TTL after each grant or renewal, even across leader changes, and soon after that expires with its keys";
   }
   if (oracle == LockOracle::kName)
-    return "a lock has one owner at a time, as long as each owns it no longer than its lease is sure to stand";
+    return "a lock has at most one owner, provided that each owner holds it only while its lease is certain to be valid";
   if (oracle == QueueOracle::kName)
-    return "whoever asks the services Lock and Election is told what the log says at the revision that they name";
+    return "responses of the Lock and Election services match the log at the revision that they report";
   if (oracle == AuthOracle::kName) {
-    return "nobody reads, writes or changes what he may not, whoever may is let do it, and each refusal says why";
+    return "a request is allowed exactly when its user has permission, and each denial gives the correct reason";
   }
-  if (oracle == BackupOracle::kName) return "a backup is whole, and has what the log had made up to the entry that it names";
+  if (oracle == BackupOracle::kName) return "a backup is complete and matches the state at the log index that it records";
   if (oracle == CheckOracle::kName) {
-    return "a member is called corrupt if its files have changed behind its back, and only then, and a cluster goes back to the version before when it is told to";
+    return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
   }
   if (oracle == AlarmOracle::kName)
-    return "an alarm is active as long as the log says so, everybody is told of it, and none comes without a reason";
-  if (oracle == RecordedProcess::kName) return "a member does what its world tells it, and nothing else has a say in that";
+    return "every member reports the alarms that the log records, and no alarm is raised without a cause";
+  if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
   if (oracle == MetricsOracle::kName)
-    return "what a member counts and measures can be true: what only grows never goes back, and the log knows its figures";
+    return "a member's metrics are plausible: counters never decrease, and values agree with the log";
   if (oracle == MisuseClients::kName)
-    return "a request that breaks the rules of gRPC, HTTP or JSON gets the one answer that these rules give it";
-  if (oracle == StatusOracle::kName) return "a member's status is what the log says of the entry that the member has applied last";
-  if (oracle == StoredRows::kName) return "what a member leaves on its disk is what the log made, no more and no less";
+    return "a request that violates gRPC, HTTP or JSON rules gets the error that those rules specify";
+  if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
+  if (oracle == StoredRows::kName) return "the store on a member's disk contains exactly the rows that the log produced";
   if (application_ != nullptr && oracle == application_->name) return application_->promise;
   return {};
 }

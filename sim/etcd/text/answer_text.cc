@@ -26,7 +26,7 @@ std::string counted(std::int64_t count, std::string_view what) { return decimal(
 std::string key_words(const mvccpb::KeyValue& kv) {
   std::string out = base::escaped(kv.key());
   if (!kv.value().empty()) out += " = \"" + base::escaped(kv.value().substr(0, kValueShownBytes)) + (kv.value().size() > kValueShownBytes ? "…\"" : "\"");
-  return out + " (of revision " + decimal(kv.mod_revision()) + (kv.lease() == 0 ? ")" : ", lease " + decimal(kv.lease()) + ")");
+  return out + " (mod revision " + decimal(kv.mod_revision()) + (kv.lease() == 0 ? ")" : ", lease " + decimal(kv.lease()) + ")");
 }
 
 template <typename Keys>
@@ -38,7 +38,7 @@ std::string keys_words(const Keys& kvs) {
 
 std::string range_words(const etcdserverpb::RangeResponse& range) {
   const std::string where = range.has_header() ? " at revision " + decimal(range.header().revision()) : std::string();
-  if (range.kvs_size() == 0 && range.count() == 0) return "no key" + where;
+  if (range.kvs_size() == 0 && range.count() == 0) return "no keys" + where;
   return counted(std::max<std::int64_t>(range.count(), range.kvs_size()), "key") + where + keys_words(range.kvs());
 }
 
@@ -67,14 +67,14 @@ std::string txn_words(const etcdserverpb::TxnResponse& txn) {
 std::string lease_words(std::int64_t id) { return "lease " + decimal(id); }
 
 std::string time_words(const etcdserverpb::LeaseTimeToLiveResponse& time) {
-  if (time.ttl() < 0 && time.grantedttl() == 0) return "there is no " + lease_words(time.id());
-  std::string out = decimal(time.ttl()) + " s of " + decimal(time.grantedttl()) + " s";
+  if (time.ttl() < 0 && time.grantedttl() == 0) return lease_words(time.id()) + " not found";
+  std::string out = "TTL " + decimal(time.ttl()) + " s of " + decimal(time.grantedttl()) + " s";
   for (int i = 0; i < std::min(time.keys_size(), kShownKeys); ++i) out += (i == 0 ? ": " : ", ") + base::escaped(time.keys(i));
   return out + (time.keys_size() > kShownKeys ? ", …" : "");
 }
 
 std::string leases_words(const etcdserverpb::LeaseLeasesResponse& all) {
-  std::string out = all.leases_size() == 0 ? "no lease" : counted(all.leases_size(), "lease");
+  std::string out = all.leases_size() == 0 ? "no leases" : counted(all.leases_size(), "lease");
   for (int i = 0; i < std::min(all.leases_size(), kShownKeys); ++i) out += (i == 0 ? ": " : ", ") + decimal(all.leases(i).id());
   return out + (all.leases_size() > kShownKeys ? ", …" : "");
 }
@@ -83,10 +83,10 @@ std::string member_words(std::uint64_t id) { return base::to_text(base::MemberId
 
 template <typename Response>
 std::string members_words(const Response& response) {
-  std::string out = "the group is";
+  std::string out = "members:";
   for (const etcdserverpb::Member& member : response.members()) {
     const std::string name = member.name().empty() ? (member.peerurls_size() > 0 ? member.peerurls(0) : "?") : member.name();
-    out += (out.back() == 's' ? " " : ", ") + name + (member.islearner() ? " (learner)" : "");
+    out += (out.back() == ':' ? " " : ", ") + name + (member.islearner() ? " (learner)" : "");
   }
   return out;
 }
@@ -105,13 +105,13 @@ std::string request_words(std::string_view path, std::string_view message) {
     });
   }
   if (path == "/etcdserverpb.KV/Compact") {
-    return words_in<CompactionRequest>(message, [](const auto& m) { return "forget history up to revision " + decimal(m.revision()); });
+    return words_in<CompactionRequest>(message, [](const auto& m) { return "compact to revision " + decimal(m.revision()); });
   }
   if (path == "/etcdserverpb.Maintenance/HashKV") {
-    return words_in<HashKVRequest>(message, [](const auto& m) { return "hash of what stands at revision " + decimal(m.revision()); });
+    return words_in<HashKVRequest>(message, [](const auto& m) { return "hash the keys at revision " + decimal(m.revision()); });
   }
   if (path == "/etcdserverpb.Maintenance/MoveLeader") {
-    return words_in<MoveLeaderRequest>(message, [](const auto& m) { return "hand the leadership over to " + member_words(m.targetid()); });
+    return words_in<MoveLeaderRequest>(message, [](const auto& m) { return "transfer leadership to " + member_words(m.targetid()); });
   }
   if (path == "/etcdserverpb.Lease/LeaseGrant") {
     return words_in<LeaseGrantRequest>(message, [](const auto& m) {
@@ -126,15 +126,15 @@ std::string request_words(std::string_view path, std::string_view message) {
   }
   if (path == "/etcdserverpb.Lease/LeaseTimeToLive") {
     return words_in<LeaseTimeToLiveRequest>(message, [](const auto& m) {
-      return "what remains of " + lease_words(m.id()) + (m.keys() ? ", and what hangs on it?" : "?");
+      return "get the TTL of " + lease_words(m.id()) + (m.keys() ? " and its attached keys" : "");
     });
   }
-  if (path == "/etcdserverpb.Lease/LeaseLeases") return "which leases are there?";
+  if (path == "/etcdserverpb.Lease/LeaseLeases") return "list leases";
   if (path == "/v3lockpb.Lock/Lock") {
     return words_in<v3lockpb::LockRequest>(message, [](const auto& m) { return "lock " + base::escaped(m.name()) + " with " + lease_words(m.lease()); });
   }
   if (path == "/v3lockpb.Lock/Unlock") return words_in<v3lockpb::UnlockRequest>(message, [](const auto& m) { return "unlock " + base::escaped(m.key()); });
-  if (path == "/etcdserverpb.Cluster/MemberList") return "who belongs to the group?";
+  if (path == "/etcdserverpb.Cluster/MemberList") return "list members";
   if (path == "/etcdserverpb.Cluster/MemberAdd") {
     return words_in<MemberAddRequest>(message, [](const auto& m) {
       return std::string("add a ") + (m.islearner() ? "learner" : "voter") + (m.peerurls_size() > 0 ? " at " + m.peerurls(0) : "");
@@ -142,7 +142,7 @@ std::string request_words(std::string_view path, std::string_view message) {
   }
   if (path == "/etcdserverpb.Cluster/MemberRemove") return words_in<MemberRemoveRequest>(message, [](const auto& m) { return "remove member " + member_words(m.id()); });
   if (path == "/etcdserverpb.Cluster/MemberPromote") {
-    return words_in<MemberPromoteRequest>(message, [](const auto& m) { return "make a voter of member " + member_words(m.id()); });
+    return words_in<MemberPromoteRequest>(message, [](const auto& m) { return "promote member " + member_words(m.id()); });
   }
   if (path == "/etcdserverpb.Watch/Watch") return words_in<WatchRequest>(message, [](const auto& m) { return to_text(m); });
   return {};
@@ -151,7 +151,7 @@ std::string request_words(std::string_view path, std::string_view message) {
 std::string answer_words(std::string_view path, std::string_view message) {
   using namespace etcdserverpb;
   if (path == "/etcdserverpb.KV/Put") {
-    return words_in<PutResponse>(message, [](const auto& m) { return done(m.header()) + (m.has_prev_kv() ? "; before: " + key_words(m.prev_kv()) : ""); });
+    return words_in<PutResponse>(message, [](const auto& m) { return done(m.header()) + (m.has_prev_kv() ? "; previous value: " + key_words(m.prev_kv()) : ""); });
   }
   if (path == "/etcdserverpb.KV/Range") return words_in<RangeResponse>(message, range_words);
   if (path == "/etcdserverpb.KV/RangeStream") return words_in<RangeStreamResponse>(message, [](const auto& m) { return range_words(m.range_response()); });
@@ -172,7 +172,7 @@ std::string answer_words(std::string_view path, std::string_view message) {
   if (path == "/etcdserverpb.Lease/LeaseRevoke") return words_in<LeaseRevokeResponse>(message, [](const auto& m) { return done(m.header()); });
   if (path == "/etcdserverpb.Lease/LeaseKeepAlive") {
     return words_in<LeaseKeepAliveResponse>(message, [](const auto& m) {
-      return m.ttl() == 0 ? "there is no " + lease_words(m.id()) : lease_words(m.id()) + " for another " + decimal(m.ttl()) + " s";
+      return m.ttl() == 0 ? lease_words(m.id()) + " not found" : lease_words(m.id()) + " renewed for " + decimal(m.ttl()) + " s";
     });
   }
   if (path == "/etcdserverpb.Lease/LeaseTimeToLive") return words_in<LeaseTimeToLiveResponse>(message, time_words);

@@ -25,13 +25,13 @@ void add(etcdserverpb::RangeResponse& range, const std::string& key, const std::
 TEST_CASE("an answer says at which revision it was given, and what stands there") {
   etcdserverpb::RangeResponse range;
   range.mutable_header()->set_revision(12);
-  CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()), "no key at revision 12");
+  CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()), "no keys at revision 12");
   add(range, "k1", "c0-3.0|and then forty bytes of padding", 9);
   CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()),
-           "1 key at revision 12: k1 = \"c0-3.0|and then …\" (of revision 9)");
+           "1 key at revision 12: k1 = \"c0-3.0|and then …\" (mod revision 9)");
   for (const char* key : {"k2", "k3", "k4"}) add(range, key, "", 10);
   CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()),
-           "4 keys at revision 12: k1 = \"c0-3.0|and then …\" (of revision 9), k2 (of revision 10), k3 (of revision 10), …");
+           "4 keys at revision 12: k1 = \"c0-3.0|and then …\" (mod revision 9), k2 (mod revision 10), k3 (mod revision 10), …");
 
   etcdserverpb::TxnResponse txn;
   txn.mutable_header()->set_revision(13);
@@ -46,7 +46,7 @@ TEST_CASE("a key is told with its lease, and a lease with its time") {
   range.mutable_header()->set_revision(12);
   add(range, "k1", "", 9);
   range.mutable_kvs(0)->set_lease(7);
-  CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()), "1 key at revision 12: k1 (of revision 9, lease 7)");
+  CHECK_EQ(answer_words("/etcdserverpb.KV/Range", range.SerializeAsString()), "1 key at revision 12: k1 (mod revision 9, lease 7)");
 
   etcdserverpb::PutRequest put;
   put.set_key("k1");
@@ -58,19 +58,19 @@ TEST_CASE("a key is told with its lease, and a lease with its time") {
   CHECK_EQ(request_words("/etcdserverpb.Lease/LeaseGrant", grant.SerializeAsString()), "grant a lease for 60 s");
   etcdserverpb::LeaseKeepAliveResponse renewed;
   renewed.set_id(7);
-  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseKeepAlive", renewed.SerializeAsString()), "there is no lease 7");
+  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseKeepAlive", renewed.SerializeAsString()), "lease 7 not found");
   renewed.set_ttl(60);
-  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseKeepAlive", renewed.SerializeAsString()), "lease 7 for another 60 s");
+  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseKeepAlive", renewed.SerializeAsString()), "lease 7 renewed for 60 s");
   etcdserverpb::LeaseTimeToLiveResponse time;
   time.set_id(7);
   time.set_ttl(-1);
-  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseTimeToLive", time.SerializeAsString()), "there is no lease 7");
+  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseTimeToLive", time.SerializeAsString()), "lease 7 not found");
   time.set_ttl(12);
   time.set_grantedttl(60);
   for (const char* key : {"k1", "k2"}) time.add_keys(key);
-  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseTimeToLive", time.SerializeAsString()), "12 s of 60 s: k1, k2");
+  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseTimeToLive", time.SerializeAsString()), "TTL 12 s of 60 s: k1, k2");
   etcdserverpb::LeaseLeasesResponse all;
-  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseLeases", all.SerializeAsString()), "no lease");
+  CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseLeases", all.SerializeAsString()), "no leases");
   for (const std::int64_t id : {7, 8, 9, 10}) all.add_leases()->set_id(id);
   CHECK_EQ(answer_words("/etcdserverpb.Lease/LeaseLeases", all.SerializeAsString()), "4 leases: 7, 8, 9, …");
 }

@@ -19,12 +19,12 @@ std::string range(const std::string& key, const std::string& range_end) {
   return base::escaped(key) + (range_end.empty() ? "" : ".." + base::escaped(range_end));
 }
 
-std::string ended_words(const std::vector<std::string>& keys) {
+std::string deleted_keys_words(const std::vector<std::string>& keys) {
   constexpr std::size_t kShown = 4;
-  if (keys.empty()) return ", on which no key hangs";
-  std::string out = ", which has to delete";
+  if (keys.empty()) return ", which has no attached keys";
+  std::string out = ", which must delete";
   for (std::size_t i = 0; i < std::min(keys.size(), kShown); ++i) out += (i == 0 ? " " : ", ") + base::escaped(keys[i]);
-  return out + (keys.size() > kShown ? ", …" : " and nothing else");
+  return out + (keys.size() > kShown ? ", …" : " and no other key");
 }
 
 std::string grant_words(const etcdserverpb::AuthRoleGrantPermissionRequest& request) {
@@ -32,7 +32,7 @@ std::string grant_words(const etcdserverpb::AuthRoleGrantPermissionRequest& requ
   const char* const way = permission.permtype() == authpb::Permission::READ    ? "read "
                           : permission.permtype() == authpb::Permission::WRITE ? "write "
                                                                                : "read and write ";
-  return role(request.name()) + " may " + way + range(permission.key(), permission.range_end());
+  return "allow " + role(request.name()) + " to " + way + range(permission.key(), permission.range_end());
 }
 
 }  // namespace
@@ -47,28 +47,28 @@ std::string command_words(const ::etcd::CommandView& command, const std::vector<
     case CommandKind::lease_grant: return request_words("/etcdserverpb.Lease/LeaseGrant", command.message);
     case CommandKind::lease_revoke:
       return words_in<etcdserverpb::LeaseRevokeRequest>(
-          command.message, [&](const auto& m) { return "end lease " + std::to_string(m.id()) + ended_words(keys); });
-    case CommandKind::lease_checkpoint: return "note how much time leases have left";
-    case CommandKind::publish_member: return "a member says who it is";
-    case CommandKind::set_cluster_version: return "the cluster has another version";
-    case CommandKind::raise_level: return "all members can do more than before";
-    case CommandKind::alarm: return "an alarm begins or ends";
-    case CommandKind::downgrade: return "a downgrade begins or ends";
-    case CommandKind::auth_enable: return "authentication is on";
-    case CommandKind::auth_disable: return "authentication is off";
+          command.message, [&](const auto& m) { return "revoke lease " + std::to_string(m.id()) + deleted_keys_words(keys); });
+    case CommandKind::lease_checkpoint: return "checkpoint the remaining TTLs of leases";
+    case CommandKind::publish_member: return "publish a member's attributes";
+    case CommandKind::set_cluster_version: return "set the cluster version";
+    case CommandKind::raise_level: return "raise the cluster's feature level";
+    case CommandKind::alarm: return "raise or clear an alarm";
+    case CommandKind::downgrade: return "enable or cancel a downgrade";
+    case CommandKind::auth_enable: return "enable authentication";
+    case CommandKind::auth_disable: return "disable authentication";
     case CommandKind::user_add:
       return words_in<etcdserverpb::AuthUserAddRequest>(command.message, [](const auto& m) { return "add " + user(m.name()); });
     case CommandKind::user_delete:
       return words_in<etcdserverpb::AuthUserDeleteRequest>(command.message, [](const auto& m) { return "delete " + user(m.name()); });
     case CommandKind::user_change_password:
       return words_in<etcdserverpb::AuthUserChangePasswordRequest>(
-          command.message, [](const auto& m) { return user(m.name()) + " has another password, which ends what he was logged in with"; });
+          command.message, [](const auto& m) { return "change the password of " + user(m.name()) + ", which invalidates its tokens"; });
     case CommandKind::user_grant_role:
       return words_in<etcdserverpb::AuthUserGrantRoleRequest>(command.message,
-                                                              [](const auto& m) { return user(m.user()) + " gets " + role(m.role()); });
+                                                              [](const auto& m) { return "grant " + role(m.role()) + " to " + user(m.user()); });
     case CommandKind::user_revoke_role:
       return words_in<etcdserverpb::AuthUserRevokeRoleRequest>(command.message,
-                                                               [](const auto& m) { return user(m.name()) + " loses " + role(m.role()); });
+                                                               [](const auto& m) { return "revoke " + role(m.role()) + " from " + user(m.name()); });
     case CommandKind::role_add:
       return words_in<etcdserverpb::AuthRoleAddRequest>(command.message, [](const auto& m) { return "add " + role(m.name()); });
     case CommandKind::role_delete:
@@ -76,8 +76,8 @@ std::string command_words(const ::etcd::CommandView& command, const std::vector<
     case CommandKind::role_grant_permission: return words_in<etcdserverpb::AuthRoleGrantPermissionRequest>(command.message, grant_words);
     case CommandKind::role_revoke_permission:
       return words_in<etcdserverpb::AuthRoleRevokePermissionRequest>(
-          command.message, [](const auto& m) { return role(m.role()) + " may no longer use " + range(m.key(), m.range_end()); });
-    case CommandKind::login: return "somebody logs in";
+          command.message, [](const auto& m) { return "revoke the permission of " + role(m.role()) + " for " + range(m.key(), m.range_end()); });
+    case CommandKind::login: return "log a user in";
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// sim/etcd/text/command_text.h: what a committed command does, in words, for whoever looks at a run.
+// sim/etcd/text/command_text.h: describes a committed command in one line, for reports.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace sim::etcd {
 
-// `keys` are those that it changed. Empty: it cannot be read.
+// `keys` are the keys that the command changed. Returns an empty string if the command cannot be parsed.
 std::string command_words(const ::etcd::CommandView& command, const std::vector<std::string>& keys);
 
 }  // namespace sim::etcd

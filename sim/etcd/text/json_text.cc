@@ -32,7 +32,7 @@ std::string respelt_value(std::string_view name, std::string text, unsigned spel
   return text.size() > 1 && text.back() == '0' ? text.substr(0, text.size() - 1) + "e1" : text + ".0";
 }
 
-// Requests of the workload have no text with a quote in it, so each pair of quotes is one string.
+// No string in the workload's requests contains a quote, so each pair of quotes delimits one string.
 std::string respelt(std::string_view json, unsigned spelling) {
   std::string out;
   std::string_view name;

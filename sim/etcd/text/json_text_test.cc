@@ -9,7 +9,7 @@
 
 namespace sim::etcd {
 
-TEST_CASE("each spelling of a request is another text, and a member reads the same of all") {
+TEST_CASE("all spellings of a request differ, and the server parses them identically") {
   etcdserverpb::RangeRequest range;
   range.set_key("\xfb\xff");
   range.set_range_end("1234");

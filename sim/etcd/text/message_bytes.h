@@ -1,4 +1,4 @@
-// sim/etcd/text/message_bytes.h: a message of the contract as bytes, and what it says when it is read.
+// sim/etcd/text/message_bytes.h: helpers to serialize and to describe messages of etcd's API.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace sim::etcd {
 
-// With its fields filled by `fill`.
+// Serializes a message whose fields `fill` sets.
 template <typename Message, typename Fill>
 std::string bytes_of(Fill fill) {
   Message message;
@@ -18,7 +18,7 @@ std::string bytes_of() {
   return Message().SerializeAsString();
 }
 
-// What `words` says of it; empty: it cannot be read.
+// Parses `bytes` and returns `words(message)`, or an empty string if parsing fails.
 template <typename Message, typename Words>
 std::string words_in(std::string_view bytes, Words words) {
   Message message;

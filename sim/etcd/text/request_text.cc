@@ -19,7 +19,7 @@ std::string quoted(const std::string& value) {
 std::string range_text(const std::string& key, const std::string& range_end) {
   const std::string shown = base::escaped(key);
   if (range_end.empty()) return shown;
-  if (key.size() == 1 && key[0] == '\0' && key == range_end) return "everything";
+  if (key.size() == 1 && key[0] == '\0' && key == range_end) return "all keys";
   return shown + ".." + (range_end == std::string_view("\0", 1) ? std::string() : base::escaped(range_end));
 }
 
