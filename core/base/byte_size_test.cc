@@ -24,8 +24,8 @@ TEST_CASE("a size has a decimal or a binary unit, as in Kubernetes") {
 }
 
 TEST_CASE("a malformed or too large size is rejected") {
-  for (const char* text : {"", "G", "-1G", "+1G", "1X", "1GiBs", "1iB", "1,5G", "1.000", "1e9", "9223372036854775808", "8388608Ti",
-                           "99999999999999999999K"}) {
+  for (const char* text :
+       {"", "G", "-1G", "+1G", "1X", "1GiBs", "1iB", "1,5G", "1.000", "1e9", "9223372036854775808", "8388608Ti", "99999999999999999999K"}) {
     CAPTURE(std::string(text));
     CHECK_FALSE(base::parse_byte_size(text).has_value());
   }

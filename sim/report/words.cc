@@ -23,7 +23,7 @@ std::string list_of(const std::vector<std::uint32_t>& members) {
 
 std::string each_of(const std::vector<std::uint32_t>& members) { return (members.size() == 1 ? "" : "each of ") + list_of(members); }
 
-std::string everybody_in(const Action& action) {
+std::string targets_of(const Action& action) {
   if (action.hits_leader) return action.others.empty() ? "the leader" : "the leader and " + std::to_string(action.others.size()) + " more";
   std::vector<std::uint32_t> all = {action.member};
   all.insert(all.end(), action.others.begin(), action.others.end());
@@ -32,14 +32,14 @@ std::string everybody_in(const Action& action) {
 
 std::string moment_words(const Action& action) {
   const bool is_alone = action.others.empty();
-  const std::string whose = is_alone ? "its" : action.hits_leader ? "the leader's" : member_name(action.member) + "'s";
+  const std::string owner = is_alone ? "its" : action.hits_leader ? "the leader's" : member_name(action.member) + "'s";
   const std::string at = is_alone ? "" : " simultaneously";
   switch (action.moment) {
     case Moment::any: return is_alone ? "" : " simultaneously";
-    case Moment::syncing: return at + " during a sync of " + whose + " WAL";
-    case Moment::storing: return at + " while " + whose + " store is running a job";
-    case Moment::recovering: return at + " during " + whose + " recovery";
-    case Moment::changing: return at + " while " + whose + " log has an uncommitted membership change";
+    case Moment::syncing: return at + " during a sync of " + owner + " WAL";
+    case Moment::storing: return at + " while " + owner + " store is running a job";
+    case Moment::recovering: return at + " during " + owner + " recovery";
+    case Moment::changing: return at + " while " + owner + " log has an uncommitted membership change";
   }
   ASSERT(false && "a moment outside the enumeration");
   return {};
@@ -55,15 +55,16 @@ std::string part_words(Part part) {
   return {};
 }
 
-std::string late_words(const Action& action) {
-  return action.delay == base::Duration::zero() ? std::string() : "; traffic in the other direction is delayed by " + seconds_text(action.delay);
+std::string reverse_delay_words(const Action& action) {
+  return action.delay == base::Duration::zero() ? std::string()
+                                                : "; traffic in the other direction is delayed by " + seconds_text(action.delay);
 }
 
 std::string partition_words(const Action& action) {
   const std::string self = member_name(action.member);
   const std::string others = list_of(action.others);
   switch (action.shape) {
-    case Shape::halves: return everybody_in(action) + (action.others.empty() ? " is" : " are") + " partitioned from the other members";
+    case Shape::halves: return targets_of(action) + (action.others.empty() ? " is" : " are") + " partitioned from the other members";
     case Shape::outgoing: return "traffic from " + self + " to " + others + " is blocked";
     case Shape::incoming: return "traffic from " + others + " to " + self + " is blocked";
     case Shape::bridge: return others + (action.others.size() == 1 ? " is" : " are") + " partitioned from all other members except " + self;
@@ -148,7 +149,8 @@ constexpr Promise kPromises[] = {
     {"log matching", "if two logs contain an entry with the same index and term, they are identical up to that entry"},
     {"committed entries", "a committed entry stays in the log at its index, whichever members crash"},
     {"configurations", "all members agree on the cluster configuration"},
-    {"changes of the group", "the configuration changes one step at a time, and each step needs a quorum of both the old and the new voters"},
+    {"changes of the group",
+     "the configuration changes one step at a time, and each step needs a quorum of both the old and the new voters"},
     {"durability", "an entry is committed only after a quorum has synced it to disk, so that it survives a power loss"},
     {"raft", "each term has at most one leader, and a leader has every entry that was committed before"},
     {"state hash", "applying the same log produces the same state on every member, even after a crash"},
@@ -179,16 +181,17 @@ std::string to_words(const Action& action) {
   const bool is_alone = action.others.empty();
   switch (action.kind) {
     case ActionKind::power_loss:
-      return everybody_in(action) + (is_alone ? " loses power" : " lose power") + moment_words(action) +
+      return targets_of(action) + (is_alone ? " loses power" : " lose power") + moment_words(action) +
              (is_alone ? " and restarts " : " and restart about ") + time + " later";
     case ActionKind::process_kill:
-      return (is_alone ? "the process of " : "the processes of ") + everybody_in(action) + (is_alone ? " is killed" : " are killed") +
+      return (is_alone ? "the process of " : "the processes of ") + targets_of(action) + (is_alone ? " is killed" : " are killed") +
              moment_words(action) + (is_alone ? " and restarted " : " and restarted about ") + time + " later";
     case ActionKind::pause:
       if (action.is_suspension) return "the machine of " + self + " is suspended for " + time + ", which also stops its clocks";
       return self + " is paused for " + time;
     case ActionKind::process_stop:
-      return self + " is shut down gracefully" + (is_alone ? std::string() : ", then " + list_of(action.others) + ", " + seconds_text(action.delay) + " apart") +
+      return self + " is shut down gracefully" +
+             (is_alone ? std::string() : ", then " + list_of(action.others) + ", " + seconds_text(action.delay) + " apart") +
              (is_alone ? " and restarts " : "; each restarts ") + time + " after it exits";
     case ActionKind::cut_link: return "the link between " + self + " and client c" + std::to_string(action.client) + " is cut for " + time;
     case ActionKind::disk_full: return self + "'s disk is full for " + time;
@@ -202,19 +205,23 @@ std::string to_words(const Action& action) {
       return self + " loses power and all data on its disk" +
              (action.lasting > base::Duration() ? "; it restarts with an empty disk " + time + " later" : "");
     case ActionKind::clock_drift:
-      return self + "'s clocks run " + (action.ppm < 0 ? "slow" : "fast") + " by " + std::to_string(std::abs(action.ppm)) + " µs per second for " + time;
-    case ActionKind::partition: return partition_words(action) + " for " + time + late_words(action);
+      return self + "'s clocks run " + (action.ppm < 0 ? "slow" : "fast") + " by " + std::to_string(std::abs(action.ppm)) +
+             " µs per second for " + time;
+    case ActionKind::partition: return partition_words(action) + " for " + time + reverse_delay_words(action);
     case ActionKind::slow_links: {
-      std::string out = "traffic between " + self + " and " + each_of(action.others) + " is delayed by at least " + seconds_text(action.delay);
-      if (action.bytes_per_second > 0) out += " and limited to " + std::to_string(action.bytes_per_second / 1000) + " kB/s in each direction";
+      std::string out =
+          "traffic between " + self + " and " + each_of(action.others) + " is delayed by at least " + seconds_text(action.delay);
+      if (action.bytes_per_second > 0)
+        out += " and limited to " + std::to_string(action.bytes_per_second / 1000) + " kB/s in each direction";
       return out + " for " + time;
     }
     case ActionKind::cut_leader:
-      return partition_words(action) + " for " + time + late_words(action) + " (" + self + " and the current leader swap places in this fault" +
+      return partition_words(action) + " for " + time + reverse_delay_words(action) + " (" + self +
+             " and the current leader swap places in this fault" +
              (action.moment == Moment::changing ? ", which starts when the leader has an uncommitted membership change)" : ")");
     case ActionKind::one_way_dial:
-      return list_of(action.others) + (action.others.size() == 1 ? " loses its" : " lose their") + " connections to " + self + " and cannot reconnect for " + time +
-             "; " + self + " can still dial out";
+      return list_of(action.others) + (action.others.size() == 1 ? " loses its" : " lose their") + " connections to " + self +
+             " and cannot reconnect for " + time + "; " + self + " can still dial out";
     case ActionKind::reset_links: return "all connections between " + self + " and " + each_of(action.others) + " are reset";
   }
   ASSERT(false && "a kind outside the enumeration");
@@ -260,7 +267,8 @@ MessageWords to_words(const raft::Message& message) {
           [](const raft::VoteRequest& m) -> MessageWords {
             const std::string log = "; last log entry " + entry_words(m.last);
             if (m.is_pre_vote) return {MessageKind::vote, "pre-vote request for term " + base::to_text(m.term) + log};
-            return {MessageKind::vote, "vote request for term " + base::to_text(m.term) + (m.is_transfer ? " (leadership transfer)" : "") + log};
+            return {MessageKind::vote,
+                    "vote request for term " + base::to_text(m.term) + (m.is_transfer ? " (leadership transfer)" : "") + log};
           },
           [](const raft::VoteReply& m) -> MessageWords {
             const std::string yes = m.is_pre_vote ? "pre-vote granted for term " : "vote granted for term ";
@@ -276,23 +284,34 @@ MessageWords to_words(const raft::Message& message) {
             const std::string what = first == last ? "entry " + first : "entries " + first + " to " + last;
             return {MessageKind::append, "append " + what + " after " + entry_words(m.previous) + "; " + committed};
           },
-          [](const raft::Snapshot& m) -> MessageWords { return {MessageKind::snapshot, "snapshot up to " + entry_words(m.last)}; },
+          [](const raft::Snapshot& m) -> MessageWords {
+            return {MessageKind::snapshot, "snapshot up to " + entry_words(m.last)};
+          },
           [](const raft::AppendReply& m) -> MessageWords {
             if (m.is_accepted) return {MessageKind::reply, "append accepted; log durable up to " + base::to_text(m.index)};
-            return {MessageKind::reply, "append rejected at index " + base::to_text(m.index) + "; last possible match: " + entry_words(m.hint)};
+            return {MessageKind::reply,
+                    "append rejected at index " + base::to_text(m.index) + "; last possible match: " + entry_words(m.hint)};
           },
           [](const raft::Heartbeat& m) -> MessageWords {
-            return {MessageKind::heartbeat, "heartbeat; commit index " + base::to_text(m.committed) + " (round " + std::to_string(m.round.value) + ")"};
+            return {MessageKind::heartbeat,
+                    "heartbeat; commit index " + base::to_text(m.committed) + " (round " + std::to_string(m.round.value) + ")"};
           },
           [](const raft::HeartbeatReply& m) -> MessageWords {
             return {MessageKind::heartbeat, "heartbeat response (round " + std::to_string(m.round.value) + ")"};
           },
           [](const raft::ForwardedProposal& m) -> MessageWords {
-            return {MessageKind::proposal, "forwarded proposal with " + std::to_string(m.items.size()) + (m.items.size() == 1 ? " command" : " commands")};
+            return {MessageKind::proposal,
+                    "forwarded proposal with " + std::to_string(m.items.size()) + (m.items.size() == 1 ? " command" : " commands")};
           },
-          [](const raft::ForwardedRead&) -> MessageWords { return {MessageKind::read, "read index request"}; },
-          [](const raft::ReadReply& m) -> MessageWords { return {MessageKind::read, "read index response: index " + base::to_text(m.index)}; },
-          [](const raft::TimeoutNow&) -> MessageWords { return {MessageKind::vote, "leadership transfer: start an election now"}; },
+          [](const raft::ForwardedRead&) -> MessageWords {
+            return {MessageKind::read, "read index request"};
+          },
+          [](const raft::ReadReply& m) -> MessageWords {
+            return {MessageKind::read, "read index response: index " + base::to_text(m.index)};
+          },
+          [](const raft::TimeoutNow&) -> MessageWords {
+            return {MessageKind::vote, "leadership transfer: start an election now"};
+          },
       },
       message);
 }

@@ -111,7 +111,7 @@ function drawHistory() {
     if (isGuilty) row.id = "guilty-operation";
     const what = make("td", undefined, "what");
     if (isGuilty) what.append(make("span", guiltyMark(), "mark"));
-    if (one === witness) what.append(make("span", witnessMark, "mark witness"));
+    if (one === witness) what.append(make("span", witnessMark, "mark contradicted"));
     what.append(one.what);
     const told = one.end === "open" ? "no response by the end of the run" : one.answer;
     row.append(make("td", lanes[one.lane].name), make("td", spokenToWords(one), "whom"), make("td", timeText(one.askedAt), "when"), what, make("td", one.end === "open" ? "" : timeText(one.endedAt), "when"),

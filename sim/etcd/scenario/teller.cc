@@ -50,8 +50,7 @@ std::string_view EtcdTeller::promise(std::string_view oracle) const {
   }
   if (oracle == LockOracle::kName)
     return "a lock has at most one owner, provided that each owner holds it only while its lease is certain to be valid";
-  if (oracle == QueueOracle::kName)
-    return "responses of the Lock and Election services match the log at the revision that they report";
+  if (oracle == QueueOracle::kName) return "responses of the Lock and Election services match the log at the revision that they report";
   if (oracle == AuthOracle::kName) {
     return "a request is allowed exactly when its user has permission, and each denial gives the correct reason";
   }
@@ -59,13 +58,10 @@ std::string_view EtcdTeller::promise(std::string_view oracle) const {
   if (oracle == CheckOracle::kName) {
     return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
   }
-  if (oracle == AlarmOracle::kName)
-    return "every member reports the alarms that the log records, and no alarm is raised without a cause";
+  if (oracle == AlarmOracle::kName) return "every member reports the alarms that the log records, and no alarm is raised without a cause";
   if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
-  if (oracle == MetricsOracle::kName)
-    return "a member's metrics are plausible: counters never decrease, and values agree with the log";
-  if (oracle == MisuseClients::kName)
-    return "a request that violates gRPC, HTTP or JSON rules gets the error that those rules specify";
+  if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
+  if (oracle == MisuseClients::kName) return "a request that violates gRPC, HTTP or JSON rules gets the error that those rules specify";
   if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
   if (oracle == StoredRows::kName) return "the store on a member's disk contains exactly the rows that the log produced";
   if (application_ != nullptr && oracle == application_->name) return application_->promise;

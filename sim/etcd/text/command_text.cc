@@ -64,19 +64,20 @@ std::string command_words(const ::etcd::CommandView& command, const std::vector<
       return words_in<etcdserverpb::AuthUserChangePasswordRequest>(
           command.message, [](const auto& m) { return "change the password of " + user(m.name()) + ", which invalidates its tokens"; });
     case CommandKind::user_grant_role:
-      return words_in<etcdserverpb::AuthUserGrantRoleRequest>(command.message,
-                                                              [](const auto& m) { return "grant " + role(m.role()) + " to " + user(m.user()); });
+      return words_in<etcdserverpb::AuthUserGrantRoleRequest>(
+          command.message, [](const auto& m) { return "grant " + role(m.role()) + " to " + user(m.user()); });
     case CommandKind::user_revoke_role:
-      return words_in<etcdserverpb::AuthUserRevokeRoleRequest>(command.message,
-                                                               [](const auto& m) { return "revoke " + role(m.role()) + " from " + user(m.name()); });
+      return words_in<etcdserverpb::AuthUserRevokeRoleRequest>(
+          command.message, [](const auto& m) { return "revoke " + role(m.role()) + " from " + user(m.name()); });
     case CommandKind::role_add:
       return words_in<etcdserverpb::AuthRoleAddRequest>(command.message, [](const auto& m) { return "add " + role(m.name()); });
     case CommandKind::role_delete:
       return words_in<etcdserverpb::AuthRoleDeleteRequest>(command.message, [](const auto& m) { return "delete " + role(m.role()); });
     case CommandKind::role_grant_permission: return words_in<etcdserverpb::AuthRoleGrantPermissionRequest>(command.message, grant_words);
     case CommandKind::role_revoke_permission:
-      return words_in<etcdserverpb::AuthRoleRevokePermissionRequest>(
-          command.message, [](const auto& m) { return "revoke the permission of " + role(m.role()) + " for " + range(m.key(), m.range_end()); });
+      return words_in<etcdserverpb::AuthRoleRevokePermissionRequest>(command.message, [](const auto& m) {
+        return "revoke the permission of " + role(m.role()) + " for " + range(m.key(), m.range_end());
+      });
     case CommandKind::login: return "log a user in";
   }
   return {};
