@@ -230,7 +230,7 @@ class SmallFailure(unittest.TestCase):
     def test_the_first_screen_lists_faults_entries_and_operations(self):
         for name in ('faults', 'entries', 'operations'):
             self.assertGreater(self.page.run(f"document.querySelectorAll('#cause-{name} a.event').length"), 0, name)
-        self.assertRegex(self.page.run("document.getElementById('cause-entries').innerText"), r'entry \d+ \(term \d+\).*\n.*appended by m\d')
+        self.assertRegex(self.page.run("document.getElementById('cause-entries').innerText"), r'entry \d+ \(term \d+\).*\n.*appended.* by m\d')
         self.assertLess(self.page.run("document.getElementById('diagram').getBoundingClientRect().top"), 720)
 
     def test_the_initial_view_spans_from_the_first_listed_event_to_the_failure(self):

@@ -49,7 +49,7 @@ function involvedOperations() {
   return operations.filter((one) => named.includes(one) || others.includes(one)).map(operationEvent);
 }
 
-// Follows one entry through the logs: "appended by m1, m2; synced by m1; committed by m1; lost by m2".
+// Follows one entry through the logs: "appended by m1, m2; synced and committed by m1; lost by m2".
 function entryHistory({ index, term }) {
   const by = { appended: new Set(), synced: new Set(), committed: new Set(), lost: new Set() };
   const holders = new Set();
@@ -69,7 +69,11 @@ function entryHistory({ index, term }) {
     }
   }
   const names = (set) => [...set].sort((one, other) => one - other).map((lane) => lanes[lane].name).join(", ");
-  return Object.entries(by).filter(([, set]) => set.size > 0).map(([verb, set]) => `${verb} by ${names(set)}`).join("; ");
+  const verbs = new Map();  // by list of members
+  for (const [verb, set] of Object.entries(by)) {
+    if (set.size > 0) verbs.set(names(set), [...verbs.get(names(set)) || [], verb]);
+  }
+  return [...verbs].map(([who, done]) => `${new Intl.ListFormat("en-GB").format(done)} by ${who}`).join("; ");
 }
 
 // The entries at the indexes that the oracle named. If it named none: the entries that were appended while a listed operation was in

@@ -33,7 +33,7 @@ function drawAxis(pen) {
     const x = xOf(at);
     if (x < gutter || at < -1) continue;
     pen.beginPath(); pen.moveTo(x, axisHeight - 4); pen.lineTo(x, pictureHeight); pen.globalAlpha = 0.6; pen.stroke(); pen.globalAlpha = 1;
-    if (x > gutter + 30 && x < pictureWidth - 30) pen.fillText(timeText(Math.max(0, at), tick), x, 11);
+    if (x > gutter + 30 && x < pictureWidth - 30 && Math.abs(x - xOf(endAt)) > 70) pen.fillText(timeText(Math.max(0, at), tick), x, 11);
   }
   pen.textAlign = "left";
 }
@@ -96,13 +96,13 @@ function drawFaults(pen) {
       const slot = used[lane].findIndex((end) => end < begin);
       const row = slot >= 0 ? slot : used[lane].push(0) - 1;
       used[lane][row] = begin + width;
-      const y = rowTop[lane] + 2 + (row % 2) * 9;
-      const height = row === 0 ? 13 : 6;
+      const y = rowTop[lane] + 2 + Math.min(row, 2) * 14;
+      const height = row < 2 ? 13 : 4;
       pen.fillStyle = css("fault");
       pen.globalAlpha = row === 0 ? 1 : 0.75; pen.fillRect(begin, y, width, height); pen.globalAlpha = 1;
       shapes.push({ box: [begin, y - 1, width, height + 2], words: `${timeText(fault.begin, 1e6)}: ${fault.text}` });
       const words = fitted(pen, fault.kind.replaceAll("_", " "), width - 8);
-      if (words && width > 60 && row === 0) {
+      if (words && width > 60 && row < 2) {
         pen.font = '10.5px system-ui, "DejaVu Sans", sans-serif';
         pen.fillStyle = css("panel"); pen.fillText(words, begin + 5, y + 7);
         pen.font = '12px system-ui, "DejaVu Sans", sans-serif';

@@ -17,7 +17,7 @@ function drawOverview() {
     // One that nobody follows any more may lead on beside the next one.
     const next = index + 1 < reigns.length ? Math.min(end, reigns[index + 1].begin) : end;
     pen.fillStyle = css("ink");
-    pen.fillText(fitted(pen, `${lanes[lane].name} is leader, term ${term}`, x(next) - x(begin) - 8), x(begin) + 4, 28);
+    pen.fillText(fitted(pen, `${lanes[lane].name} leads, term ${term}`, x(next) - x(begin) - 8), x(begin) + 4, 28);
   });
   pen.fillStyle = css("fault");
   for (const fault of faults) pen.fillRect(x(fault.begin), 6, Math.max(2, x(fault.end) - x(fault.begin)), 4);

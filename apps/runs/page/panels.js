@@ -94,7 +94,7 @@ function historyRows() {
   return [chosen.filter((one) => nearest.includes(one) || one === witness), chosen.length];
 }
 
-const witnessMark = "earlier response that it contradicts";
+const witnessMark = "contradicted by the invalid response";
 function guiltyMark() {
   if (raw.verdict.kind !== "liveness") return raw.subject.index ? "proposed the affected entry" : "first invalid response";
   return guilty.end === "open" ? "no response" : "last response received";

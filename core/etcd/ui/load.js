@@ -46,7 +46,8 @@ const percent = (part, whole) => `${Math.round(100 * part / whole)} %`;
 function showBusiest(load) {
   const show = (value, group) => {
     const writes = group && group.requests > 0 ? group.writes / group.requests : 0;
-    return percent(value, load.requests) + (group ? writes > 0.99 ? ', writes' : writes < 0.01 ? ', reads' : `, ${percent(writes, 1)} writes` : '');
+    const mix = writes > 0.99 ? 'writes' : writes < 0.01 ? 'reads' : `${percent(writes, 1)} writes`;
+    return percent(value, load.requests) + (group ? ` (${mix})` : '');
   };
   byId('busiest').replaceChildren(listOf(withNames(load.groups), (group) => group.requests, load.requests, show));
 }
