@@ -29,7 +29,7 @@ TEST_CASE("a member alone starts and serves, and each start is the same") {
   CHECK_EQ(cut.turns, 100);
 }
 
-TEST_CASE("one of three waits for the others, and decides alone when its log is taken as committed") {
+TEST_CASE("one member of three waits for its peers, but serves if its log is treated as committed") {
   etcd::testing::TestCluster cluster(3);
   cluster.start();
   cluster[0].crash(io::sim::CrashKind::process_kill);
@@ -41,7 +41,7 @@ TEST_CASE("one of three waits for the others, and decides alone when its log is 
   CHECK_EQ(start_alone(files, facts, LogEnd::as_committed, {}).end, StartEnd::serves);
 }
 
-TEST_CASE("who refuses to start says why, in the words of the daemon") {
+TEST_CASE("a member that refuses to start reports the daemon's error") {
   etcd::testing::TestServer server;
   server.start();
   server.crash(io::sim::CrashKind::process_kill);
@@ -51,7 +51,7 @@ TEST_CASE("who refuses to start says why, in the words of the daemon") {
   files.push_back({"wal/notes.txt", stranger});
   const Start start = start_alone(files, examine(files, LogEnd::as_known), LogEnd::as_known, {});
   CHECK_EQ(start.end, StartEnd::refuses);
-  CHECK_NE(start.why.find("not a file of a log"), std::string::npos);
+  CHECK_NE(start.why.find("not a WAL file"), std::string::npos);
 }
 
 }  // namespace lockstep

@@ -66,7 +66,7 @@ std::uint32_t hash_of(TestServer& test) {
 
 }  // namespace
 
-TEST_CASE("a snapshot comes in messages as etcd sends them, with everything that was answered before") {
+TEST_CASE("a snapshot is chunked as in etcd, and contains every acknowledged write") {
   TestServer test;
   test.start();
   fill_keys(test, 30, 3'000);
@@ -114,7 +114,7 @@ TEST_CASE("writes go on while a snapshot is taken slowly, and are not in it") {
   test.stop();
 }
 
-TEST_CASE("a client that takes nothing is left alone after a minute") {
+TEST_CASE("a client that reads nothing is dropped after a minute") {
   TestServer test;
   test.start();
   fill_keys(test, 200, 20'000);
@@ -122,17 +122,17 @@ TEST_CASE("a client that takes nothing is left alone after a minute") {
   saving.begin(test);
   test.channel->pause_receiving(saving, true);
   test.sim.run_for(50s);
-  CHECK_FALSE(test.has_logged("a database snapshot was given up"));
+  CHECK_FALSE(test.has_logged("aborted sending database snapshot to client"));
   test.sim.run_for(20s);
-  CHECK(test.has_logged("a database snapshot was given up"));
+  CHECK(test.has_logged("aborted sending database snapshot to client"));
   test.channel->pause_receiving(saving, false);
   const rpc::Status status = saving.end(test);
   CHECK(status.code == rpc::StatusCode::deadline_exceeded);
-  CHECK(status.message == "etcdserver: the snapshot was given up: its client has taken nothing for a minute");
+  CHECK(status.message == "etcdserver: snapshot aborted: the client has not read any data for a minute");
   test.stop();
 }
 
-TEST_CASE("a member that stops ends a snapshot in words") {
+TEST_CASE("a member that stops ends a snapshot with an error") {
   TestServer test;
   test.start();
   fill_keys(test, 200, 20'000);
@@ -163,10 +163,10 @@ TEST_CASE("clients that go away at any moment leave nothing behind") {
   Saving saving;
   saving.begin(test);
   CHECK(saving.end(test).code == rpc::StatusCode::ok);
-  test.stop();  // which finds the memory that clients have had given back
+  test.stop();  // checks that all client memory was released
 }
 
-TEST_CASE("a member may crash while it sends a snapshot") {
+TEST_CASE("a member that crashes while it sends a snapshot restarts with all keys, and sends a complete one") {
   for (int i = 0; i < 10; ++i) {
     TestServer test;
     test.start();
@@ -175,10 +175,18 @@ TEST_CASE("a member may crash while it sends a snapshot") {
     saving.begin(test);
     test.sim.run_for(std::chrono::milliseconds(i * 15));
     test.crash(io::sim::CrashKind::process_kill);
+
+    test.start();
+    Saving again;
+    again.begin(test);
+    REQUIRE(again.end(test).code == rpc::StatusCode::ok);
+    const Buckets buckets = Walk(std::string_view(again.file).substr(0, again.file.size() - kChecksumBytes)).read();
+    CHECK(buckets.at("key").size() == 50);
+    test.stop();
   }
 }
 
-TEST_CASE("so many snapshots at once, and the next one is told to come back") {
+TEST_CASE("the number of concurrent snapshots is limited, and a further client must retry") {
   TestServer test;
   test.start();
   fill_keys(test, 100, 20'000);
@@ -213,7 +221,7 @@ TEST_CASE("with authentication on a snapshot is for root alone") {  // behaviour
   auth.server.stop();
 }
 
-TEST_CASE("the hash of all that is there changes with it, and with nothing else") {
+TEST_CASE("Hash changes when the stored data changes, and only then") {
   TestServer test;
   test.start();
   fill_keys(test, 30, 1'000);

@@ -1,4 +1,4 @@
-// core/etcd/metrics/process_sample.h: one look at the process, off the loop.
+// core/etcd/metrics/process_sample.h: a worker task that collects process statistics off the event loop.
 #pragma once
 
 #include <memory>
@@ -11,8 +11,8 @@ namespace etcd {
 
 class ProcessSampleListener {
  public:
-  // On a turn of its own.
-  virtual void on_sampled(const ProcessStats& figures) = 0;
+  // Called on a separate turn.
+  virtual void on_sampled(const ProcessStats& stats) = 0;
 
  protected:
   ~ProcessSampleListener() = default;
@@ -22,17 +22,17 @@ class ProcessSample final : public WorkerTask {
  public:
   ProcessSample(std::shared_ptr<ProcessMonitor> watch, ProcessSampleListener& listener) : watch_(std::move(watch)), listener_(&listener) {}
 
-  void run() override { figures_ = watch_->look(); }
+  void run() override { stats_ = watch_->look(); }
   void finished() override {
-    if (listener_ != nullptr) listener_->on_sampled(figures_);
+    if (listener_ != nullptr) listener_->on_sampled(stats_);
   }
-  // Nobody waits for it any more.
+  // Discards the result instead of notifying the listener.
   void forget() { listener_ = nullptr; }
 
  private:
   const std::shared_ptr<ProcessMonitor> watch_;
   ProcessSampleListener* listener_;
-  ProcessStats figures_;
+  ProcessStats stats_;
 };
 
 }  // namespace etcd

@@ -1,6 +1,7 @@
-// core/etcd/server/starting_probes.h: health probes on the metrics listeners while a member without data waits for its peers.
+// core/etcd/server/starting_probes.h: answers health probes on the metrics listeners while a member without data waits for its peers.
 //
-// That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a liveness probe must not end it.
+// That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a failed liveness probe must not get the
+// process killed meanwhile.
 #pragma once
 
 #include <memory>
@@ -15,9 +16,9 @@ namespace etcd {
 
 class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:
-  // Takes over these listeners of `door` after a second, and returns them when it is destroyed. Earlier requests wait, as they do at
-  // every start. All references outlive it.
-  StartingProbes(const io::World& world, EarlyClientListener& door, const std::vector<io::Address>& addresses);
+  // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
+  // at every start. All references outlive it.
+  StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses);
   ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
   StartingProbes& operator=(const StartingProbes&) = delete;
