@@ -1,6 +1,6 @@
 // sim/etcd/text/answer_text.h: requests and answers on the wire as a human reads them, by the path of the call.
 //
-//   put k1 "c0-3.0|"      done, revision 12      2 keys at revision 12: k1 = "c0-3.0|" (of revision 9), …
+//   put k1 "c0-3.0|"      done, revision 12      2 keys at revision 12: k1 = "c0-3.0|" (mod revision 9), …
 #pragma once
 
 #include <string>
