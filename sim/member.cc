@@ -487,7 +487,7 @@ void Member::wake_up() {
 }
 
 void Member::start_over() {
-  tell(StoryKind::crashed, "ended, to be started anew");
+  tell(StoryKind::crashed, "stopped by the simulator, to be restarted");
   end_process();
 }
 
