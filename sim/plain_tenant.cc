@@ -117,7 +117,7 @@ class PlainTenant final : public Tenant, private CommittedListener, private Plai
       const PlainPart& part = parts_[client];
       if (part.lines.empty() && !part.asked) continue;
       const Subject subject{part.asked ? std::optional<OperationName>(part.asked->name) : std::nullopt, {}, {}, {}};
-      return Waiting{"client " + std::to_string(client) + " still waits for its last answers", subject};
+      return Waiting{"client " + std::to_string(client) + " has not received its last responses", subject};
     }
     return std::nullopt;
   }

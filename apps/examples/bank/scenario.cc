@@ -239,7 +239,7 @@ class Tenant final : public sim::Tenant {
   std::optional<Waiting> unanswered() const override {
     for (std::uint32_t client = 0; client < plan_.clients; ++client) {
       const bool is_owed = !operations_[client].empty() && operations_[client].back().at >= plan_.faults_until;
-      if (is_owed && !finished_[client].value) return Waiting{"client " + std::to_string(client) + " still waits for its last answers"};
+      if (is_owed && !finished_[client].value) return Waiting{"client " + std::to_string(client) + " has not received its last responses"};
     }
     return std::nullopt;
   }

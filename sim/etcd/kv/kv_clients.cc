@@ -9,7 +9,7 @@
 namespace sim::etcd {
 
 Tenant::Waiting waiting_for_answers(const KvOracle& oracle, std::uint32_t client) {
-  return {"client " + std::to_string(client) + " still waits for its last answers", Subject{oracle.newest_of(client), {}, {}}};
+  return {"client " + std::to_string(client) + " has not received its last responses", Subject{oracle.newest_of(client), {}, {}}};
 }
 
 base::Result<bool> KvClients::take(const Operation& line) {
