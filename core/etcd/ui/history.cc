@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "core/etcd/state/store_size.h"
+
 namespace etcd {
 namespace {
 
@@ -91,7 +93,7 @@ void History::sample() {
   sample.sync_p50 = syncs.percentile(50);
   sample.sync_p99 = syncs.percentile(99);
   sample.leader_changes = all.leader_changes - before_.leader_changes;
-  sample.store_bytes = context_.machine.backend().size_in_use_bytes();
+  sample.store_bytes = static_cast<std::uint64_t>(store_size_in_use(context_.machine.backend()));
   sample.memory_bytes = process_.resident_bytes;
   sample.watchers = measures.of(io::Present::watchers);
   sample.slow_watchers = sample.watchers - measures.of(io::Present::synced_watchers);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/etcd/request/quota.h"
+#include "core/etcd/state/store_size.h"
 #include "core/etcd/ui/json_endpoint.h"
 
 namespace etcd {
@@ -50,7 +51,7 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   const base::Instant now = context_.world.clock.now();
   nlohmann::json page;
   page["has_leader"] = context_.leadership.leader() != base::MemberId::none;
-  page["store_bytes"] = context_.machine.backend().size_in_use_bytes();
+  page["store_bytes"] = store_size_in_use(context_.machine.backend());
   page["quota_bytes"] = context_.quota == nullptr ? 0 : context_.quota->bytes();
   page["descriptors"] = history_.process().descriptors;
   page["descriptors_max"] = history_.process().descriptors_max;
