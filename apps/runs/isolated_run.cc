@@ -206,10 +206,10 @@ RunReport run_with(const sim::Scenario& scenario, const sim::Plan& plan, Hits hi
 
 double cpu_seconds_spent() { return cpu_seconds_of(RUSAGE_SELF) + cpu_seconds_of(RUSAGE_CHILDREN); }
 
-RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits, base::Duration until) {
+RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits, base::Duration until, Stderr errors) {
   int pipe_fds[2];
   if (pipe(pipe_fds) != 0) std::exit(3);
-  StderrTap said;
+  StderrTap said(errors);
   said.open();
   const pid_t pid = fork();
   if (pid < 0) std::exit(3);

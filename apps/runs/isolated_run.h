@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/runs/stderr_tap.h"
 #include "sim/run.h"
 
 namespace runs {
@@ -31,7 +32,8 @@ void warm_up(const sim::Scenario& scenario);
 RunReport run_here(const sim::Scenario& scenario, const sim::Plan& plan, bool twice);
 // In a child. A child that died makes a report with the verdict `crash`. A run that comes to `until` ends there, unjudged; 0: at its end.
 enum class Hits : bool { dropped, kept };
-RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits = Hits::dropped, base::Duration until = {});
+RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits = Hits::dropped, base::Duration until = {},
+                       Stderr errors = Stderr::forwarded);
 // Of this process and the children that it has waited for.
 double cpu_seconds_spent();
 

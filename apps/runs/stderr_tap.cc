@@ -45,6 +45,7 @@ bool StderrTap::read() {
   }
   text_.append(buffer, static_cast<std::size_t>(count));
   if (text_.size() > 2 * kKeptBytes) text_.erase(0, text_.size() - kKeptBytes);
+  if (mode_ == Stderr::hidden) return true;
   const ssize_t passed_on = ::write(STDERR_FILENO, buffer, static_cast<std::size_t>(count));
   static_cast<void>(passed_on);  // nobody may be there to read it
   return true;

@@ -6,10 +6,13 @@
 
 namespace runs {
 
+enum class Stderr : bool { forwarded, hidden };
+
 // Of one child. Between fork() and its end: in_child() there, in_parent() here.
 class StderrTap {
  public:
   StderrTap() = default;
+  explicit StderrTap(Stderr mode) : mode_(mode) {}
   StderrTap(const StderrTap&) = delete;
   StderrTap& operator=(const StderrTap&) = delete;
   ~StderrTap() { close_reader(); }
@@ -28,6 +31,7 @@ class StderrTap {
   const std::string& text() const { return text_; }  // the last of it
 
  private:
+  Stderr mode_ = Stderr::forwarded;
   int reader_ = -1;
   int writer_ = -1;
   std::string text_;

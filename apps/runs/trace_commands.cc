@@ -21,11 +21,12 @@ class IsolatedRunner final : public sim::PlanRunner {
     // What a plan says of a machine that was taken away may be nothing that clients can do.
     sim::Findings findings;
     if (!scenario_.make_tenant(plan, findings)) return {};
-    const RunReport report = run_isolated(scenario_, plan, Hits::dropped, until);
+    // A candidate may crash, for example with sizes that do not fit together. Its assertion would only confuse the user.
+    const RunReport report = run_isolated(scenario_, plan, Hits::dropped, until, Stderr::hidden);
     return {report.outcome.verdict, report.outcome.simulated};
   }
   // A run that ends its process tells nothing.
-  std::vector<std::uint64_t> hits(const sim::Plan& plan) override { return run_isolated(scenario_, plan, Hits::kept).hits; }
+  std::vector<std::uint64_t> hits(const sim::Plan& plan) override { return run_isolated(scenario_, plan, Hits::kept, {}, Stderr::hidden).hits; }
 
  private:
   const sim::Scenario& scenario_;
