@@ -80,7 +80,7 @@ runs::Command flight_list_command() {
               "Lists the recordings in a data directory or in a --flight-recorder-dir, and shows how each one ended. lockstepd "
               "records if it is started with --flight-recorder-bytes.",
           .flags = {runs::kJsonFlag},
-          .example = "flight list /var/lib/lockstep",
+          .example = "flight list /var/lib/lockstep/member",
           .exit_codes = "0 success; 2 invalid command line or directory.",
           .run = list_with};
 }
@@ -93,7 +93,7 @@ runs::Command flight_save_command() {
               "Copies a recording, so that it survives the member's next start. The member may be running. Name a data directory "
               "to copy its current recording. The copy is as sensitive as the data directory.",
           .flags = {kCopyFlag},
-          .example = "flight save /var/lib/lockstep -o incident",
+          .example = "flight save /var/lib/lockstep/member -o incident",
           .exit_codes = "0 success; 2 invalid command line, or the copy failed.",
           .run = save_with};
 }

@@ -141,7 +141,7 @@ runs::Command replay_directory_command() {
           .description = "Reports whether a member can start from a data directory, and describes its Raft state and its store." +
                          std::string(kDirectoryHelp),
           .flags = {std::begin(kReplayFlags), std::end(kReplayFlags)},
-          .example = "replay /var/lib/lockstep",
+          .example = "replay /var/lib/lockstep/member",
           .exit_codes = kDirectoryExitCodes,
           .run = [](const runs::Flags& flags) { return run_on_directory(flags, false); },
           .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kReplayFlags); }};
@@ -153,7 +153,7 @@ runs::Command report_directory_command() {
           .summary = "draw a member's startup as an HTML page",
           .description = "Writes the timeline of a member's startup as one HTML page." + std::string(kDirectoryHelp),
           .flags = {std::begin(kPageFlags), std::end(kPageFlags)},
-          .example = "report /var/lib/lockstep -o startup.html",
+          .example = "report /var/lib/lockstep/member -o startup.html",
           .exit_codes = kDirectoryExitCodes,
           .run = [](const runs::Flags& flags) { return run_on_directory(flags, true); },
           .accepts = [](std::span<const std::string> arguments) { return is_about_member(arguments, kPageFlags); }};

@@ -43,7 +43,7 @@ async function refreshMembers(stats) {
   const leader = status.find((one) => one && one.leader && one.leader !== '0')?.leader;
   byId('members').replaceChildren(...members.map((member) => {
     const {status: own} = member;
-    const state = own ? element('span', 'healthy', 'good') : member.isReachable
+    const state = own ? element('span', 'responding', 'good') : member.isReachable
       ? element('span', 'connected, but not reachable from this browser', 'open') : element('span', 'unreachable', 'bad');
     const link = element('a', member.url);
     if (/^https?:\/\//.test(member.url)) link.href = member.url + '/ui';
