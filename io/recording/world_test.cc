@@ -208,7 +208,7 @@ TEST_CASE("a dependency outside the world is detected") {
     std::string_view difference;
   };
   for (const Case& c :
-       {Case{LooksAside::to_write_it, "the member writes a file"}, Case{LooksAside::to_report_it, "the member reports a job's result"}}) {
+       {Case{LooksAside::to_write_it, "the member writes a file"}, Case{LooksAside::to_report_it, "a job's result differs"}}) {
     CAPTURE(c.difference);
     hidden = 1;
     Life life(true, c.aside);

@@ -102,13 +102,6 @@ Answers Servers::ask(const Request& ours, const Request& theirs) {
   return {make_answer(ours.kind, *our_call.status, our_call.messages), make_answer(theirs.kind, *their_call.status, their_call.messages)};
 }
 
-Answer Servers::ask_ours(const Request& request) {
-  Call call;
-  begin(ours_, request, call);
-  finish(call);
-  return make_answer(request.kind, *call.status, call.messages);
-}
-
 std::string Servers::health() {
   std::string text;
   if (!ours_.process->is_running()) text += "our server has ended; it wrote:\n" + ours_.process->log_tail() + "\n";

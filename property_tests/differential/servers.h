@@ -35,7 +35,6 @@ class Servers {
 
   // Requests without symbolic revisions. An answer that does not come is DEADLINE_EXCEEDED after a long while.
   Answers ask(const Request& ours, const Request& theirs);
-  Answer ask_ours(const Request& request);
 
   // What to say beside a failure: a server that is gone.
   std::string health();

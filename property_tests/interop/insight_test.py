@@ -108,7 +108,8 @@ class Outputs(Case):
             def packed() -> list[str]:
                 for future in [keys.Put.future(etcdrpc.PutRequest(key=b'k' * 900, value=b'v')) for _ in range(300)]:
                     future.result()
-                return [name for name in os.listdir(self.folder) if name.endswith('.log.gz')]
+                names = os.listdir(self.folder)  # the original is deleted once its compressed copy is complete
+                return [name for name in names if name.endswith('.log.gz') and name.removesuffix('.gz') not in names]
             names = wait_for(packed, 'a packed backup')
             member.kill()
         with gzip.open(self.path(names[0]), 'rt', encoding='utf-8') as file:

@@ -176,6 +176,7 @@ TEST_CASE("a member that crashes while it sends a snapshot restarts with all key
     test.sim.run_for(std::chrono::milliseconds(i * 15));
     test.crash(io::sim::CrashKind::process_kill);
 
+    test.member.restart();
     test.start();
     Saving again;
     again.begin(test);
