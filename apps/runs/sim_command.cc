@@ -280,7 +280,7 @@ class Totals final : public ReportListener {
       std::uint64_t faults = 0;
       for (std::size_t kind = 0; kind < io::sim::kFaultKindCount; ++kind) faults += faults_[static_cast<io::sim::FaultKind>(kind)];
       const std::size_t probes = marks_.wanted().size();
-      std::printf("%llu faults, %llu crashes, %zu of %zu coverage probes reached (--verbose prints the details)\n", wide(faults),
+      std::printf("faults: %llu, crashes: %llu, coverage probes reached: %zu of %zu (--verbose prints the details)\n", wide(faults),
                   wide(crashes_.total), probes - marks_.never().size(), probes);
       if (budget_.beyond > 0) {
         std::printf("%llu of the runs lost more data than the cluster tolerates; in %llu of those a member refused to start, as it may\n",

@@ -85,7 +85,7 @@ class ReportPage(unittest.TestCase):
 
     def test_it_says_which_oracle_failed_and_why(self):
         sentence = self.text('#sentence')
-        self.assertTrue(sentence.startswith('The “progress” oracle failed: client 0 still waits'), sentence)
+        self.assertTrue(sentence.startswith('The “progress” oracle failed: client 0 has not received its last responses'), sentence)
         self.assertIn(self.page.run('raw.verdict.message')[:100], sentence)
         self.assertIn('Invariant: after all faults have ended', self.text('#detail'))
 

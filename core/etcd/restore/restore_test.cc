@@ -415,7 +415,7 @@ TEST_SUITE("restore") {
          [](TestBackup& b) {
            b.file["key"][testing::revision_key(2)] = mvcc::encode({"a", 2, 2, kLargestNumber});
          }},
-        {"no lease", [](TestBackup& b) { b.lease(0, 5); }},
+        {"not a lease", [](TestBackup& b) { b.lease(0, 5); }},
     };
     for (const auto& c : cases) {
       CAPTURE(c.first);
