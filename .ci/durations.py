@@ -4,7 +4,7 @@ To measure them again, run this in a fresh clone on a machine that does nothing 
 
     CCACHE_RECACHE=1 LOCKSTEP_TEST_MINUTES=600 ./test --all
 
-Most are measured. The build of everything with ASan and UBSan, its tests, the fuzzers and the builds with Clang are estimates.
+Most are measured. The full ASan build, its tests, the fuzzers, clang-tidy and the file-by-file build are estimates.
 """
 from yardstick import Pace, Takes
 
@@ -16,7 +16,7 @@ TAKES: dict[str, Takes] = {
     'membership_long': Takes(256, TWO_CORES),
     'build of the inner tests with ASan and UBSan': Takes(1057, ALL_CORES),
     'inner tests with ASan and UBSan': Takes(381, ALL_CORES),
-    'build with Clang': Takes(450, ALL_CORES),
+    'build with Clang': Takes(350, ALL_CORES),
     'build file by file': Takes(800, ALL_CORES),
     'digests of GCC and Clang': Takes(254, TWO_CORES),
     'build with TSan': Takes(108, ALL_CORES),
@@ -65,6 +65,25 @@ TAKES: dict[str, Takes] = {
     'tls_etcdctl_3_7': Takes(22, CLOCK),
     'checks_etcdctl_3_7': Takes(36, CLOCK),
     'bench_users_etcd': Takes(27, CLOCK),
+    'settings_etcd': Takes(7, CLOCK),
+    'peer_names_etcd': Takes(3, CLOCK),
+    'doctor_incidents': Takes(19, CLOCK),
+    'proxies': Takes(14, CLOCK),
+    'doctor_incidents_etcd': Takes(35, CLOCK),
+    'dns_etcd': Takes(6, CLOCK),
+    'discovery_etcd': Takes(13, CLOCK),
+    'gateway_etcd': Takes(9, CLOCK),
+    'surface': Takes(14, CLOCK),
+    'alerts': Takes(2, CLOCK),
+    'patroni': Takes(13, CLOCK),
+    'metrics_etcd_3_7': Takes(7, CLOCK),
+    'doors_etcd': Takes(14, CLOCK),
+    'prometheus': Takes(25, CLOCK),
+    'directories_etcd_3_7': Takes(18, CLOCK),
+    'metric_values': Takes(45, CLOCK),
+    'restore_etcd_3_7': Takes(41, CLOCK),
+    'certificate_etcd': Takes(130, CLOCK),
+    'clang_tidy': Takes(330, ALL_CORES),
     'source': Takes(400, TWO_CORES),
     'build with ASan and UBSan': Takes(1342, ALL_CORES),
     'unit tests with ASan and UBSan': Takes(450, ALL_CORES),
