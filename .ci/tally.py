@@ -77,7 +77,7 @@ def tally(log: Path, label: str) -> Tally:
             print(f'--- {label}: {name}: {result}, exit {program.get("returncode")}, {failed} failed')
             print('    ' + '\n    '.join(output.strip().splitlines()[-SHOWN_LINES:]))
         if skipped:
-            for reason in re.findall(r"^.*(?:SKIP|skipped '?).*$", output, re.MULTILINE):
-                print(f'    skipped in {name}: {reason.strip()}')
+            reasons = re.findall(r"^.*(?:SKIP|skipped '?).*$", output, re.MULTILINE)
+            print(f'    {skipped} skipped in {name}', *(reason.strip() for reason in reasons), sep=': ')
     print(f'{label}: {total.passed} passed, {total.failed} failed, {total.skipped} skipped in {len(total.seconds)} programs')
     return total
