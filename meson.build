@@ -46,7 +46,7 @@ root_inc = include_directories('.')
 # For what judges servers or reports on them. Servers, and the world that a simulation spends its time in, keep the level of the build directory.
 light_optimization = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
-# In somebody else's project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each
+# In another project (docs/operating/install.md) only those libraries are built that its programs link. `unity` is of the whole build there, so each
 # library asks for it; and warnings of a compiler that nobody tried here are no errors.
 is_subproject = meson.is_subproject()
 library_options = is_subproject ? ['unity=on', 'unity_size=24', 'werror=false'] : []

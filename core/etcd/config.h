@@ -146,7 +146,7 @@ struct ServerConfig {
   base::Duration grpc_keepalive_interval = std::chrono::hours(2);
   base::Duration grpc_keepalive_timeout = std::chrono::seconds(20);
 
-  std::shared_ptr<ProcessMonitor> process;  // for metrics; null: nobody knows
+  std::shared_ptr<ProcessMonitor> process;  // for metrics; null: no process statistics
   bool times_calls = false;               // --metrics=extensive: how long each kind of call takes
   std::vector<FeatureGate> feature_gates;  // for metrics: all that there are
   std::shared_ptr<ProcessTools> tools;    // for the pages below /debug/ (debug/process_tools.h); null: there are none

@@ -40,7 +40,7 @@ class Proposal : public ProposalTicket {
   virtual void on_applied(std::string response) = 0;
   // not_leader: certainly without effect. outcome_unknown: perhaps it takes effect later.
   virtual void on_refused(const base::Error& error) = 0;
-  // Whose share of the gate's places it takes (proposal_quota.h); 0: nobody's.
+  // The connection whose quota it counts against (proposal_quota.h); 0: none.
   virtual std::uint64_t connection() const { return 0; }
 
  protected:

@@ -179,7 +179,7 @@ struct ServerOptions {
   bool times_calls = false;                        // CallCounts::times
   HttpLimits http;
   HttpAccess* http_access = nullptr;  // is asked before each page; null: nobody is
-  CallObserver* watch = nullptr;         // outlives the server; null: nobody watches
+  CallObserver* watch = nullptr;         // outlives the server; null: calls are not observed
   std::size_t parked_calls_max = 1000;  // of a connection, that wait for their turn or for room; beyond: REFUSED_STREAM
   std::size_t overdue_per_turn = 500;   // unfinished requests of a connection that one turn ends
 };

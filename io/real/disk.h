@@ -34,7 +34,7 @@ class RealDisk final : public io::Disk {
   // Nothing is made durable any more, and the calls for it succeed (sync_fate.h).
   void skip_syncs() { fate_->skip(); }
 
-  // Log files go dead: see WalThread::abandon(). Nobody waits any more until something that is short is there again.
+  // Log files go dead: see WalThread::abandon(). Calls no longer wait for a resource shortage to end.
   void abandon();
 
  private:

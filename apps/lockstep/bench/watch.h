@@ -1,7 +1,7 @@
 // apps/lockstep/bench/watch.h: watch fan-out against one server, once.
 //
 // Watchers of one prefix, spread over streams and connections, and puts below it from a connection of their own. A run is over when
-// everybody has been told everything, which watch_tracker.h checks. Slow watchers and the late one have connections of their own as
+// every watcher has received every event, which watch_tracker.h checks. Slow watchers and the late one have connections of their own as
 // well, so what they do not read fills nobody else's window.
 #pragma once
 

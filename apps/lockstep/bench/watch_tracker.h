@@ -1,4 +1,4 @@
-// apps/lockstep/bench/watch_tracker.h: what the watchers of a load have to be told, and what each was told.
+// apps/lockstep/bench/watch_tracker.h: the events that the watchers of a load must receive, and those that each has received.
 //
 // Puts are numbered, and a value begins with the number of its put, so an event says which put it is of, however late it comes. Each put
 // is a revision. A watcher whose revisions only rise, whose events are all of puts of this run, and whose count and sum are those of the answered

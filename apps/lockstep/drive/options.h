@@ -1,4 +1,4 @@
-// apps/lockstep/drive/options.h: what `lockstep drive` is told.
+// apps/lockstep/drive/options.h: the options of `lockstep drive`.
 #pragma once
 
 #include <cstdint>

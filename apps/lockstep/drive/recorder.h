@@ -1,4 +1,4 @@
-// apps/lockstep/drive/recorder.h: writes down what the clients of a drive ask and are told.
+// apps/lockstep/drive/recorder.h: records the requests and responses of a drive's clients.
 #pragma once
 
 #include <chrono>

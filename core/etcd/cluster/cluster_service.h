@@ -43,7 +43,7 @@ class ClusterService {
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::MemberListRequest& request) override;
     // Who wants the newest list is looked at when this member has applied what he must see.
-    For who_may_call(const etcdserverpb::MemberListRequest& request) const override { return request.linearizable() ? For::anybody : For::users; }
+    For who_may_call(const etcdserverpb::MemberListRequest& request) const override { return request.linearizable() ? For::any_client : For::users; }
     Pool<MemberListOperation> operations_;
   };
 
@@ -56,7 +56,7 @@ class ClusterService {
 
    private:
     // What is no change anyway is refused before anybody is looked at, as in etcd.
-    For who_may_call(const Request& request) const override { return validate(change_of(request)) ? For::anybody : For::admins; }
+    For who_may_call(const Request& request) const override { return validate(change_of(request)) ? For::any_client : For::admins; }
     void serve(rpc::UnaryCall& call, Request& request) override {
       operations_.take(cluster_, operations_).start(call, change_of(request), AskedBy::client);
     }

@@ -13,7 +13,7 @@ namespace etcd {
 
 // Which clients may call a method while authentication is enabled (§6.5).
 enum class For : std::uint8_t {
-  anybody,  // no check, or the service does its own
+  any_client,  // no check, or the service does its own
   users,
   admins,
 };
@@ -56,7 +56,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
 
   virtual For who_may_call(const Request& request) const {
     static_cast<void>(request);
-    return For::anybody;
+    return For::any_client;
   }
 
   ServiceContext& context_;
@@ -69,7 +69,7 @@ class TypedHandler : public rpc::UnaryHandler, private HeldCallHandler {
   }
   std::optional<ErrorId> check_caller(const rpc::CallContext& call, const Request& request) {
     switch (who_may_call(request)) {
-      case For::anybody: return std::nullopt;
+      case For::any_client: return std::nullopt;
       case For::users: return context_.callers.refused_as_any_user(call);
       case For::admins: return context_.callers.refused_as_admin(call);
     }

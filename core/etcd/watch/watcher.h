@@ -38,7 +38,7 @@ class WatchSink {
 // A watcher stands in several lists at a time, each with a link of its own.
 class WatchPlace : public base::ListNode<WatchPlace> {};  // among the watchers of its range, in the index
 class WatchTurn : public base::ListNode<WatchTurn> {};    // among all that are in its state
-class WatchTouch : public base::ListNode<WatchTouch> {};  // among those that have something to be told, in a PendingEvents
+class WatchTouch : public base::ListNode<WatchTouch> {};  // among the watchers with undelivered events, in a PendingEvents
 
 struct WatchRangeNode;
 class CatchUp;
@@ -70,7 +70,7 @@ struct Watcher final : WatchPlace, WatchTurn, WatchTouch {
   std::int64_t start = 0;         // as the client named it
   mvcc::Revision next;            // the first revision of which it may not have been told everything
   WatchRangeNode* node = nullptr; // in the index
-  absl::InlinedVector<std::uint32_t, 2> news;  // what it is still to be told, in the PendingEvents of whoever leads it
+  absl::InlinedVector<std::uint32_t, 2> news;  // its undelivered events, in the PendingEvents of the hub or of its catch-up
   CatchUp* catch_up = nullptr;                 // that leads it, while it catches up
 };
 
