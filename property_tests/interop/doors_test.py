@@ -196,7 +196,7 @@ class Doors(unittest.TestCase):
             self.assertIn('contains the WAL of another member', second.stderr)
         self.assertFalse(os.path.exists(self.path('second', 'wal')))
 
-    def test_a_port_may_be_shared_and_syncs_and_swap_given_up(self) -> None:
+    def test_a_port_may_be_shared_and_syncs_given_up(self) -> None:
         """As flags, which all start."""
         for number, server in enumerate(SERVERS):
             with self.subTest(server=server):
@@ -205,6 +205,12 @@ class Doors(unittest.TestCase):
                 second.client_port = first.client_port
                 with first, second:
                     etcdctl(first.client_url, 'put', 'a', '1')
+
+    def test_memory_may_be_locked(self) -> None:
+        """The kernel reports locked pages."""
+        with open(LOCKSTEPD, 'rb') as program:
+            if b'__asan_init' in program.read():
+                self.skipTest('AddressSanitizer replaces mlockall() with a function that does nothing')
         with Member(LOCKSTEPD, self.path('locked'), ['--memory-mlock']) as member:
             with open(f'/proc/{member.process.pid}/status', encoding='utf-8') as status:
                 locked = [int(line.split()[1]) for line in status if line.startswith('VmLck:')]
