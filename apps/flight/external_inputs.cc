@@ -5,8 +5,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "core/etcd/debug/process_tools.h"
-#include "core/etcd/metrics/process_stats.h"
+#include "core/node/debug/process_tools.h"
+#include "core/node/metrics/process_stats.h"
 #include "io/recording/response_codec.h"
 
 namespace flight {
@@ -130,7 +130,7 @@ void RecordedLookups::Waiting::on_addresses(std::vector<std::string> addresses) 
   lookups.record(Mark::addresses, io::recording::to_bytes(number) + io::recording::to_bytes(addresses));
 }
 
-void RecordedLookups::find(const etcd::ServerConfig& self, etcd::FoundClusterListener& listener) {
+void RecordedLookups::find(const etcd::Config& self, etcd::FoundClusterListener& listener) {
   listener_ = &listener;
   if (finder_ != nullptr) finder_->find(self, *this);
 }

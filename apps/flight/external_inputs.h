@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/cluster/host_names.h"
 #include "core/etcd/config.h"
-#include "core/etcd/discovery/cluster_finder.h"
+#include "core/node/cluster/host_names.h"
+#include "core/node/discovery/cluster_finder.h"
 #include "io/recording/world.h"
 
 namespace flight {
@@ -35,7 +35,7 @@ class RecordedLookups final : public etcd::HostNames, public etcd::ClusterFinder
 
   void look_up(const std::string& host, etcd::ResolvedHost& answer) override;
   void cancel(etcd::ResolvedHost& answer) override;
-  void find(const etcd::ServerConfig& self, etcd::FoundClusterListener& listener) override;
+  void find(const etcd::Config& self, etcd::FoundClusterListener& listener) override;
   void stop() override;
   void pass_over() override;
 

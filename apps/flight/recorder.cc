@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "apps/flight/recording_directory.h"
-#include "core/etcd/metrics/process_stats.h"
+#include "core/node/metrics/process_stats.h"
 
 namespace flight {
 

@@ -5,7 +5,7 @@
 
 #include "apps/lockstepd/discovery_options.h"
 #include "core/base/result.h"
-#include "core/etcd/discovery/cluster_finder.h"
+#include "core/node/discovery/cluster_finder.h"
 #include "io/real/world.h"
 #include "io/tls/secure_network.h"
 

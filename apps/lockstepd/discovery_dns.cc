@@ -142,7 +142,7 @@ DnsFinder::DnsFinder(io::real::RealLoop& loop, io::Observer& observer, DnsDiscov
 
 DnsFinder::~DnsFinder() { loop_.retire(id_); }
 
-void DnsFinder::find(const etcd::ServerConfig& self, etcd::FoundClusterListener& listener) {
+void DnsFinder::find(const etcd::Config& self, etcd::FoundClusterListener& listener) {
   listener_ = &listener;
   name_ = self.name;
   token_ = self.initial_cluster_token;

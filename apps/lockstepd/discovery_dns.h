@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "apps/lockstepd/service_records.h"
-#include "core/etcd/discovery/cluster_finder.h"
+#include "core/etcd/node.h"
+#include "core/node/discovery/cluster_finder.h"
 #include "io/real/loop.h"
 #include "io/world.h"
 
@@ -44,7 +45,7 @@ class DnsFinder final : public etcd::ClusterFinder, private io::real::Source {
   DnsFinder& operator=(const DnsFinder&) = delete;
   ~DnsFinder() override;
 
-  void find(const etcd::ServerConfig& self, etcd::FoundClusterListener& listener) override;
+  void find(const etcd::Config& self, etcd::FoundClusterListener& listener) override;
   void stop() override { listener_ = nullptr; }
 
  private:

@@ -8,7 +8,7 @@
 
 #include "apps/lockstepd/command_line.h"
 #include "apps/lockstepd/discovery_dns.h"
-#include "core/etcd/discovery/register_client.h"
+#include "core/node/discovery/register_client.h"
 #include "io/real/tls/settings.h"
 
 namespace lockstepd {

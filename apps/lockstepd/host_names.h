@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/cluster/host_names.h"
+#include "core/etcd/node.h"
+#include "core/node/cluster/host_names.h"
 #include "io/real/loop.h"
 #include "io/real/resolver.h"
 

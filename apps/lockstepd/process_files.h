@@ -5,7 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "core/etcd/metrics/process_stats.h"
+#include "core/etcd/node.h"
+#include "core/node/metrics/process_stats.h"
 
 namespace lockstepd {
 

@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/debug/process_tools.h"
+#include "core/etcd/node.h"
+#include "core/node/debug/process_tools.h"
 #include "io/real/cpu_profiler.h"
 #include "io/real/world.h"
 

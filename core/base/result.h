@@ -12,7 +12,7 @@
 
 namespace base {
 
-// What the caller branches on. etcd's own words live in core/etcd/errors.h.
+// What the caller branches on. etcd's own words live in core/node/errors.h.
 enum class Code : std::uint8_t {
   io,               // a device or a connection failed; the state of what was asked is unknown
   no_space,         // the device is full; nothing was done that a retry would not repair

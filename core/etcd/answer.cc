@@ -1,7 +1,6 @@
 #include "core/etcd/answer.h"
 
-#include "core/base/assert.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 
 namespace etcd {
 
@@ -16,31 +15,11 @@ constexpr std::uint32_t kRaftTerm = 4;
 
 void append_header(std::string& out, const Header& header) {
   std::string fields;  // at most 44 bytes
-  mvcc::wire::append_int64(fields, kClusterId, static_cast<std::int64_t>(header.cluster.value()));
-  mvcc::wire::append_int64(fields, kMemberId, static_cast<std::int64_t>(header.member.value()));
-  mvcc::wire::append_int64(fields, kRevision, to_signed(header.revision));
-  mvcc::wire::append_int64(fields, kRaftTerm, static_cast<std::int64_t>(header.term.value()));
-  mvcc::wire::append_message(out, kHeader, fields);
-}
-
-void begin_ok(std::string& answer) {
-  ASSERT(answer.empty());
-  answer.push_back(static_cast<char>(rpc::StatusCode::ok));
-}
-
-void append_error(std::string& answer, ErrorId id) {
-  ASSERT(answer.empty());
-  const WireError& error = wire_error(id);
-  answer.push_back(static_cast<char>(error.code));
-  answer.append(error.text);
-}
-
-void respond(rpc::UnaryCall& call, std::string_view answer) {
-  ASSERT(!answer.empty());
-  const auto code = static_cast<rpc::StatusCode>(answer.front());
-  answer.remove_prefix(1);
-  if (code == rpc::StatusCode::ok) return call.respond(answer);
-  call.fail({code, std::string(answer)});
+  base::wire::append_int64(fields, kClusterId, static_cast<std::int64_t>(header.cluster.value()));
+  base::wire::append_int64(fields, kMemberId, static_cast<std::int64_t>(header.member.value()));
+  base::wire::append_int64(fields, kRevision, to_signed(header.revision));
+  base::wire::append_int64(fields, kRaftTerm, static_cast<std::int64_t>(header.term.value()));
+  base::wire::append_message(out, kHeader, fields);
 }
 
 }  // namespace etcd

@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "core/base/ids.h"
-#include "core/etcd/errors.h"
-#include "core/rpc/server.h"
+#include "core/etcd/node.h"
+#include "core/node/answer.h"
 #include "storage/mvcc/revision.h"
 
 namespace etcd {
@@ -26,11 +26,5 @@ struct Header {
 
 // etcdserverpb.ResponseHeader as field 1, which it is in every response.
 void append_header(std::string& out, const Header& header);
-
-// An answer begins with one of these.
-void begin_ok(std::string& answer);
-void append_error(std::string& answer, ErrorId id);
-// Gives the answer to the client.
-void respond(rpc::UnaryCall& call, std::string_view answer);
 
 }  // namespace etcd

@@ -1,39 +1,6 @@
 #include "core/etcd/command.h"
 
-#include <google/protobuf/unknown_field_set.h>
-
-#include "core/api/membership.pb.h"
-#include "core/base/assert.h"
-#include "core/base/utf8.h"
-#include "core/etcd/parse.h"
-
 namespace etcd {
-
-std::string encode_command(CommandKind kind, const google::protobuf::MessageLite& message) {
-  std::string bytes;
-  bytes.reserve(1 + message.ByteSizeLong());
-  bytes.push_back(static_cast<char>(kind));
-  ASSERT(message.AppendToString(&bytes));
-  if (kind != CommandKind::publish_member) return bytes;
-  return bytes.front() + with_valid_utf8(*membershippb::Member::descriptor(), std::string_view(bytes).substr(1));
-}
-
-std::string with_valid_utf8(const google::protobuf::Descriptor& type, std::string_view message) {
-  using google::protobuf::FieldDescriptor;
-  google::protobuf::UnknownFieldSet fields;
-  if (!parse(fields, message)) return std::string(message);
-  for (int i = 0; i < fields.field_count(); ++i) {
-    google::protobuf::UnknownField& field = *fields.mutable_field(i);
-    const FieldDescriptor* const known = type.FindFieldByNumber(field.number());
-    if (known == nullptr || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED) continue;
-    std::string& value = *field.mutable_length_delimited();
-    if (known->type() == FieldDescriptor::TYPE_STRING) value = base::to_valid_utf8(value);
-    if (known->type() == FieldDescriptor::TYPE_MESSAGE) value = with_valid_utf8(*known->message_type(), value);
-  }
-  std::string repaired;
-  fields.SerializeToString(&repaired);
-  return repaired;
-}
 
 namespace {
 
@@ -74,6 +41,36 @@ std::optional<CommandView> decode_command(std::string_view bytes) {
   if (bytes.empty()) return std::nullopt;
   const auto kind = static_cast<CommandKind>(bytes.front());
   return find_level(kind) ? std::optional(CommandView{kind, bytes.substr(1)}) : std::nullopt;
+}
+
+std::string_view name_of(CommandKind kind) {
+  switch (kind) {
+    case CommandKind::put: return "Put";
+    case CommandKind::delete_range: return "DeleteRange";
+    case CommandKind::publish_member: return "ClusterMemberAttrSet";
+    case CommandKind::txn: return "Txn";
+    case CommandKind::compact: return "Compaction";
+    case CommandKind::set_cluster_version: return "ClusterVersionSet";
+    case CommandKind::lease_grant: return "LeaseGrant";
+    case CommandKind::lease_revoke: return "LeaseRevoke";
+    case CommandKind::lease_checkpoint: return "LeaseCheckpoint";
+    case CommandKind::raise_level: return "FeatureLevelSet";
+    case CommandKind::alarm: return "Alarm";
+    case CommandKind::auth_enable: return "AuthEnable";
+    case CommandKind::auth_disable: return "AuthDisable";
+    case CommandKind::user_add: return "AuthUserAdd";
+    case CommandKind::user_delete: return "AuthUserDelete";
+    case CommandKind::user_change_password: return "AuthUserChangePassword";
+    case CommandKind::user_grant_role: return "AuthUserGrantRole";
+    case CommandKind::user_revoke_role: return "AuthUserRevokeRole";
+    case CommandKind::role_add: return "AuthRoleAdd";
+    case CommandKind::role_delete: return "AuthRoleDelete";
+    case CommandKind::role_grant_permission: return "AuthRoleGrantPermission";
+    case CommandKind::role_revoke_permission: return "AuthRoleRevokePermission";
+    case CommandKind::login: return "Authenticate";
+    case CommandKind::downgrade: return "DowngradeInfoSet";
+  }
+  return "Unknown";
 }
 
 Level level_of(CommandKind kind) { return find_level(kind).value_or(Level::first); }

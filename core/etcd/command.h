@@ -9,25 +9,26 @@
 #include <string>
 #include <string_view>
 
-#include <google/protobuf/descriptor.h>
 #include <google/protobuf/message_lite.h>
 
-#include "core/etcd/level.h"
+#include "core/etcd/node.h"
+#include "core/node/command.h"
+#include "core/node/level.h"
 
 namespace etcd {
 
 enum class CommandKind : std::uint8_t {
   put = 1,                // etcdserverpb.PutRequest
   delete_range = 2,       // etcdserverpb.DeleteRangeRequest
-  publish_member = 3,     // membershippb.Member: what a member says about itself once it runs
+  publish_member = kPublishCommand,  // membershippb.Member: what a member says about itself once it runs
   txn = 4,                // etcdserverpb.TxnRequest that may write
   compact = 5,            // etcdserverpb.CompactionRequest; `physical` is its sender's matter
   set_cluster_version = 6,  // membershippb.ClusterVersionSetRequest, from a leader
   lease_grant = 7,        // etcdserverpb.LeaseGrantRequest: its proposer has chosen the id and raised the TTL
   lease_revoke = 8,       // etcdserverpb.LeaseRevokeRequest
   lease_checkpoint = 9,   // etcdserverpb.LeaseCheckpointRequest, from a leader
-  raise_level = 10,       // lockstep.FeatureLevel, from a leader
-  alarm = 11,             // etcdserverpb.AlarmRequest that activates or deactivates
+  raise_level = kRaiseLevelCommand,  // lockstep.FeatureLevel, from a leader
+  alarm = kAlarmCommand,  // etcdserverpb.AlarmRequest that activates or deactivates
   auth_enable = 12,       // from here on the etcdserverpb.Auth…Request of that name
   auth_disable = 13,
   user_add = 14,              // passwords are hashes
@@ -43,16 +44,19 @@ enum class CommandKind : std::uint8_t {
   downgrade = 24,  // membershippb.DowngradeInfoSetRequest: begins one, or ends it
 };
 
+// Metrics count reads like commands.
+enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of command has these numbers
+
 // What the cluster must have agreed on before such a command may be proposed.
 Level level_of(CommandKind kind);
 
-// Requires: `message` has no unknown fields (discard them first). A publication comes from flags that no parser has checked, so its invalid
-// UTF-8 is replaced.
-std::string encode_command(CommandKind kind, const google::protobuf::MessageLite& message);
+// etcd's names for its log commands. Commands that only Lockstep has are named in the same style.
+std::string_view name_of(CommandKind kind);
 
-// The serialized message of this type, with U+FFFD in place of each invalid byte of its string fields: protobuf writes such fields, but
-// refuses to parse them. Malformed bytes are returned as they are.
-std::string with_valid_utf8(const google::protobuf::Descriptor& type, std::string_view message);
+// As node::encode_command().
+inline std::string encode_command(CommandKind kind, const google::protobuf::MessageLite& message) {
+  return node::encode_command(static_cast<std::uint8_t>(kind), message);
+}
 
 struct CommandView {
   CommandKind kind;

@@ -1,118 +1,12 @@
 #include "core/etcd/config.h"
 
-#include <algorithm>
-#include <set>
-#include <string_view>
-#include <utility>
-
-#include "core/base/assert.h"
-#include "core/base/url.h"
-#include "core/base/utf8.h"
-
 namespace etcd {
-
-namespace {
-
-base::Status invalid(std::string text) { return base::fail(base::Code::invalid, std::move(text)); }
-
-constexpr base::Duration kElectionTimeoutMax = std::chrono::milliseconds(50000);
-
-std::string milliseconds_text(base::Duration duration) {
-  return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) + "ms";
-}
-
-// In the words of etcd (embed/config.go).
-base::Status validate_timing(const ServerConfig& config) {
-  const std::string heartbeat = milliseconds_text(config.heartbeat_interval);
-  const std::string election = milliseconds_text(config.election_timeout);
-  if (config.heartbeat_interval <= base::Duration::zero()) return invalid("--heartbeat-interval must be >0 (set to " + heartbeat + ")");
-  if (config.election_timeout <= base::Duration::zero()) return invalid("--election-timeout must be >0 (set to " + election + ")");
-  if (config.election_timeout < 5 * config.heartbeat_interval) {
-    return invalid("--election-timeout[" + election + "] should be at least as 5 times as --heartbeat-interval[" + heartbeat + "]");
-  }
-  if (config.election_timeout > kElectionTimeoutMax) {
-    return invalid("--election-timeout[" + election + "] is too long, and should be set less than " + milliseconds_text(kElectionTimeoutMax));
-  }
-  return {};
-}
-
-// A request is one entry of the log, and travels between members in one message.
-base::Status validate_request_size(const ServerConfig& config) {
-  constexpr std::uint64_t kMessageOverheadBytes = 64U << 10U;
-  const std::uint64_t message_bytes_max = config.tuning.peer.message_bytes_max;
-  const std::uint64_t request_bytes_max = message_bytes_max - std::min(message_bytes_max, kMessageOverheadBytes);
-  if (config.max_request_bytes == 0) return invalid("--max-request-bytes must be >0 (set to 0)");
-  if (config.max_request_bytes <= request_bytes_max) return {};
-  return invalid("--max-request-bytes " + std::to_string(config.max_request_bytes) + " exceeds the message size limit between members; set it to at most " +
-                 std::to_string(request_bytes_max));
-}
-
-// Names and URLs enter the log as protobuf strings, which no member can parse unless they are UTF-8.
-base::Status validate_texts(const ServerConfig& config) {
-  std::vector<std::pair<std::string_view, std::string_view>> texts = {{"--name", config.name}};
-  for (const std::string& url : config.advertise_client_urls) texts.emplace_back("--advertise-client-urls", url);
-  for (const std::string& url : config.initial_advertise_peer_urls) texts.emplace_back("--initial-advertise-peer-urls", url);
-  for (const InitialMember& member : config.initial_cluster) {
-    texts.emplace_back("--initial-cluster", member.name);
-    for (const std::string& url : member.peer_urls) texts.emplace_back("--initial-cluster", url);
-  }
-  for (const auto& [flag, text] : texts) {
-    if (!base::is_utf8(text)) return invalid(std::string(flag) + " is not valid UTF-8: \"" + base::to_valid_utf8(text) + "\"; write it in UTF-8");
-  }
-  return {};
-}
-
-const InitialMember* find_self(const ServerConfig& config) {
-  const auto found = std::find_if(config.initial_cluster.begin(), config.initial_cluster.end(),
-                                  [&config](const InitialMember& member) { return member.name == config.name; });
-  return found == config.initial_cluster.end() ? nullptr : &*found;
-}
-
-}  // namespace
-
-base::Result<io::Address> peer_address(const std::string& url) {
-  const base::Result<base::Url> parsed = base::parse_url(url);
-  if (!parsed) return base::fail(parsed.error());
-  if (parsed->scheme != "http" && parsed->scheme != "https") {
-    return base::fail(base::Code::invalid, "a peer URL must use http or https: " + url);
-  }
-  return io::Address{parsed->host, parsed->port, parsed->scheme == "https" ? io::Security::members : io::Security::none};
-}
-
-base::Status validate_bootstrap(const ServerConfig& config) {
-  if (base::Status texts = validate_texts(config); !texts) return texts;  // discovery may have replaced the initial cluster
-  std::set<std::string> urls;
-  for (const InitialMember& member : config.initial_cluster) {
-    for (const std::string& url : member.peer_urls) {
-      if (!urls.insert(url).second) return invalid("--initial-cluster names the URL " + url + " twice");
-      if (const auto address = peer_address(url); !address && config.initial_cluster.size() > 1) return base::fail(address.error());
-    }
-  }
-  if (find_self(config) == nullptr) return invalid("couldn't find local name \"" + config.name + "\" in the initial cluster configuration");
-  if (config.initial_cluster.size() > 1 && config.listen_peer.empty()) {
-    return invalid("--listen-peer-urls must name at least one URL: --initial-cluster names other members");
-  }
-  return {};
-}
-
-const std::vector<std::string>& own_peer_urls(const ServerConfig& config) {
-  const InitialMember* const self = find_self(config);
-  ASSERT(self != nullptr);
-  return self->peer_urls;
-}
 
 std::int64_t ServerConfig::lease_ttl_min() const {
   const std::int64_t ticks = 3 * (election_timeout / heartbeat_interval) / 2;
   return std::chrono::ceil<std::chrono::seconds>(ticks * heartbeat_interval).count();
 }
 
-base::Status validate(const ServerConfig& config) {
-  if (config.name.empty()) return invalid("--name must not be empty");
-  if (config.listen_client.empty()) return invalid("--listen-client-urls must name at least one URL");
-  if (config.advertise_client_urls.empty()) return invalid("--advertise-client-urls must name at least one URL");
-  if (base::Status texts = validate_texts(config); !texts) return texts;
-  if (base::Status size = validate_request_size(config); !size) return size;
-  return validate_timing(config);
-}
+base::Status validate(const ServerConfig& config) { return node::validate(config, config.tuning); }
 
 }  // namespace etcd

@@ -10,15 +10,9 @@
 
 #include "core/base/time.h"
 #include "core/etcd/errors.h"
+#include "core/node/credential.h"
 
 namespace etcd {
-
-// A user, and the auth revision at which the cluster authenticated that user. An empty name means an anonymous client.
-struct Credential {
-  std::string user;
-  std::uint64_t auth_revision = 0;
-  friend bool operator==(const Credential&, const Credential&) = default;
-};
 
 struct TokenClaims {
   Credential credential;

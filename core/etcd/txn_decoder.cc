@@ -5,9 +5,10 @@
 #include <optional>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "core/base/varint.h"
-#include "core/etcd/parse.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 
@@ -29,11 +30,11 @@ std::optional<Field> take_field(std::string_view& in, bool is_in_txn) {
   if (!tag) return std::nullopt;
   Field field{*tag >> 3U};
   switch (*tag & 7U) {
-    case mvcc::wire::kVarint:
+    case base::wire::kVarint:
       if (!base::take_varint(rest)) return std::nullopt;
       break;
-    case mvcc::wire::kBytes: {
-      const std::optional<std::string_view> payload = mvcc::wire::take_bytes(rest);
+    case base::wire::kBytes: {
+      const std::optional<std::string_view> payload = base::wire::take_bytes(rest);
       if (!payload) return std::nullopt;
       const bool is_branch = field.number == TxnRequest::kSuccessFieldNumber || field.number == TxnRequest::kFailureFieldNumber;
       field.is_nested = is_in_txn ? is_branch : field.number == RequestOp::kRequestTxnFieldNumber;

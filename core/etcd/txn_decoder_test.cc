@@ -8,7 +8,8 @@
 #include <string>
 
 #include "core/base/hash.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 namespace {

@@ -27,12 +27,24 @@ TABLE = {
     'core/replica': ['core/raft', 'storage/wal', 'io'],
     'core/rpc': ['io', 'core/base'],
     'core/peer': ['core/replica', 'core/rpc'],
-    'core/etcd': ['core/api', 'core/base', 'core/raft', 'core/replica', 'core/rpc', 'core/peer',
-                  'storage/wal', 'storage/sqlite', 'storage/mvcc', 'storage/bbolt', 'io'],
+    'core/node': ['core/api', 'core/peer', 'storage/sqlite'],
+    'core/node/state': ['core/node'],
+    'core/node/request': ['core/node/state'],
+    'core/node/forwarding': ['core/node/request'],
+    'core/node/gateway': ['core/node/request'],
+    'core/node/metrics': ['core/node/request'],
+    'core/node/tracing': ['core/node/request'],
+    'core/node/debug': ['core/node/metrics'],
+    'core/node/cluster': ['core/node/forwarding'],
+    'core/node/discovery': ['core/node'],
+    'core/node/backup': ['core/node'],
+    'core/node/maintenance': ['core/node/forwarding', 'core/node/backup'],
+    'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
+                         'core/node/tracing'],
+    'core/etcd': ['core/node/server', 'storage/mvcc', 'storage/bbolt'],
     # The rooms of core/etcd. What the log makes, then what one member keeps of its own; no service includes another.
     'core/etcd/state': ['core/etcd'],
     'core/etcd/request': ['core/etcd/state'],
-    'core/etcd/forwarding': ['core/etcd/request'],
     'core/etcd/auth': ['core/etcd/request'],
     'core/etcd/kv': ['core/etcd/request'],
     'core/etcd/gateway': ['core/etcd/request'],
@@ -41,12 +53,12 @@ TABLE = {
     'core/etcd/tracing': ['core/etcd/request'],
     'core/etcd/watch': ['core/etcd/request'],
     'core/etcd/lock': ['core/etcd/request'],
-    'core/etcd/lease': ['core/etcd/forwarding'],
-    'core/etcd/cluster': ['core/etcd/forwarding'],
+    'core/etcd/lease': ['core/etcd/request'],
+    'core/etcd/cluster': ['core/etcd/request'],
     'core/etcd/discovery': ['core/etcd'],
     'core/etcd/backup': ['core/etcd/state'],
     'core/etcd/restore': ['core/etcd/backup'],
-    'core/etcd/maintenance': ['core/etcd/forwarding', 'core/etcd/backup'],
+    'core/etcd/maintenance': ['core/etcd/request', 'core/etcd/backup'],
     'core/etcd/ui': ['core/etcd/gateway', 'core/etcd/metrics', 'core/etcd/tracing', 'core/etcd/watch'],
     'core/etcd/server': ['core/etcd/ui', 'core/etcd/auth', 'core/etcd/gateway', 'core/etcd/metrics', 'core/etcd/debug', 'core/etcd/tracing', 'core/etcd/kv', 'core/etcd/watch', 'core/etcd/lock',
                          'core/etcd/lease', 'core/etcd/cluster', 'core/etcd/maintenance', 'core/etcd/restore', 'core/etcd/discovery'],
@@ -92,10 +104,10 @@ OUTSIDE = {
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
     'xxhash.h': ['core/base'],
-    'openssl/': ['io/real', 'core/etcd', 'apps', 'property_tests'],
+    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/etcd', 'core/etcd', 'core/rpc', 'apps', 'apps/runs', 'property_tests', 'test'],
-    'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/etcd', 'sim/etcd', 'apps', 'property_tests'],
+    'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/runs', 'property_tests', 'test'],
+    'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/etcd', 'sim/etcd', 'apps', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
@@ -127,7 +139,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/etcd', 'sim/etcd') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/etcd', 'sim/etcd') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

@@ -2,7 +2,7 @@
 
 Which reference a section belongs to:
 - With a name it is the one named: `behaviour reference §4.1`, `TLS reference §5`.
-- Without a name it is the behaviour reference in core/etcd and sim/etcd, and in docs/etcd the reference that the page belongs to.
+- Without a name it is the behaviour reference in core/node, core/etcd and sim/etcd; in docs/etcd, that of the page.
   Elsewhere it cites another document: core/raft cites the Raft paper that way.
 - Behind one of OTHERS it is never ours.
 
@@ -18,7 +18,7 @@ FOLDER = 'docs/etcd/'
 BEHAVIOUR = 'behaviour reference'
 # Pages with numbers of their own. The others of the folder share theirs: they are the behaviour reference.
 OWN_NUMBERS = {FOLDER + 'tls.md': 'tls reference', FOLDER + 'backup.md': 'backup reference', FOLDER + 'discovery.md': 'discovery reference'}
-ROOMS = ('core/etcd/', 'sim/etcd/')
+ROOMS = ('core/node/', 'core/etcd/', 'sim/etcd/')
 OTHERS = r'Raft|thesis|RFC\s+\d+|SQLite\s+file\s+format'
 # Their samples cite what does not exist.
 SAMPLES = 'property_tests/tidy/'

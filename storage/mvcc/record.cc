@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/varint.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 
 namespace mvcc {
 
@@ -22,19 +22,19 @@ constexpr std::size_t kOverheadBytesMax = 7 + 4 * 10 + 2 * 5;  // tags, numbers 
 bool take_field(std::string_view& in, Record& record) {
   const std::optional<std::uint64_t> tag = base::take_varint(in);
   if (!tag) return false;
-  if (*tag == wire::tag(kKey, wire::kBytes) || *tag == wire::tag(kValue, wire::kBytes)) {
-    const std::optional<std::string_view> bytes = wire::take_bytes(in);
-    if (bytes) (*tag == wire::tag(kKey, wire::kBytes) ? record.key : record.value) = *bytes;
+  if (*tag == base::wire::tag(kKey, base::wire::kBytes) || *tag == base::wire::tag(kValue, base::wire::kBytes)) {
+    const std::optional<std::string_view> bytes = base::wire::take_bytes(in);
+    if (bytes) (*tag == base::wire::tag(kKey, base::wire::kBytes) ? record.key : record.value) = *bytes;
     return bytes.has_value();
   }
   const std::optional<std::uint64_t> number = base::take_varint(in);
   if (!number) return false;
   const auto value = static_cast<std::int64_t>(*number);
   switch (*tag) {
-    case wire::tag(kCreateRevision, wire::kVarint): record.create_revision = value; return true;
-    case wire::tag(kModRevision, wire::kVarint): record.mod_revision = value; return true;
-    case wire::tag(kVersion, wire::kVarint): record.version = value; return true;
-    case wire::tag(kLease, wire::kVarint): record.lease = value; return true;
+    case base::wire::tag(kCreateRevision, base::wire::kVarint): record.create_revision = value; return true;
+    case base::wire::tag(kModRevision, base::wire::kVarint): record.mod_revision = value; return true;
+    case base::wire::tag(kVersion, base::wire::kVarint): record.version = value; return true;
+    case base::wire::tag(kLease, base::wire::kVarint): record.lease = value; return true;
     default: return false;
   }
 }
@@ -45,12 +45,12 @@ std::string encode(const Record& record) {
   ASSERT(!record.key.empty());
   std::string out;
   out.reserve(record.key.size() + record.value.size() + kOverheadBytesMax);
-  wire::append_bytes(out, kKey, record.key);
-  wire::append_int64(out, kCreateRevision, record.create_revision);
-  wire::append_int64(out, kModRevision, record.mod_revision);
-  wire::append_int64(out, kVersion, record.version);
-  wire::append_bytes(out, kValue, record.value);
-  wire::append_int64(out, kLease, record.lease);
+  base::wire::append_bytes(out, kKey, record.key);
+  base::wire::append_int64(out, kCreateRevision, record.create_revision);
+  base::wire::append_int64(out, kModRevision, record.mod_revision);
+  base::wire::append_int64(out, kVersion, record.version);
+  base::wire::append_bytes(out, kValue, record.value);
+  base::wire::append_int64(out, kLease, record.lease);
   return out;
 }
 

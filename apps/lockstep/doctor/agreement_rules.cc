@@ -3,7 +3,8 @@
 
 #include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "core/etcd/level.h"
+#include "core/etcd/node.h"
+#include "core/node/level.h"
 
 namespace lockstep {
 

@@ -9,10 +9,10 @@
 
 #include "apps/lockstep/replay/child_text.h"
 #include "core/etcd/config.h"
-#include "core/etcd/group.h"
 #include "core/etcd/server/options.h"
 #include "core/etcd/state/state_machine.h"
-#include "core/etcd/state/store_size.h"
+#include "core/node/group.h"
+#include "core/node/state/store_size.h"
 #include "core/replica/replica.h"
 #include "io/sim/simulation.h"
 #include "sim/oracles/left_log.h"
@@ -83,7 +83,7 @@ class NullTransport final : public replica::Transport {
 };
 
 replica::Options options_of(const etcd::ServerConfig& config, LogEnd end) {
-  replica::Options options = etcd::replica_options(config);
+  replica::Options options = etcd::replica_options(config, config.tuning);
   options.goes_on_alone = end == LogEnd::as_committed;
   // Suppress ticks, so that the member never starts an election.
   if (end == LogEnd::as_known) options.tick_interval = 2 * kReadTimeout;

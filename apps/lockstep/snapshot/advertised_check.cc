@@ -3,7 +3,7 @@
 #include <string>
 
 #include "apps/lockstepd/host_names.h"
-#include "core/etcd/cluster/url_addresses.h"
+#include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"
 
 namespace lockstep {

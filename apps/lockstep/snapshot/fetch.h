@@ -11,7 +11,8 @@
 #include "apps/lockstep/client/session.h"
 #include "apps/lockstep/snapshot/part_file.h"
 #include "apps/runs/progress_line.h"
-#include "core/etcd/backup/sha256.h"
+#include "core/etcd/node.h"
+#include "core/node/backup/sha256.h"
 
 namespace lockstep {
 

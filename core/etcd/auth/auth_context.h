@@ -4,9 +4,9 @@
 #include <string>
 
 #include "core/etcd/auth/password_queue.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/request/write_operation.h"
+#include "core/node/pool.h"
+#include "core/node/request/write_operation.h"
 
 namespace etcd {
 

@@ -8,10 +8,9 @@
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/answer.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/callers.h"
-#include "core/etcd/request/linearizable_read.h"
-#include "core/etcd/request/typed_handler.h"
+#include "core/etcd/request/operations.h"
+#include "core/node/pool.h"
 
 namespace etcd {
 

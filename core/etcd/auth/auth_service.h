@@ -10,7 +10,7 @@
 #include "core/etcd/auth/auth_query.h"
 #include "core/etcd/auth/login.h"
 #include "core/etcd/auth/password_change.h"
-#include "core/etcd/request/typed_handler.h"
+#include "core/etcd/request/operations.h"
 
 namespace etcd {
 

@@ -13,9 +13,8 @@
 #include "core/api/auth.pb.h"
 #include "core/etcd/auth/auth_context.h"
 #include "core/etcd/auth/secret.h"
-#include "core/etcd/pool.h"
-#include "core/etcd/request/linearizable_read.h"
-#include "core/etcd/request/log_write.h"
+#include "core/etcd/request/operations.h"
+#include "core/node/pool.h"
 
 namespace etcd {
 

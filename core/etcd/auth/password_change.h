@@ -17,7 +17,7 @@
 #include "core/etcd/auth/secret.h"
 #include "core/etcd/command.h"
 #include "core/etcd/request/callers.h"
-#include "core/etcd/request/linearizable_read.h"
+#include "core/etcd/request/operations.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {

@@ -9,7 +9,8 @@
 #include <memory>
 #include <string_view>
 
-#include "core/etcd/state/off_loop.h"
+#include "core/etcd/node.h"
+#include "core/node/state/off_loop.h"
 #include "io/completion.h"
 #include "io/workers.h"
 

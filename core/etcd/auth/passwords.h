@@ -8,7 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/errors.h"
+#include "core/etcd/node.h"
+#include "core/node/errors.h"
 
 namespace etcd {
 

@@ -6,7 +6,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/etcd/errors.h"
+#include "core/etcd/node.h"
+#include "core/node/errors.h"
 #include "io/replay_hook.h"
 
 namespace etcd {

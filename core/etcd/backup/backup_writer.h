@@ -1,6 +1,4 @@
 // core/etcd/backup/backup_writer.h: writes a store as a bbolt file that etcd's tools open, sequentially, in a series of jobs.
-//
-//   measuring -> writing -> written
 #pragma once
 
 #include <cstddef>
@@ -10,31 +8,26 @@
 
 #include "core/base/result.h"
 #include "core/etcd/backup/records.h"
-#include "core/etcd/backup/sha256.h"
+#include "core/etcd/node.h"
+#include "core/node/backup/backup_source.h"
+#include "core/node/backup/sha256.h"
 #include "storage/bbolt/writer.h"
 
 namespace etcd {
 
-class BackupWriter {
+class BackupWriter final : public BackupSource {
  public:
   // `backend` is not read. `records_at_once` limits one job; between jobs the caller can cancel the backup.
   BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once = 20'000);
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
 
-  // Looks at some more rows. False: size() is known.
-  base::Result<bool> measure_some(sqlite::Rows& rows);
-  std::uint64_t size() const { return shape_.bytes(); }
-
-  // Appends the next bytes to `out`: `bytes` and a little more, or those that are left. False: these were the last. Requires: it is measured.
-  base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out);
-  // What follows the file (backup reference §1). Requires: it is written.
-  std::string checksum() const { return sum_.value(); }
-
-  // Of etcd's storage format, once something was measured; empty while the cluster has not decided on one.
-  const std::string& storage_version() const { return records_.storage_version(); }
-  // What it holds in memory, `out` apart.
-  std::size_t bytes() const { return records_.bytes(); }
+  base::Result<bool> measure_some(sqlite::Rows& rows) override;
+  std::uint64_t size() const override { return shape_.bytes(); }
+  base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) override;
+  std::string checksum() const override { return sum_.value(); }
+  const std::string& storage_version() const override { return records_.storage_version(); }
+  std::size_t bytes() const override { return records_.bytes(); }
 
  private:
   BackupRecords records_;

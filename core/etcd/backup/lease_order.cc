@@ -4,7 +4,8 @@
 #include <string>
 
 #include "core/api/lease_record.pb.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "storage/bbolt/page.h"
-#include "storage/mvcc/proto_wire.h"
 #include "storage/mvcc/row_key.h"
 
 namespace etcd {
@@ -14,9 +14,9 @@ namespace {
 
 std::string lease_record(const StoredLease& lease) {
   std::string out;
-  mvcc::wire::append_int64(out, 1, static_cast<std::int64_t>(lease.id));
-  mvcc::wire::append_int64(out, 2, lease.ttl);
-  mvcc::wire::append_int64(out, 3, lease.remaining_ttl);
+  base::wire::append_int64(out, 1, static_cast<std::int64_t>(lease.id));
+  base::wire::append_int64(out, 2, lease.ttl);
+  base::wire::append_int64(out, 3, lease.remaining_ttl);
   return out;
 }
 

@@ -5,7 +5,7 @@
 
 #include "core/api/membership.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/forwarding/paths.h"
+#include "core/etcd/peer_paths.h"
 
 namespace etcd {
 
@@ -23,7 +23,8 @@ bool runs(std::string_view server, const Version& target) {
 std::unique_ptr<BackgroundTask> make_downgrade_monitor(ServiceContext& context) { return std::make_unique<DowngradeMonitor>(context); }
 std::unique_ptr<BackgroundTask> make_downgrade_watch(ServiceContext& context) { return std::make_unique<DowngradeWatch>(context); }
 
-DowngradeMonitor::DowngradeMonitor(ServiceContext& context) : Agreement(context, kPeerVersionPath, context.config.downgrade_check_time) {}
+DowngradeMonitor::DowngradeMonitor(ServiceContext& context)
+    : Agreement(context, kPeerVersionPath, context.config.downgrade_check_time), machine_(context.machine) {}
 
 bool DowngradeMonitor::is_reached() const { return !machine_.downgrade().target(); }
 

@@ -5,8 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/cluster/agreement.h"
-#include "core/etcd/version.h"
+#include "core/etcd/request/service_context.h"
+#include "core/node/cluster/agreement.h"
+#include "core/node/version.h"
 
 namespace etcd {
 
@@ -18,6 +19,8 @@ class DowngradeMonitor final : public Agreement {
   bool is_reached() const override;
   std::optional<std::string> next(const std::vector<std::optional<std::string>>& answers) override;
   void on_agreed() override {}
+
+  const StateMachine& machine_;
 };
 
 // Runs on every member, and logs when its store is ready for the earlier version.

@@ -1,4 +1,4 @@
-#include "core/etcd/cluster/founding.h"
+#include "core/node/cluster/founding.h"
 
 #include <doctest/doctest.h>
 

@@ -4,8 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/cluster/http_pages.h"
-#include "core/etcd/maintenance/health_page.h"
+#include "core/etcd/cluster/version_page.h"
+#include "core/node/cluster/members_page.h"
+#include "core/node/maintenance/health_page.h"
 #include "core/etcd/testing/test_changing.h"
 #include "core/etcd/testing/test_cluster.h"
 #include "io/sim/test_programs.h"

@@ -1,4 +1,4 @@
-#include "core/etcd/cluster/level_monitor.h"
+#include "core/node/cluster/level_monitor.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/etcd/cluster/url_addresses.h"
+#include "core/node/cluster/url_addresses.h"
 
 #include <doctest/doctest.h>
 

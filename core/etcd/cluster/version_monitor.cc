@@ -5,8 +5,8 @@
 
 #include "core/api/membership.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/forwarding/paths.h"
-#include "core/etcd/version.h"
+#include "core/etcd/peer_paths.h"
+#include "core/node/version.h"
 
 namespace etcd {
 
@@ -22,7 +22,7 @@ std::string to_command(const std::string& version) {
 
 std::unique_ptr<BackgroundTask> make_version_monitor(ServiceContext& context) { return std::make_unique<VersionMonitor>(context); }
 
-VersionMonitor::VersionMonitor(ServiceContext& context) : Agreement(context, kPeerVersionPath) {}
+VersionMonitor::VersionMonitor(ServiceContext& context) : Agreement(context, kPeerVersionPath), machine_(context.machine) {}
 
 bool VersionMonitor::is_reached() const {
   const std::optional<Version>& target = machine_.downgrade().target();

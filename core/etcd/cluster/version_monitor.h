@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/cluster/agreement.h"
+#include "core/etcd/request/service_context.h"
+#include "core/node/cluster/agreement.h"
 
 namespace etcd {
 
@@ -20,6 +21,8 @@ class VersionMonitor final : public Agreement {
   bool is_reached() const override;
   std::optional<std::string> next(const std::vector<std::optional<std::string>>& answers) override;
   void on_agreed() override;
+
+  const StateMachine& machine_;
 };
 
 }  // namespace etcd

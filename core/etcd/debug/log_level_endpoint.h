@@ -7,8 +7,8 @@
 // is root, so all requests are rejected; an operator can send signals instead.
 #pragma once
 
-#include "core/etcd/debug/process_tools.h"
 #include "core/etcd/request/service_context.h"
+#include "core/node/debug/process_tools.h"
 #include "core/rpc/http.h"
 
 namespace etcd {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/etcd/debug/process_tools.h"
 #include "core/etcd/testing/test_auth.h"
+#include "core/node/debug/process_tools.h"
 #include "io/sim/test_programs.h"
 
 namespace etcd {

@@ -1,5 +1,5 @@
 // New members that find each other in the register of a running server, all in one simulated world.
-#include "core/etcd/discovery/register_client.h"
+#include "core/node/discovery/register_client.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include "core/etcd/gateway/gateway_routes.h"
 
-#include "core/base/assert.h"
+#include <vector>
 
 namespace etcd {
 namespace {
@@ -20,18 +20,9 @@ constexpr GatewayRoute kRoutes[] = {
     {"kv/lease/timetolive", "etcdserverpb.Lease.LeaseTimeToLive"},
     {"lease/leases", "etcdserverpb.Lease.LeaseLeases"},
     {"kv/lease/leases", "etcdserverpb.Lease.LeaseLeases"},
-    {"cluster/member/add", "etcdserverpb.Cluster.MemberAdd"},
-    {"cluster/member/remove", "etcdserverpb.Cluster.MemberRemove"},
-    {"cluster/member/update", "etcdserverpb.Cluster.MemberUpdate"},
-    {"cluster/member/list", "etcdserverpb.Cluster.MemberList"},
-    {"cluster/member/promote", "etcdserverpb.Cluster.MemberPromote"},
-    {"maintenance/alarm", "etcdserverpb.Maintenance.Alarm"},
-    {"maintenance/status", "etcdserverpb.Maintenance.Status"},
     {"maintenance/defragment", "etcdserverpb.Maintenance.Defragment"},
     {"maintenance/hash", "etcdserverpb.Maintenance.Hash"},
     {"maintenance/hashkv", "etcdserverpb.Maintenance.HashKV"},
-    {"maintenance/snapshot", "etcdserverpb.Maintenance.Snapshot"},
-    {"maintenance/transfer-leadership", "etcdserverpb.Maintenance.MoveLeader"},
     {"maintenance/downgrade", "etcdserverpb.Maintenance.Downgrade"},
     {"auth/enable", "etcdserverpb.Auth.AuthEnable"},
     {"auth/disable", "etcdserverpb.Auth.AuthDisable"},
@@ -61,15 +52,13 @@ constexpr GatewayRoute kRoutes[] = {
 
 }  // namespace
 
-std::span<const GatewayRoute> gateway_routes() { return kRoutes; }
-
-GatewayMethod method_of(const GatewayRoute& route) {
-  GatewayMethod method;
-  method.descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(std::string(route.method));
-  ASSERT(method.descriptor != nullptr);
-  method.waits_for_others = route.waits_for_others;
-  method.rpc_path = "/" + method.descriptor->service()->full_name() + "/" + method.descriptor->name();
-  return method;
+std::span<const GatewayRoute> gateway_routes() {
+  static const std::vector<GatewayRoute> kAll = [] {
+    std::vector<GatewayRoute> all(std::begin(kRoutes), std::end(kRoutes));
+    all.insert(all.end(), admin_routes().begin(), admin_routes().end());
+    return all;
+  }();
+  return kAll;
 }
 
 }  // namespace etcd

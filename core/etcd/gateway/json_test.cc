@@ -1,5 +1,5 @@
 // JSON in and out, as etcd 3.7.1 was seen to read and write it.
-#include "core/etcd/gateway/json.h"
+#include "core/node/gateway/json.h"
 
 #include <doctest/doctest.h>
 
@@ -12,10 +12,10 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/base/proto_wire.h"
 #include "core/etcd/gateway/gateway_routes.h"
-#include "core/etcd/gateway/json_writer.h"
-#include "core/etcd/parse.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/node/gateway/json_writer.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 
@@ -173,7 +173,7 @@ TEST_CASE("a response is written and measured alike, however its bytes and its J
   for (const char* const key : {"", "a", "ab", "abc", "a longer key than one piece"}) role.add_perm()->set_key(key);
   std::string users;
   for (const char* const name : {"", "a\xC3\xA9\xF0\x9F\x98\x80\xE2\x80\xA8\"", "Ren\xE9 \x80\x80\x80\x80\x80\xF0\x9F"})
-    mvcc::wire::append_message(users, 2, name);
+    base::wire::append_message(users, 2, name);
   struct Case {
     const google::protobuf::Descriptor& type;
     std::string bytes, json;

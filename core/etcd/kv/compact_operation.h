@@ -8,8 +8,8 @@
 #include <string>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/pool.h"
-#include "core/etcd/request/log_write.h"
+#include "core/node/pool.h"
+#include "core/etcd/request/operations.h"
 #include "core/etcd/state/compactor.h"
 
 namespace etcd {

@@ -7,8 +7,8 @@
 #include "core/etcd/kv/range_operation.h"
 #include "core/etcd/kv/range_stream.h"
 #include "core/etcd/kv/txn_operation.h"
-#include "core/etcd/request/typed_handler.h"
-#include "core/etcd/request/write_operation.h"
+#include "core/etcd/request/operations.h"
+#include "core/node/request/write_operation.h"
 
 namespace etcd {
 

@@ -4,9 +4,9 @@
 
 #include "core/etcd/command.h"
 #include "core/etcd/kv/txn_validation.h"
-#include "core/etcd/parse.h"
 #include "core/etcd/request/quota_cost.h"
 #include "core/etcd/state/txn.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

@@ -10,8 +10,9 @@
 #include <string_view>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/errors.h"
-#include "core/etcd/state/off_loop.h"
+#include "core/etcd/node.h"
+#include "core/node/errors.h"
+#include "core/node/state/off_loop.h"
 #include "core/rpc/server.h"
 
 namespace etcd {

@@ -7,9 +7,9 @@
 #include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/etcd/kv/range_operation.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "core/etcd/validation.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 
 namespace etcd {
 
@@ -158,7 +158,7 @@ void RangeStreamOperation::set_chunk_aside() {
 void RangeStreamOperation::send(std::string_view response) {
   std::string message;
   message.reserve(response.size() + 16);
-  mvcc::wire::append_message(message, kRangeResponse, response);
+  base::wire::append_message(message, kRangeResponse, response);
   has_sent_ = true;
   call_->send(message);
 }

@@ -352,7 +352,8 @@ TEST_CASE("however large the range, the member holds what one message and the bo
   RequestTimeouts timeouts(test.node().world().clock, 7s);
   Leadership leadership;
   Callers callers(test.node().world(), config, test.machine());
-  ServiceContext context{test.node().world(), config, replica, test.machine(), timeouts, leadership, nullptr, listener, test.node().world().loop, callers};
+  ServiceContext context({test.node().world(), config, config.tuning, replica, test.machine(), timeouts, leadership, nullptr, listener, test.node().world().loop},
+                         config, test.machine(), callers);
   SliceQueue queue(context.loop);
   RangeStreamHandler handler(context, queue);
   testing::FakeStreamCall call;

@@ -8,12 +8,12 @@
 #include <optional>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/callers.h"
-#include "core/etcd/request/linearizable_read.h"
-#include "core/etcd/request/slice_queue.h"
+#include "core/etcd/request/operations.h"
 #include "core/etcd/state/response_parts.h"
 #include "core/etcd/state/txn.h"
+#include "core/node/pool.h"
+#include "core/node/request/slice_queue.h"
 
 namespace etcd {
 

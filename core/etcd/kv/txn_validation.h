@@ -6,7 +6,8 @@
 #include <optional>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/errors.h"
+#include "core/etcd/node.h"
+#include "core/node/errors.h"
 
 namespace etcd {
 

@@ -5,9 +5,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
-#include "core/etcd/parse.h"
+#include "core/base/proto_wire.h"
 #include "core/etcd/request/callers.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 
@@ -52,8 +52,8 @@ bool KeptLease::is_caller_ahead() const { return context_.callers.is_ahead(strea
 std::string KeptLease::response() const {
   std::string bytes;
   append_header(bytes, header_);
-  mvcc::wire::append_int64(bytes, kKeptId, id_);
-  mvcc::wire::append_int64(bytes, kKeptTtl, ttl_);
+  base::wire::append_int64(bytes, kKeptId, id_);
+  base::wire::append_int64(bytes, kKeptTtl, ttl_);
   return bytes;
 }
 

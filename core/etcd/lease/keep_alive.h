@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "core/etcd/lease/lease_question.h"
-#include "core/etcd/pool.h"
-#include "core/etcd/request/led_streams.h"
+#include "core/node/pool.h"
+#include "core/node/request/led_streams.h"
 
 namespace etcd {
 

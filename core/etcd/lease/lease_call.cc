@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "core/base/varint.h"
-#include "core/etcd/forwarding/paths.h"
-#include "core/etcd/state/response_header.h"
+#include "core/etcd/peer_paths.h"
+#include "core/node/state/response_header.h"
 #include "core/peer/sealed.h"
-#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -49,7 +49,7 @@ void LeaseCall::look_at_keys() {
     while (!refused && !rest.empty()) {
       if (!slice.take(io::Work::key_seen)) return slices_.add(look_);
       const std::optional<std::uint64_t> tag = base::take_varint(rest);
-      const std::optional<std::string_view> key = tag ? mvcc::wire::take_bytes(rest) : std::nullopt;
+      const std::optional<std::string_view> key = tag ? base::wire::take_bytes(rest) : std::nullopt;
       refused = key ? access->reads(*key, {}) : ErrorId::permission_denied;
       at_ = keys_[part_].size() - rest.size();
     }

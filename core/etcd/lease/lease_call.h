@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "core/etcd/lease/lease_question.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/callers.h"
+#include "core/node/pool.h"
 
 namespace etcd {
 

@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "core/base/assert.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 
 namespace etcd {
 
@@ -82,8 +82,8 @@ void LeaseList::encode_some(io::Slice& slice) {
   while (!heap_.empty() && slice.take(io::Work::lease_seen)) {
     if (parts_.back().size() >= context_.context.config.tuning.range_part_bytes) parts_.emplace_back();
     std::string status;
-    mvcc::wire::append_int64(status, kListedLeaseId, static_cast<std::int64_t>(heap_.front().second));
-    mvcc::wire::append_message(parts_.back(), kListedLease, status);
+    base::wire::append_int64(status, kListedLeaseId, static_cast<std::int64_t>(heap_.front().second));
+    base::wire::append_message(parts_.back(), kListedLease, status);
     std::pop_heap(heap_.begin(), heap_.end(), std::greater<>());
     heap_.pop_back();
   }

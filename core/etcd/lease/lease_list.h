@@ -14,9 +14,9 @@
 
 #include "core/etcd/lease/lease_question.h"
 #include "core/etcd/lease/lessor.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/callers.h"
-#include "core/etcd/request/slice_queue.h"
+#include "core/node/pool.h"
+#include "core/node/request/slice_queue.h"
 #include "io/slice.h"
 
 namespace etcd {

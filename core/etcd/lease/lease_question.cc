@@ -5,11 +5,11 @@
 
 #include "core/base/assert.h"
 #include "core/base/varint.h"
-#include "core/etcd/forwarding/paths.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/peer_paths.h"
+#include "core/node/parse.h"
 #include "io/slice.h"
 #include "storage/mvcc/overtaken.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 
 namespace etcd {
 
@@ -25,7 +25,7 @@ std::string_view keys_in(std::string_view response) {
   while (!rest.empty()) {
     const std::string_view field = rest;
     const std::optional<std::uint64_t> tag = base::take_varint(rest);
-    if (tag == mvcc::wire::tag(kKeys, mvcc::wire::kBytes)) return field;
+    if (tag == base::wire::tag(kKeys, base::wire::kBytes)) return field;
     if (!tag || !base::take_varint(rest)) break;
   }
   return {};
@@ -174,7 +174,7 @@ void LeaseQuestion::run_slice() {
   auto key = lease->keys.lower_bound(*next_key_);
   const std::uint64_t size_max = keys_.size() + kKeySliceBytes * factor;
   for (; key != lease->keys.end() && keys_.size() < size_max && slice.take(io::Work::row_copied); ++key) {
-    mvcc::wire::append_message(keys_.out(), kKeys, *key);
+    base::wire::append_message(keys_.out(), kKeys, *key);
   }
   if (key == lease->keys.end()) return tell(*lease, keys_.take());
   next_key_ = *key;

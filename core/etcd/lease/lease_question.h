@@ -16,11 +16,11 @@
 #include <vector>
 
 #include "core/api/lease.pb.h"
-#include "core/etcd/forwarding/leader_channel.h"
+#include "core/node/forwarding/leader_channel.h"
 #include "core/etcd/lease/lessor.h"
-#include "core/etcd/request/linearizable_read.h"
+#include "core/etcd/request/operations.h"
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/request/slice_queue.h"
+#include "core/node/request/slice_queue.h"
 #include "core/etcd/state/response_parts.h"
 #include "io/memory_ledger.h"
 

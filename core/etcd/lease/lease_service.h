@@ -7,9 +7,9 @@
 #include "core/etcd/lease/keep_alive.h"
 #include "core/etcd/lease/lease_call.h"
 #include "core/etcd/lease/lease_list.h"
-#include "core/etcd/pool.h"
-#include "core/etcd/request/typed_handler.h"
-#include "core/etcd/request/write_operation.h"
+#include "core/node/pool.h"
+#include "core/etcd/request/operations.h"
+#include "core/node/request/write_operation.h"
 
 namespace etcd {
 

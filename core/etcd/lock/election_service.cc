@@ -5,7 +5,7 @@
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/lock/observe_operation.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

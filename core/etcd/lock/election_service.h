@@ -8,7 +8,7 @@
 #include "core/api/election.pb.h"
 #include "core/api/kv.pb.h"
 #include "core/etcd/lock/queue_recipe.h"
-#include "core/etcd/pool.h"
+#include "core/node/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "core/etcd/request/local_handler.h"
 #include "core/etcd/request/service_context.h"

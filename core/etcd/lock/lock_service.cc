@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

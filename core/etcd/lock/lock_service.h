@@ -6,7 +6,7 @@
 
 #include "core/api/lock.pb.h"
 #include "core/etcd/lock/queue_recipe.h"
-#include "core/etcd/pool.h"
+#include "core/node/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "core/etcd/request/local_handler.h"
 #include "core/etcd/request/service_context.h"

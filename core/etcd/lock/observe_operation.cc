@@ -6,9 +6,9 @@
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
 #include "core/base/mark.h"
-#include "core/etcd/errors.h"
+#include "core/node/errors.h"
 #include "core/etcd/lock/queue_recipe.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

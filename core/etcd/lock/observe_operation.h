@@ -11,7 +11,8 @@
 #include "core/api/election.pb.h"
 #include "core/api/header.pb.h"
 #include "core/etcd/limits.h"
-#include "core/etcd/pool.h"
+#include "core/etcd/node.h"
+#include "core/node/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "io/world.h"
 

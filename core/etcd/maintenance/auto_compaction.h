@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/request/background_task.h"
-#include "core/etcd/request/request_timeouts.h"
 #include "core/etcd/request/service_context.h"
+#include "core/node/request/background_task.h"
+#include "core/node/request/request_timeouts.h"
 #include "core/replica/replica.h"
 #include "io/clock.h"
 

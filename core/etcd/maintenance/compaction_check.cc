@@ -5,15 +5,16 @@
 #include <string>
 
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/forwarding/paths.h"
 #include "core/etcd/maintenance/hash_comparison.h"
+#include "core/etcd/peer_paths.h"
 
 namespace etcd {
 
 std::unique_ptr<BackgroundTask> make_compaction_check(ServiceContext& context) { return std::make_unique<CompactionCheck>(context); }
 
 CompactionCheck::CompactionCheck(ServiceContext& context)
-    : LeaderCheck(context, context.config.compact_hash_check ? context.config.compact_hash_check_time : base::Duration(0)) {}
+    : LeaderCheck(context, context.config.compact_hash_check ? context.config.compact_hash_check_time : base::Duration(0)),
+      context_(context) {}
 
 void CompactionCheck::begin_check() {
   to_check_ = context_.machine.compaction_hashes();

@@ -8,7 +8,8 @@
 #include <deque>
 #include <vector>
 
-#include "core/etcd/maintenance/leader_check.h"
+#include "core/etcd/request/service_context.h"
+#include "core/node/maintenance/leader_check.h"
 #include "storage/mvcc/hash.h"
 
 namespace etcd {
@@ -18,6 +19,8 @@ class CompactionCheck final : public LeaderCheck {
   explicit CompactionCheck(ServiceContext& context);
 
  private:
+  ServiceContext& context_;
+
   void begin_check() override;
   void on_answers(const std::vector<PeerResponse>& answers) override;
   void break_off() override { to_check_.clear(); }

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/state/compactor.h"
+#include "core/node/pool.h"
 #include "io/clock.h"
 #include "storage/sqlite/backend.h"
 

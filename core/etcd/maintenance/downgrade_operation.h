@@ -3,10 +3,10 @@
 #pragma once
 
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/pool.h"
-#include "core/etcd/request/linearizable_read.h"
-#include "core/etcd/request/write_operation.h"
-#include "core/etcd/version.h"
+#include "core/etcd/request/operations.h"
+#include "core/node/pool.h"
+#include "core/node/request/write_operation.h"
+#include "core/node/version.h"
 
 namespace etcd {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/forwarding/paths.h"
+#include "core/etcd/peer_paths.h"
 
 namespace etcd {
 
@@ -12,6 +12,7 @@ std::unique_ptr<BackgroundTask> make_hash_check(ServiceContext& context) { retur
 
 HashCheck::HashCheck(ServiceContext& context)
     : LeaderCheck(context, context.config.corrupt_check_time),
+      context_(context),
       slices_(context.loop),
       run_(context, slices_, *this),
       read_index_(context, *this) {}

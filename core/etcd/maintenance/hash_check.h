@@ -10,8 +10,9 @@
 
 #include "core/etcd/maintenance/hash_comparison.h"
 #include "core/etcd/maintenance/hash_run.h"
-#include "core/etcd/maintenance/leader_check.h"
-#include "core/etcd/request/linearizable_read.h"
+#include "core/etcd/request/operations.h"
+#include "core/etcd/request/service_context.h"
+#include "core/node/maintenance/leader_check.h"
 
 namespace etcd {
 
@@ -20,6 +21,8 @@ class HashCheck final : public LeaderCheck, private HashRunListener {
   explicit HashCheck(ServiceContext& context);
 
  private:
+  ServiceContext& context_;
+
   class ReadIndex final : private ReadIndexWait {
    public:
     ReadIndex(ServiceContext& context, HashCheck& check) : ReadIndexWait(context), check_(check) {}

@@ -5,7 +5,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/maintenance/hash_run.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

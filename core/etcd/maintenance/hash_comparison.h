@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/etcd/forwarding/peer_round.h"
+#include "core/etcd/node.h"
+#include "core/node/forwarding/peer_round.h"
 #include "storage/mvcc/hash.h"
 
 namespace etcd {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "core/etcd/answer.h"
-#include "core/etcd/forwarding/paths.h"
+#include "core/etcd/peer_paths.h"
 #include "core/peer/sealed.h"
-#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -30,9 +30,9 @@ void HashOperation::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   if (!hash) return finish().fail(to_status(hash.error()));
   std::string response;
   append_header(response, context_.machine.header());
-  mvcc::wire::append_int64(response, kHash, hash->hash);
-  mvcc::wire::append_int64(response, kCompactRevision, compact_revision_of(*hash));
-  mvcc::wire::append_int64(response, kHashRevision, hash->revision);
+  base::wire::append_int64(response, kHash, hash->hash);
+  base::wire::append_int64(response, kCompactRevision, compact_revision_of(*hash));
+  base::wire::append_int64(response, kHashRevision, hash->revision);
   const bool is_sealed = asked_by_ == HashRequester::member;
   finish().respond(is_sealed ? peer::seal(response, kPeerHashPath) : response);
 }

@@ -8,7 +8,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/maintenance/hash_run.h"
-#include "core/etcd/pool.h"
+#include "core/node/pool.h"
 
 namespace etcd {
 

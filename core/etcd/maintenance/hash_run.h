@@ -10,7 +10,7 @@
 #include <tl/expected.hpp>
 
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/request/slice_queue.h"
+#include "core/node/request/slice_queue.h"
 #include "storage/mvcc/hash.h"
 
 namespace etcd {

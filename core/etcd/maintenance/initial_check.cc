@@ -3,9 +3,9 @@
 #include <string>
 
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/forwarding/paths.h"
-#include "core/etcd/group.h"
 #include "core/etcd/maintenance/hash_comparison.h"
+#include "core/etcd/peer_paths.h"
+#include "core/node/group.h"
 
 namespace etcd {
 

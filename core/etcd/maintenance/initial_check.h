@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/etcd/forwarding/peer_round.h"
 #include "core/etcd/maintenance/hash_run.h"
+#include "core/node/forwarding/peer_round.h"
 
 namespace etcd {
 

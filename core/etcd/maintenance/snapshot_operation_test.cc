@@ -1,4 +1,4 @@
-#include "core/etcd/maintenance/snapshot_operation.h"
+#include "core/node/maintenance/snapshot_operation.h"
 
 #include <doctest/doctest.h>
 

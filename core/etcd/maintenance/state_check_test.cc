@@ -1,4 +1,4 @@
-#include "core/etcd/maintenance/state_check.h"
+#include "core/node/maintenance/state_check.h"
 
 #include <doctest/doctest.h>
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "core/etcd/answer.h"
-#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -21,15 +21,15 @@ void StoreHashOperation::start(rpc::UnaryCall& call) {
   begin_reading(1);
 }
 
-void StoreHashOperation::on_moment(const BackupMoment& moment) {
-  records_.emplace(context_.machine.backend(), moment);
+void StoreHashOperation::on_moment(base::EntryId applied) {
+  records_.emplace(context_.machine.backend(), BackupMoment{applied, context_.machine.cleared()});
   records_->restart(WithValues::yes);
   hash_ = RecordsHash();
   work_on();
 }
 
 base::Status StoreHashOperation::work(sqlite::Rows& rows) {
-  const base::Result<bool> has_more = records_->run(rows, hash_, records_at_once());
+  const base::Result<bool> has_more = records_->run(rows, hash_, records_at_once(context_.config.tuning));
   if (!has_more) return base::fail(has_more.error());
   has_more_ = *has_more;
   return {};
@@ -39,7 +39,7 @@ void StoreHashOperation::on_worked() {
   if (has_more_) return work_on();
   std::string response;
   append_header(response, context_.machine.header());
-  mvcc::wire::append_int64(response, kStoreHash, static_cast<std::int64_t>(context_.world.random.replay_hook().number(hash_.value())));
+  base::wire::append_int64(response, kStoreHash, static_cast<std::int64_t>(context_.world.random.replay_hook().number(hash_.value())));
   context_.world.observer.measures().add(io::Timed::hash, context_.world.clock.moment() - began_at_);
   std::exchange(call_, nullptr)->respond(response);
   end_reading();

@@ -8,22 +8,24 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/etcd/backup/records.h"
 #include "core/etcd/backup/records_hash.h"
-#include "core/etcd/maintenance/store_reading.h"
-#include "core/etcd/pool.h"
+#include "core/etcd/request/service_context.h"
+#include "core/node/maintenance/store_reading.h"
+#include "core/node/pool.h"
 
 namespace etcd {
 
 class StoreHashOperation final : private StoreReading, private rpc::CallCancelled {
  public:
   StoreHashOperation(ServiceContext& context, StoreReaderPool& reader_pool, Pool<StoreHashOperation>& pool)
-      : StoreReading(context, reader_pool), pool_(pool) {}
+      : StoreReading(context, reader_pool), context_(context), pool_(pool) {}
 
   // Answers the call, now or later, and returns to the pool.
   void start(rpc::UnaryCall& call);
 
  private:
-  void on_moment(const BackupMoment& moment) override;
+  void on_moment(base::EntryId applied) override;
   base::Status work(sqlite::Rows& rows) override;
   void on_worked() override;
   void on_unreadable(const rpc::Status& why) override;
@@ -31,6 +33,7 @@ class StoreHashOperation final : private StoreReading, private rpc::CallCancelle
   std::size_t held_bytes() const override { return records_->bytes(); }
   void on_cancelled() override;
 
+  ServiceContext& context_;
   Pool<StoreHashOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle, or the client has gone
   std::optional<BackupRecords> records_;

@@ -10,10 +10,10 @@
 #include "core/api/cluster.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/metrics/metrics_text.h"
-#include "core/etcd/metrics/process_stats.h"
 #include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
+#include "core/node/metrics/metrics_text.h"
+#include "core/node/metrics/process_stats.h"
 #include "io/sim/test_programs.h"
 
 namespace etcd {

@@ -1,8 +1,7 @@
 #include <chrono>
 #include <optional>
 
-#include "core/etcd/metrics/families.h"
-#include "core/etcd/state/store_size.h"
+#include "core/etcd/metrics/etcd_families.h"
 
 namespace etcd {
 
@@ -11,49 +10,26 @@ namespace {
 constexpr base::Duration kMillisecond = std::chrono::milliseconds(1);
 const io::Histogram kNothing;  // empty, with the default buckets
 
-void add_disk(MetricsText& text, const ServiceContext& context) {
-  const io::Measures& measures = context.world.observer.measures();
-  text.times("etcd_disk_wal_write_duration_seconds", "Time to write a batch to the WAL, excluding the sync.",
-             measures.of(io::Timed::log_write));
-  text.times("etcd_disk_wal_fsync_duration_seconds", "Time to sync a batch of the WAL to disk.", measures.of(io::Timed::log_sync));
-  text.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.", measures.of(io::Count::log_bytes));
-  text.times("etcd_disk_backend_commit_duration_seconds", "Time to commit a batch to the store.", measures.of(io::Timed::store_commit));
+void add_bbolt(MetricsText& text, const io::Measures& measures) {
   text.times("etcd_debugging_disk_backend_commit_write_duration_seconds", "Equal to etcd_disk_backend_commit_duration_seconds.",
              measures.of(io::Timed::store_commit));
   text.times("etcd_debugging_disk_backend_commit_rebalance_duration_seconds", "Always empty: lockstepd does not use bbolt.", kNothing);
   text.times("etcd_debugging_disk_backend_commit_spill_duration_seconds", "Always empty: lockstepd does not use bbolt.", kNothing);
   text.times("etcd_disk_backend_defrag_duration_seconds", "Duration of Defragment requests.", measures.of(io::Timed::store_defragment));
-  text.gauge("etcd_disk_defrag_inflight", "1 while a defragmentation is running, otherwise 0.",
-             measures.of(io::Present::defragmentations) > 0);
-  text.times("etcd_disk_backend_snapshot_duration_seconds", "Time to send a backup, including waits for the client.",
-             measures.of(io::Timed::store_backup));
-}
-
-// etcd's periodic snapshot, which lets it truncate its log, corresponds to a checkpoint of our store.
-void add_snapshots(MetricsText& text, const io::Measures& measures) {
-  text.times("etcd_snap_fsync_duration_seconds", "Duration of a store checkpoint, after which the WAL can be truncated.",
-             measures.of(io::Timed::store_checkpoint));
   text.times("etcd_debugging_snap_save_total_duration_seconds", "Equal to etcd_snap_fsync_duration_seconds.",
              measures.of(io::Timed::store_checkpoint));
   text.times("etcd_debugging_snap_save_marshalling_duration_seconds", "Always empty: a store checkpoint needs no marshalling.", kNothing);
-  text.times("etcd_snap_db_save_total_duration_seconds", "Time to receive a snapshot from the leader and sync it to disk.",
-             measures.of(io::Timed::snapshot_arrival));
-  text.times("etcd_snap_db_fsync_duration_seconds", "Time to sync a completely received snapshot to disk.",
-             measures.of(io::Timed::snapshot_sync));
+  text.gauge("etcd_disk_defrag_inflight", "1 while a defragmentation is running, otherwise 0.",
+             measures.of(io::Present::defragmentations) > 0);
 }
 
 void add_keys(MetricsText& text, const ServiceContext& context) {
   const mvcc::Store& store = context.machine.store();
-  const sqlite::Backend& backend = context.machine.backend();
   const std::optional<mvcc::Revision> compacted = store.compacted();
   text.counter("etcd_mvcc_range_total", "Range operations, including those in transactions.", store.counts.ranges);
   text.counter("etcd_mvcc_put_total", "Put operations.", store.counts.puts);
   text.counter("etcd_mvcc_delete_total", "Delete operations on a key or a range.", store.counts.deletions);
   text.counter("etcd_mvcc_txn_total", "Transactions with more than one range, put or delete operation.", store.counts.transactions);
-  text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's file.", store_size(backend));
-  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the store's file, excluding free pages.", store_size_in_use(backend));
-  text.gauge("etcd_mvcc_db_open_read_transactions", "Read transactions that are open for backups and snapshots.",
-             backend.open_read_count());
   text.gauge("etcd_debugging_mvcc_keys_total", "Keys in the store at the current revision.", store.live_key_count());
   text.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values written by put operations.", store.counts.put_bytes);
   text.gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", mvcc::to_signed(store.current()));
@@ -75,13 +51,14 @@ void add_compaction(MetricsText& text, const ServiceContext& context) {
              measures.of(io::Present::last_compaction));
   text.counter("etcd_debugging_mvcc_db_compaction_keys_total", "Key versions removed by compaction.",
                context.machine.store().counts.compacted);
+  text.gauge("lockstep_store_cleared_revision", "Compactions up to this revision have been removed from the store's files. 0 if unknown.",
+             mvcc::to_signed(context.machine.cleared().value_or(mvcc::Revision())));
 }
 
 }  // namespace
 
 void add_store_families(MetricsText& text, const ServiceContext& context) {
-  add_disk(text, context);
-  add_snapshots(text, context.world.observer.measures());
+  add_bbolt(text, context.world.observer.measures());
   add_keys(text, context);
   add_compaction(text, context);
 }

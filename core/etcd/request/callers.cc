@@ -36,9 +36,9 @@ std::optional<base::LogIndex> index_in(std::string_view token) {
 Callers::Callers(const io::World& world, const ServerConfig& config, StateMachine& machine)
     : world_(world),
       config_(config.auth),
+      has_json_gateway_(config.has_json_gateway),
       machine_(machine),
-      tokens_(world, config.auth.token_ttl, config.tuning.limits.tokens_per_scan),
-      held_bytes_max_(config.tuning.limits.held_call_bytes) {
+      tokens_(world, config.auth.token_ttl, config.tuning.limits.tokens_per_scan) {
   machine.set_login_listener(this);
 }
 
@@ -115,10 +115,18 @@ tl::expected<Access, ErrorId> Callers::access_without_waiting(const rpc::CallCon
   return access_of(call);
 }
 
-bool Callers::hold(std::size_t bytes) {
-  if (held_bytes_ + bytes > held_bytes_max_) return false;
-  held_bytes_ += bytes;
-  return true;
+// A login command names its user itself.
+tl::expected<Credential, ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
+  if (command.front() == static_cast<char>(CommandKind::login)) return Credential();
+  return identify(call);
+}
+
+std::optional<rpc::HttpResponse> Callers::refused_over_tls(const rpc::HttpCall& call) {
+  const std::string_view path = call.request().path;
+  const bool is_for_gateway = has_json_gateway_ && (path.starts_with("/v3/") || path.starts_with("/v3beta/"));
+  if (!is_for_gateway || !config_.has_users_of_certificates || call.verified_identity().empty() || !machine_.users().is_enabled())
+    return std::nullopt;
+  return rpc::http_error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
 }
 
 std::optional<ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {

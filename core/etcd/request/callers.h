@@ -12,26 +12,27 @@
 
 #include "core/base/result.h"
 #include "core/etcd/config.h"
-#include "core/etcd/errors.h"
 #include "core/etcd/request/simple_tokens.h"
 #include "core/etcd/state/access.h"
 #include "core/etcd/state/state_machine.h"
+#include "core/node/errors.h"
+#include "core/node/request/authenticator.h"
 #include "core/rpc/server.h"
 #include "io/world.h"
 
 namespace etcd {
 
-class Callers final : private LoginListener {
+class Callers final : public Authenticator, private LoginListener {
  public:
   // All references must outlive it. Registers itself as the state machine's login listener.
   Callers(const io::World& world, const ServerConfig& config, StateMachine& machine);
   Callers(const Callers&) = delete;
   Callers& operator=(const Callers&) = delete;
-  ~Callers() { machine_.set_login_listener(nullptr); }
+  ~Callers() override { machine_.set_login_listener(nullptr); }
 
   // The token is newer than what this member has applied: only after a read index can the member judge it. A simple token names the log
   // index of its login, and a JWT the revision of users and roles.
-  bool is_ahead(const rpc::CallContext& call);
+  bool is_ahead(const rpc::CallContext& call) override;
 
   // Authenticates the caller. Fails if its token is not valid.
   tl::expected<Credential, ErrorId> identify(const rpc::CallContext& call);
@@ -40,12 +41,11 @@ class Callers final : private LoginListener {
   tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
   // The same for a call that does not wait for a read index: `login_not_applied` while its token is ahead.
   tl::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
-  std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call);
-  std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call);
-
-  // Accounts for a call that waits for its token's login (held_call.h). Returns false if too many bytes are waiting.
-  bool hold(std::size_t bytes);
-  void release(std::size_t bytes) { held_bytes_ -= bytes; }
+  std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call) override;
+  std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
+  tl::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
+  // The JSON gateway cannot honour a certificate that names a user.
+  std::optional<rpc::HttpResponse> refused_over_tls(const rpc::HttpCall& call) override;
 
  private:
   void on_login(const std::string& user, const std::string& token) override { tokens_.add(user, token); }
@@ -58,10 +58,9 @@ class Callers final : private LoginListener {
 
   const io::World& world_;
   const AuthConfig& config_;
+  const bool has_json_gateway_;
   StateMachine& machine_;
   SimpleTokens tokens_;
-  const std::size_t held_bytes_max_;
-  std::size_t held_bytes_ = 0;
   std::map<std::string, TokenClaims, std::less<>> signed_;  // cache of the provider's verified tokens
 };
 

@@ -1,9 +1,9 @@
 // core/etcd/request/local_handler.h: requests whose operations ask other services of the member (local_call.h).
 #pragma once
 
-#include "core/etcd/pool.h"
+#include "core/node/pool.h"
 #include "core/etcd/request/local_call.h"
-#include "core/etcd/request/typed_handler.h"
+#include "core/etcd/request/operations.h"
 
 namespace etcd {
 

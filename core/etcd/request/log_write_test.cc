@@ -1,5 +1,5 @@
 // Which writes a member accepts while its disk fills up.
-#include "core/etcd/request/log_write.h"
+#include "core/etcd/request/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/api/lease.pb.h"
-#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_server.h"
+#include "core/node/errors.h"
 
 namespace etcd {
 

@@ -1,5 +1,5 @@
 // The quota as operators and clients see it. What etcd's own tests require is in behaviour reference §8.1.
-#include "core/etcd/request/quota.h"
+#include "core/node/request/quota.h"
 
 #include <doctest/doctest.h>
 
@@ -9,9 +9,9 @@
 
 #include "core/api/auth.pb.h"
 #include "core/api/lease.pb.h"
-#include "core/etcd/errors.h"
 #include "core/etcd/request/quota_cost.h"
 #include "core/etcd/testing/test_server.h"
+#include "core/node/errors.h"
 
 namespace etcd {
 

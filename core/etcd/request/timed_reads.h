@@ -8,8 +8,6 @@
 
 namespace etcd {
 
-enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of command has these numbers
-
 // Records the time since the request arrived. As in etcd, slow reads count as slow applies.
 inline void note_read(const ServiceContext& context, TimedRead what, bool is_good, base::Instant asked_at) {
   io::Measures& measures = context.world.observer.measures();

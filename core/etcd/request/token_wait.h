@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "core/etcd/request/callers.h"
-#include "core/etcd/request/linearizable_read.h"
+#include "core/etcd/request/operations.h"
 
 namespace etcd {
 

@@ -6,11 +6,11 @@
 #include <string>
 
 #include "core/api/auth_record.pb.h"
+#include "core/base/proto_wire.h"
 #include "core/base/text.h"
 #include "core/base/utf8.h"
 #include "core/base/varint.h"
 #include "core/etcd/restore/revision_key.h"
-#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -42,8 +42,8 @@ base::Status AuthRows::check_record(std::string_view kind, std::string_view name
   }
   while (!value.empty()) {
     const std::optional<std::uint64_t> tag = base::take_varint(value);
-    const bool is_field = tag && ((*tag & 7U) == mvcc::wire::kBytes ? mvcc::wire::take_bytes(value).has_value()
-                                                                    : (*tag & 7U) == mvcc::wire::kVarint && base::take_varint(value));
+    const bool is_field = tag && ((*tag & 7U) == base::wire::kBytes ? base::wire::take_bytes(value).has_value()
+                                                                    : (*tag & 7U) == base::wire::kVarint && base::take_varint(value));
     if (!is_field) return no_auth(what() + " that cannot be read");
     if (++field_count_ > kAuthFieldsMax) {
       return base::fail(base::Code::invalid, "the backup has too many users, roles and permissions: the limit is " +

@@ -4,8 +4,9 @@
 #include <array>
 
 #include "core/base/bytes.h"
+#include "core/etcd/node.h"
 #include "core/etcd/restore/revision_key.h"
-#include "core/etcd/version.h"
+#include "core/node/version.h"
 
 namespace etcd {
 

@@ -5,7 +5,8 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
-#include "core/etcd/backup/sha256.h"
+#include "core/etcd/node.h"
+#include "core/node/backup/sha256.h"
 
 namespace etcd {
 

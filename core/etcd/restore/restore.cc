@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/etcd/group.h"
+#include "core/node/group.h"
 #include "storage/sqlite/snapshot_builder.h"
 #include "storage/sqlite/snapshot_format.h"
 

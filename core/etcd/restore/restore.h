@@ -11,9 +11,10 @@
 #include <string_view>
 
 #include "core/base/result.h"
-#include "core/etcd/ids.h"
+#include "core/etcd/node.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/rows.h"
+#include "core/node/ids.h"
 #include "io/disk.h"
 #include "io/random.h"
 #include "storage/sqlite/backend.h"

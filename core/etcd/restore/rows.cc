@@ -10,11 +10,12 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/membership.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/level.h"
+#include "core/etcd/node.h"
 #include "core/etcd/restore/auth_rows.h"
 #include "core/etcd/restore/lease_rows.h"
-#include "core/etcd/state/members.h"
-#include "core/etcd/version.h"
+#include "core/node/level.h"
+#include "core/node/state/members.h"
+#include "core/node/version.h"
 #include "storage/mvcc/compacted_row.h"
 
 namespace etcd {

@@ -1,5 +1,5 @@
 // A member whose clients need more memory than it has. The member itself asserts that all of it is released in the end.
-#include "core/etcd/server/client_memory.h"
+#include "core/node/server/client_memory.h"
 
 #include <doctest/doctest.h>
 
@@ -34,10 +34,10 @@ struct SmallServer {
 TEST_CASE("clients may have what the member does not need itself, and a quarter in any case") {
   ServerConfig config;
   config.memory_limit_bytes = std::uint64_t{10} << 30U;
-  const std::uint64_t idle = lent_bytes_max(config, 0, 0);
+  const std::uint64_t idle = lent_bytes_max(config, config.tuning, 0, 0);
   CHECK_EQ(idle, config.memory_limit_bytes - (std::uint64_t{384} << 20U));
-  CHECK_EQ(lent_bytes_max(config, 1'000'000, 100), idle - 230'000'000 - 100 * 18 * 1024);
-  CHECK_EQ(lent_bytes_max(config, 1'000'000'000, 0), config.memory_limit_bytes / 4);
+  CHECK_EQ(lent_bytes_max(config, config.tuning, 1'000'000, 100), idle - 230'000'000 - 100 * 18 * 1024);
+  CHECK_EQ(lent_bytes_max(config, config.tuning, 1'000'000'000, 0), config.memory_limit_bytes / 4);
 }
 
 TEST_CASE("concurrent full reads above the memory limit are all answered, and puts continue") {

@@ -1,5 +1,5 @@
 // The HTTP-only, gRPC-only and metrics listeners, and their access checks.
-#include "core/etcd/server/http_access.h"
+#include "core/node/server/http_access.h"
 
 #include <doctest/doctest.h>
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/group.h"
-#include "core/etcd/ids.h"
+#include "core/node/group.h"
+#include "core/node/ids.h"
 #include "core/etcd/kv/kv_service.h"
 #include "core/etcd/maintenance/maintenance_service.h"
 #include "core/etcd/testing/test_server.h"
@@ -119,10 +119,11 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
     member_->join({}, true);
     ReadFailure& failure = *this;
     callers_ = std::make_unique<Callers>(node_.world(), config_, *machine_);
-    context_.reset(new ServiceContext{node_.world(), config_, member_->replica(), *machine_, *timeouts_, leadership_, nullptr,
-                                      failure, node_.world().loop, *callers_});
+    context_.reset(new ServiceContext({node_.world(), config_, config_.tuning, member_->replica(), *machine_, *timeouts_, leadership_,
+                                       nullptr, failure, node_.world().loop},
+                                      config_, *machine_, *callers_));
     kv_ = std::make_unique<KvService>(*context_);
-    maintenance_ = std::make_unique<MaintenanceService>(*context_, memory_);
+    maintenance_ = std::make_unique<MaintenanceService>(*context_, readers_);
     watch_ = std::make_unique<WatchService>(*context_);
     server_ = std::make_unique<rpc::Server>(node_.world(), rpc::ServerOptions());
     kv_->add_to(*server_);
@@ -146,6 +147,7 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
   std::unique_ptr<peer::Member> member_;
   std::unique_ptr<ServiceContext> context_;
   std::unique_ptr<KvService> kv_;
+  StoreReaderPool readers_{memory_};
   std::unique_ptr<MaintenanceService> maintenance_;
   std::unique_ptr<WatchService> watch_;
   std::unique_ptr<rpc::Server> server_;

@@ -1,64 +1,8 @@
 #include "core/etcd/server/options.h"
 
 #include <algorithm>
-#include <string>
-
-#include "core/etcd/errors.h"
 
 namespace etcd {
-
-namespace {
-constexpr std::size_t kRequestOverheadBytes = 512U << 10U;  // what a message may exceed a proposal by (behaviour reference §14)
-}
-
-rpc::ServerOptions client_options(const ServerConfig& config, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
-                                  rpc::HttpAccess& access, rpc::CallObserver* watch) {
-  rpc::ServerOptions options;
-  options.receive_bytes_max = static_cast<std::size_t>(config.max_request_bytes) + kRequestOverheadBytes;
-  options.concurrent_streams_max = config.max_concurrent_streams;
-  options.memory = &memory;
-  options.http_memory = &http_memory;
-  options.times_calls = config.times_calls;
-  options.watch = watch;
-  options.no_memory_text = std::string(wire_error(ErrorId::request_too_many_requests).text) +
-                           ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
-  options.keepalive_min_time = config.grpc_keepalive_min_time;
-  options.keepalive_interval = config.grpc_keepalive_interval;
-  options.keepalive_timeout = config.grpc_keepalive_timeout;
-  options.parked_calls_max = config.tuning.limits.parked_calls;
-  options.overdue_per_turn = config.tuning.limits.overdue_per_turn;
-  options.http_access = &access;
-  // The largest request in JSON: base64 makes four bytes of three.
-  if (config.has_json_gateway) options.http.body_bytes_max += options.receive_bytes_max / 2 * 3;
-  return options;
-}
-
-sqlite::BackendOptions store_options(const Tuning& tuning) {
-  sqlite::BackendOptions options;
-  options.batch_rows = tuning.store_batch_rows;
-  options.batch_delay = tuning.store_batch_delay;
-  options.wal_bytes_max = tuning.store_wal_bytes_max;
-  options.snapshot_wal_bytes = tuning.store_snapshot_wal_bytes;
-  options.snapshot_wal_bytes_max = tuning.store_snapshot_wal_bytes_max;
-  options.checkpoint_delay = tuning.store_checkpoint_delay;
-  options.vacuum_pages = tuning.store_vacuum_pages;
-  options.vacuum_delay = tuning.store_vacuum_delay;
-  options.page_cache_bytes = tuning.store_page_cache_bytes;
-  options.scrub_bytes = tuning.store_scrub_bytes;
-  options.scrub_delay = tuning.store_scrub_delay;
-  options.scrub_rest = tuning.store_scrub_rest;
-  options.freed_changes = tuning.limits.freed_changes;
-  options.recent_rows = tuning.limits.recent_rows;
-  options.free_bytes_min = 2 * tuning.log_segment_bytes;  // for the next WAL segment, and for one at a restart
-  return options;
-}
-
-wal::Options log_options(const Tuning& tuning) {
-  wal::Options options;
-  options.segment_bytes = tuning.log_segment_bytes;
-  options.kept_bytes_max = tuning.kept_on_disk_bytes_max;
-  return options;
-}
 
 CompactionPace compaction_pace(const ServerConfig& config) {
   constexpr std::uint64_t kKeysPerVersion = 4;    // visiting a key costs less than dropping a version
@@ -69,25 +13,6 @@ CompactionPace compaction_pace(const ServerConfig& config) {
   pace.pause = config.compaction_sleep_interval;
   pace.unmaterialised_bytes_max = config.tuning.unmaterialised_bytes_max / 4;  // the rest is for writes
   return pace;
-}
-
-replica::Options replica_options(const ServerConfig& config) {
-  replica::Options options;
-  options.goes_on_alone = config.force_new_cluster;
-  options.wal = log_options(config.tuning);
-  options.tick_interval = config.heartbeat_interval;
-  options.election_ticks = static_cast<std::uint32_t>(config.election_timeout / config.heartbeat_interval);
-  options.apply_slice_entries = config.tuning.apply_slice_entries;
-  options.unmaterialised_bytes_max = config.tuning.unmaterialised_bytes_max;
-  options.unapplied_entries_max = config.tuning.unapplied_entries_max;
-  options.kept_entries_max = config.tuning.kept_entries_max;
-  options.kept_bytes_max = config.tuning.kept_bytes_max;
-  options.snapshots_max = config.tuning.snapshots_max;
-  options.catch_up_entries = config.tuning.catch_up_entries;
-  options.truncate_step_entries = config.tuning.truncate_step_entries;
-  options.readers_per_turn = config.tuning.limits.readers_per_turn;
-  options.cut_entries_max = config.tuning.limits.cut_entries_max;
-  return options;
 }
 
 }  // namespace etcd

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/errors.h"
+#include "core/node/errors.h"
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/testing/txn_texts.h"
 
@@ -177,7 +177,7 @@ TEST_CASE("what is refused is refused in etcd's words, and changes nothing") {
 
 TEST_CASE("a refusal is never sent in parts") {
   TestServer test;
-  test.config.tuning.limits.large_answer_bytes = 1;
+  test.config.tuning.large_answer_bytes = 1;
   test.start();
   etcdserverpb::PutRequest leased;
   leased.set_key("k");

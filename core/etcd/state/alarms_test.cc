@@ -1,4 +1,4 @@
-#include "core/etcd/state/alarms.h"
+#include "core/node/state/alarms.h"
 
 #include <doctest/doctest.h>
 

@@ -26,20 +26,6 @@ bool has_put(const etcdserverpb::TxnRequest& request) {
 
 }  // namespace
 
-void apply(Alarms& alarms, const etcdserverpb::AlarmRequest& request, const Header& header, std::string* answer) {
-  const Alarms::Alarm alarm{request.alarm(), base::MemberId(request.memberid())};
-  etcdserverpb::AlarmResponse response;
-  if (request.action() == etcdserverpb::AlarmRequest::ACTIVATE && alarm.first != etcdserverpb::NONE) {
-    alarms.activate(alarm);
-    add(*response.mutable_alarms(), alarm);
-  }
-  if (request.action() == etcdserverpb::AlarmRequest::DEACTIVATE && alarms.deactivate(alarm)) add(*response.mutable_alarms(), alarm);
-  if (answer == nullptr) return;
-  begin_ok(*answer);
-  append_header(*answer, header);
-  response.AppendToString(answer);
-}
-
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::PutRequest& /*request*/) { return refused_as_growth(alarms); }
 
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::DeleteRangeRequest& /*request*/) { return refused_by_corruption(alarms); }

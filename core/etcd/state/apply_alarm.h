@@ -1,4 +1,4 @@
-// core/etcd/state/apply_alarm.h: applies the alarm command, and decides which commands an active alarm rejects (behaviour reference §8.1).
+// core/etcd/state/apply_alarm.h: decides which commands an active alarm rejects (behaviour reference §8.1).
 #pragma once
 
 #include <string>
@@ -7,13 +7,10 @@
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/answer.h"
-#include "core/etcd/state/alarms.h"
 #include "core/etcd/state/kv_changes.h"
+#include "core/node/state/alarms.h"
 
 namespace etcd {
-
-// One entry of the store: see apply_kv.h.
-void apply(Alarms& alarms, const etcdserverpb::AlarmRequest& request, const Header& header, std::string* answer);
 
 // CORRUPT rejects every change to keys or leases. NOSPACE rejects those that add data.
 Refusal refused_by(const Alarms& alarms, const etcdserverpb::PutRequest& request);

@@ -4,17 +4,17 @@
 #include <string_view>
 #include <type_traits>
 
-#include "core/api/level.pb.h"
 #include "core/api/membership.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/parse.h"
 #include "core/etcd/state/access.h"
 #include "core/etcd/state/apply_alarm.h"
 #include "core/etcd/state/apply_auth.h"
 #include "core/etcd/state/apply_kv.h"
 #include "core/etcd/state/apply_lease.h"
 #include "core/etcd/txn_decoder.h"
-#include "core/etcd/version.h"
+#include "core/node/parse.h"
+#include "core/node/state/node_commands.h"
+#include "core/node/version.h"
 
 namespace etcd {
 
@@ -95,27 +95,10 @@ base::Result<bool> apply_compaction(OpenStore& store, const Entry& entry) {
   return applied;
 }
 
-base::Result<bool> apply_publication(OpenStore& store, const Entry& entry) {
-  membershippb::Member member;
-  // Released versions committed names and URLs that are not UTF-8, and stopped at that entry without applying it.
-  if (!parse(member, with_valid_utf8(*membershippb::Member::descriptor(), entry.command.message))) return false;
-  if (member.id() != 0) store.members().publish(member);
-  if (entry.answer != nullptr) begin_ok(*entry.answer);
-  return true;
-}
-
 base::Result<bool> apply_cluster_version(OpenStore& store, const Entry& entry) {
   membershippb::ClusterVersionSetRequest request;
   if (!parse(request, entry.command.message) || !parse_version(request.ver())) return false;
   store.members().set_cluster_version(request, store.downgrade().target());
-  if (entry.answer != nullptr) begin_ok(*entry.answer);
-  return true;
-}
-
-base::Result<bool> apply_level(OpenStore& store, const Entry& entry) {
-  lockstep::FeatureLevel request;
-  if (!parse(request, entry.command.message) || Level{request.level()} > kNewestLevel) return false;
-  store.members().raise_level(Level{request.level()});
   if (entry.answer != nullptr) begin_ok(*entry.answer);
   return true;
 }
@@ -146,11 +129,13 @@ base::Result<bool> apply_downgrade(OpenStore& store, const Entry& entry) {
   return true;
 }
 
-base::Result<bool> apply_alarm(OpenStore& store, const Entry& entry) {
-  etcdserverpb::AlarmRequest request;
-  if (!parse(request, entry.command.message)) return false;
-  apply(store.alarms(), request, current_header(store, entry), entry.answer);
-  return true;
+base::Result<bool> apply_for_node(OpenStore& store, const Entry& entry) {
+  etcdserverpb::ResponseHeader header;
+  header.set_cluster_id(entry.header.cluster.value());
+  header.set_member_id(entry.header.member.value());
+  header.set_revision(to_signed(store.store().current()));
+  header.set_raft_term(entry.header.term.value());
+  return apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, header, entry.answer);
 }
 
 // For the Auth service. The author's permission is checked first.
@@ -193,13 +178,13 @@ Application application_of(CommandKind kind) {
     case CommandKind::delete_range: return begin_request<etcdserverpb::DeleteRangeRequest>;
     case CommandKind::txn: return begin_txn;
     case CommandKind::compact: return apply_compaction;
-    case CommandKind::publish_member: return apply_publication;
     case CommandKind::set_cluster_version: return apply_cluster_version;
     case CommandKind::lease_grant: return apply_request<etcdserverpb::LeaseGrantRequest>;
     case CommandKind::lease_revoke: return begin_request<etcdserverpb::LeaseRevokeRequest>;
     case CommandKind::lease_checkpoint: return apply_request<etcdserverpb::LeaseCheckpointRequest>;
-    case CommandKind::raise_level: return apply_level;
-    case CommandKind::alarm: return apply_alarm;
+    case CommandKind::publish_member:
+    case CommandKind::raise_level:
+    case CommandKind::alarm: return apply_for_node;
     case CommandKind::auth_enable: return apply_auth<etcdserverpb::AuthEnableRequest>;
     case CommandKind::auth_disable: return apply_auth<etcdserverpb::AuthDisableRequest>;
     case CommandKind::user_add: return apply_auth<etcdserverpb::AuthUserAddRequest>;
@@ -240,18 +225,15 @@ bool is_applicable(std::string_view command, Level understood, const Limits& lim
     case CommandKind::delete_range: return is_message<etcdserverpb::DeleteRangeRequest>(bytes);
     case CommandKind::txn: return TxnDecoder::is_large(bytes, limits.large_txn_fields) || is_message<etcdserverpb::TxnRequest>(bytes);
     case CommandKind::compact: return is_message<etcdserverpb::CompactionRequest>(bytes);
-    // Not repaired here, since members of released versions would stop. A row without attributes would be loaded as a removed member.
-    case CommandKind::publish_member:
-      return is_message<membershippb::Member>(bytes, [](const auto& member) { return member.has_member_attributes(); });
     case CommandKind::set_cluster_version:
       return is_message<membershippb::ClusterVersionSetRequest>(bytes,
                                                                 [](const auto& set) { return parse_version(set.ver()).has_value(); });
     case CommandKind::lease_grant: return is_message<etcdserverpb::LeaseGrantRequest>(bytes);
     case CommandKind::lease_revoke: return is_message<etcdserverpb::LeaseRevokeRequest>(bytes);
     case CommandKind::lease_checkpoint: return is_message<etcdserverpb::LeaseCheckpointRequest>(bytes);
+    case CommandKind::publish_member:
     case CommandKind::raise_level:
-      return is_message<lockstep::FeatureLevel>(bytes, [understood](const auto& raise) { return Level{raise.level()} <= understood; });
-    case CommandKind::alarm: return is_message<etcdserverpb::AlarmRequest>(bytes);
+    case CommandKind::alarm: return is_applicable_node_command(static_cast<std::uint8_t>(view->kind), bytes, understood);
     case CommandKind::auth_enable: return is_message<etcdserverpb::AuthEnableRequest>(bytes);
     case CommandKind::auth_disable: return is_message<etcdserverpb::AuthDisableRequest>(bytes);
     case CommandKind::user_add: return is_message<etcdserverpb::AuthUserAddRequest>(bytes);

@@ -6,9 +6,9 @@
 
 #include "core/base/result.h"
 #include "core/etcd/answer.h"
-#include "core/etcd/level.h"
 #include "core/etcd/state/entry_run.h"
 #include "core/etcd/state/open_store.h"
+#include "core/node/level.h"
 #include "core/replica/command.h"
 
 namespace etcd {

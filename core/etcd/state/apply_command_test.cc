@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "core/api/level.pb.h"
-#include "core/etcd/group.h"
 #include "core/etcd/testing/test_machine.h"
+#include "core/node/group.h"
 
 namespace etcd {
 namespace {

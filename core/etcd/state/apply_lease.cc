@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/etcd/errors.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
+#include "core/node/errors.h"
 
 namespace etcd {
 
@@ -76,8 +76,8 @@ base::Result<Refusal> apply(mvcc::Store& store, Leases& leases, const etcdserver
   leases.grant(id, request.ttl());
   accept(store, header, answer);
   if (answer != nullptr) {
-    mvcc::wire::append_int64(*answer, kGrantedId, request.id());
-    mvcc::wire::append_int64(*answer, kGrantedTtl, request.ttl());
+    base::wire::append_int64(*answer, kGrantedId, request.id());
+    base::wire::append_int64(*answer, kGrantedTtl, request.ttl());
   }
   return Refusal();
 }

@@ -11,48 +11,26 @@
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/parse.h"
 #include "core/etcd/state/open_store.h"
-#include "core/etcd/version.h"
+#include "core/node/parse.h"
+#include "core/node/state/cluster_change_log.h"
+#include "core/node/version.h"
 #include "io/observer.h"
 
 namespace etcd {
 
-class ChangeLog {
+class ChangeLog : private ClusterChangeLog {
  public:
   ChangeLog(io::Observer& observer, const OpenStore& store, base::ClusterId cluster, base::MemberId self)
-      : observer_(observer),
+      : ClusterChangeLog(observer, store, cluster, self),
         store_(store),
-        cluster_(to_text(cluster)),
-        self_(to_text(self)),
-        members_(store.members().all()),
         version_(store.members().cluster_version()),
-        alarm_count_(store.alarms().all().size()),
         was_auth_enabled_(store.users().is_enabled()) {}
 
   // Other commands are too frequent to pay for a ChangeLog, or have no line.
   static bool covers(CommandKind kind) {
     return kind == CommandKind::publish_member || kind == CommandKind::set_cluster_version ||
            (kind >= CommandKind::alarm && kind <= CommandKind::role_revoke_permission);
-  }
-
-  // After a configuration was applied.
-  void log_members() const {
-    for (const auto& [id, member] : store_.members().all()) {
-      const auto before = members_.find(id);
-      if (before == members_.end()) {
-        log_member("added member", "added-peer-id", "added-peer-peer-urls", "added-peer-is-learner", member);
-      } else if (before->second.raft_attributes().is_learner() && !member.raft_attributes().is_learner()) {
-        observer_.log(io::Level::info, "promote member",
-                      {{"cluster-id", cluster_}, {"local-member-id", self_}, {"promoted-member-id", to_text(id)}});
-      } else if (peer_urls(before->second) != peer_urls(member)) {
-        log_member("updated member", "updated-remote-peer-id", "updated-remote-peer-urls", "updated-remote-peer-is-learner", member);
-      }
-    }
-    for (const auto& [id, member] : members_) {
-      if (!store_.members().is_removed(id)) continue;
-      log_member("removed member", "removed-remote-peer-id", "removed-remote-peer-urls", "removed-remote-peer-is-learner", member);
-    }
   }
 
   // After a command was accepted.
@@ -67,22 +45,6 @@ class ChangeLog {
   }
 
  private:
-  static std::string peer_urls(const membershippb::Member& member) {
-    std::string text;
-    for (const std::string& url : member.raft_attributes().peer_urls()) text += (text.empty() ? "" : ",") + url;
-    return text;
-  }
-
-  void log_member(std::string_view message, std::string_view id_key, std::string_view urls_key, std::string_view learner_key,
-                  const membershippb::Member& member) const {
-    observer_.log(io::Level::info, message,
-                  {{"cluster-id", cluster_},
-                   {"local-member-id", self_},
-                   {id_key, to_text(base::MemberId(member.id()))},
-                   {urls_key, peer_urls(member)},
-                   {learner_key, member.raft_attributes().is_learner()}});
-  }
-
   void log_version() const {
     if (store_.members().cluster_version() == version_) return;
     const std::string version = to_major_minor(store_.members().cluster_version());
@@ -94,14 +56,6 @@ class ChangeLog {
                     {{"cluster-id", cluster_}, {"local-member-id", self_}, {"from", to_major_minor(version_)}, {"to", version}});
     }
     observer_.log(io::Level::info, "enabled capabilities for version", {{"cluster-version", version}});
-  }
-
-  void log_alarm(std::string_view message) const {
-    const std::size_t count = store_.alarms().all().size();
-    etcdserverpb::AlarmRequest request;
-    if (count == alarm_count_ || !parse(request, message)) return;
-    observer_.log(io::Level::warn, count > alarm_count_ ? "alarm raised" : "alarm disarmed",
-                  {{"alarm", etcdserverpb::AlarmType_Name(request.alarm())}, {"from", to_text(base::MemberId(request.memberid()))}});
   }
 
   // Each of these requests has the name of its user or role as field 1, like AuthRoleAddRequest.
@@ -129,14 +83,9 @@ class ChangeLog {
     }
   }
 
-  io::Observer& observer_;
   const OpenStore& store_;
-  const std::string cluster_;
-  const std::string self_;
   // The state before the entry.
-  const std::map<base::MemberId, membershippb::Member> members_;
   const std::string version_;
-  const std::size_t alarm_count_;
   const bool was_auth_enabled_;
 };
 

@@ -5,7 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
-#include "core/etcd/state/store_size.h"
+#include "core/etcd/node.h"
+#include "core/node/state/store_size.h"
 
 namespace etcd {
 

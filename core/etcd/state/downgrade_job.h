@@ -10,8 +10,9 @@
 #include "core/api/membership.pb.h"
 #include "core/base/hash.h"
 #include "core/base/result.h"
-#include "core/etcd/errors.h"
-#include "core/etcd/version.h"
+#include "core/etcd/node.h"
+#include "core/node/errors.h"
+#include "core/node/version.h"
 #include "storage/sqlite/backend.h"
 
 namespace etcd {

@@ -14,8 +14,8 @@
 #include "core/base/result.h"
 #include "core/etcd/limits.h"
 #include "core/etcd/state/kv_changes.h"
-#include "core/etcd/state/off_loop.h"
 #include "core/etcd/state/response_parts.h"
+#include "core/node/state/off_loop.h"
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {
@@ -46,7 +46,7 @@ base::Result<Refusal> put(mvcc::Store& store, const PutRequest& request, Header 
     const base::Result<mvcc::Record> record = mvcc::decode(*bytes);
     if (!record) return base::fail(record.error());
     previous = *record;
-    if (wants_previous) mvcc::wire::append_message(prev_kv, kPutPrevKv, *bytes);
+    if (wants_previous) base::wire::append_message(prev_kv, kPutPrevKv, *bytes);
   }
   store.put(request.key(), request.ignore_value() ? previous.value : std::string_view(request.value()),
             request.ignore_lease() ? previous.lease : request.lease());
@@ -103,7 +103,7 @@ base::Status Deletion::erase(mvcc::Store& store, std::string_view key, const mvc
   if (reads_previous_) {
     const base::Result<std::string_view> bytes = store.read(version);
     if (!bytes) return base::fail(bytes.error());
-    if (response_ != nullptr) mvcc::wire::append_message(response_->out(), kDeletePrevKvs, *bytes);
+    if (response_ != nullptr) base::wire::append_message(response_->out(), kDeletePrevKvs, *bytes);
     previous_bytes_ += bytes->size();
     store.budget().pay(io::Work::kilobyte, bytes->size() / 1024);
   }
@@ -118,7 +118,7 @@ void Deletion::finish(mvcc::Store& store) {
   header_.revision = store.newest();
   std::string totals;
   append_header(totals, header_);
-  mvcc::wire::append_int64(totals, kDeleted, deleted_);
+  base::wire::append_int64(totals, kDeleted, deleted_);
   response_->fill(totals_, std::move(totals));
 }
 

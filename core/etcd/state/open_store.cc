@@ -6,26 +6,35 @@
 
 namespace etcd {
 
-OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& options, CompactionPace pace, io::WorkQueue& queue)
-    : backend_(world, options, queue), store_(backend_), compactor_(world, store_, backend_, pace), members_(backend_), downgrade_(backend_), leases_(backend_), alarms_(backend_), users_(backend_) {
-  store_.set_listener(*this);
-}
+namespace {
 
-void OpenStore::open(const base::StoreMark& mark, base::LogIndex first_kept, sqlite::BackendListener& listener, io::Completion& done) {
-  ASSERT(opening_ == nullptr);
-  ASSERT(!is_open_);
-  generation_ = mark.generation;
-  opening_ = &done;
-  backend_.open(mark, first_kept, *this, listener, *this);
+// The in-memory data of a replaced store, with an allocation per key and lease.
+struct RetiredStore {
+  // Moves that data out of the store, which may only be destroyed afterwards.
+  explicit RetiredStore(OpenStore& store) : keys(std::move(store.store())), leases(std::move(store.leases())) {}
+  mvcc::Store keys;
+  Leases leases;
+};
+
+}  // namespace
+
+OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& options, CompactionPace pace, io::WorkQueue& queue)
+    : Store(world, options, queue),
+      store_(backend()),
+      compactor_(world, store_, backend(), pace),
+      downgrade_(backend()),
+      leases_(backend()),
+      users_(backend()) {
+  store_.set_listener(*this);
 }
 
 void OpenStore::on_row(const sqlite::RowView& row) {
   switch (row.bucket) {
     case sqlite::Bucket::key: leases_.on_row(row); return loader_.on_row(row);
     case sqlite::Bucket::compaction: return loader_.on_row(row);
-    case sqlite::Bucket::members: return row.id == DowngradeJob::kRow ? downgrade_.on_row(row) : members_.on_row(row);
+    case sqlite::Bucket::members: return row.id == DowngradeJob::kRow ? downgrade_.on_row(row) : Store::on_row(row);
     case sqlite::Bucket::lease: return leases_.on_row(row);
-    case sqlite::Bucket::alarm: return alarms_.on_row(row);
+    case sqlite::Bucket::alarm: return Store::on_row(row);
     case sqlite::Bucket::auth: return users_.on_row(row);
   }
 }
@@ -46,20 +55,12 @@ void OpenStore::on_many_changes(mvcc::Revision revision) {
   if (change_listener_ != nullptr) change_listener_->on_many_changes(revision);
 }
 
-void OpenStore::complete(base::Status status) {
-  ASSERT(opening_ != nullptr);
-  is_open_ = status.has_value();
-  if (status) status = adopt();
-  std::exchange(opening_, nullptr)->complete(std::move(status));
-}
-
 base::Status OpenStore::adopt() {
   ASSERT(loaded_.has_value());
   base::Result<mvcc::Loaded> loaded = std::move(*loaded_);
   loaded_.reset();
   if (!loaded) return base::fail(std::move(loaded.error()));
-  if (base::Status alarms = alarms_.loaded(); !alarms) return alarms;
-  if (base::Status members = members_.loaded(); !members) return members;
+  if (base::Status adopted = Store::adopt(); !adopted) return adopted;
   if (base::Status downgrade = downgrade_.loaded(); !downgrade) return downgrade;
   if (base::Status users = users_.loaded(); !users) return users;
   if (!leases_loaded_) return leases_loaded_;
@@ -70,7 +71,21 @@ base::Status OpenStore::adopt() {
 
 void OpenStore::close(io::Completion& done) {
   compactor_.stop();
-  backend_.close(done);
+  Store::close(done);
 }
+
+base::Status OpenStore::take_over(Store& old) {
+  auto& before = static_cast<OpenStore&>(old);
+  // This is possible only if some member's history has diverged.
+  if (store_.current() < before.store_.current() || store_.compacted() < before.store_.compacted()) {
+    return base::fail(base::Code::damaged, "the received snapshot has a later log index than the local store, but an earlier revision");
+  }
+  replaced_revision_ = before.store_.current();
+  compactor_.take_over(before.compactor_);
+  store_.counts = before.store_.counts;
+  return {};
+}
+
+std::shared_ptr<void> OpenStore::retire() { return std::make_shared<RetiredStore>(*this); }
 
 }  // namespace etcd

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {
@@ -238,7 +238,7 @@ class RangeScan::Slice {
     return bytes && append(*bytes);
   }
   bool append(std::string_view record) {
-    mvcc::wire::append_message(kvs_, kKvs, record);
+    base::wire::append_message(kvs_, kKvs, record);
     ++scan_.appended_;
     pay_row(record.size());
     return !is_spent();
@@ -294,8 +294,8 @@ base::Result<Refusal> RangeScan::run(mvcc::Store& store, const RangeRequest& req
 void RangeScan::append_totals(std::string& response) const {
   ASSERT(is_done());
   ASSERT(appended_ <= survivors_);
-  mvcc::wire::append_int64(response, kMore, appended_ < survivors_ ? 1 : 0);
-  mvcc::wire::append_int64(response, kCount, static_cast<std::int64_t>(count_));
+  base::wire::append_int64(response, kMore, appended_ < survivors_ ? 1 : 0);
+  base::wire::append_int64(response, kCount, static_cast<std::int64_t>(count_));
 }
 
 }  // namespace etcd

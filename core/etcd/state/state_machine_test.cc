@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "core/etcd/group.h"
+#include "core/node/group.h"
 #include "core/etcd/testing/test_machine.h"
 
 namespace etcd {

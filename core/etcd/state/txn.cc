@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/proto_wire.h"
 #include "core/base/varint.h"
 #include "core/etcd/state/range.h"
 #include "core/etcd/validation.h"
-#include "storage/mvcc/proto_wire.h"
 
 namespace etcd {
 
@@ -60,7 +60,7 @@ void TxnRun::enter(const TxnRequest& request) {
   const bool succeeded = choices_[next_choice_++];
   level.branch = succeeded ? &request.success() : &request.failure();
   level.gap = gap_;
-  if (stage_ == Stage::executing && response_ != nullptr) mvcc::wire::append_int64(response_->out(), kSucceeded, succeeded ? 1 : 0);
+  if (stage_ == Stage::executing && response_ != nullptr) base::wire::append_int64(response_->out(), kSucceeded, succeeded ? 1 : 0);
 }
 
 void TxnRun::end_stage() {
@@ -259,10 +259,10 @@ void TxnRun::fill_gap(const ResponseParts::Gap& gap, int field) {
   if (response_ == nullptr) return;
   const std::size_t size = response_->size_behind(gap);
   std::string prefix;
-  base::append_varint(prefix, mvcc::wire::tag(static_cast<std::uint32_t>(field), mvcc::wire::kBytes));
+  base::append_varint(prefix, base::wire::tag(static_cast<std::uint32_t>(field), base::wire::kBytes));
   base::append_varint(prefix, size);
   std::string text;
-  base::append_varint(text, mvcc::wire::tag(kResponses, mvcc::wire::kBytes));
+  base::append_varint(text, base::wire::tag(kResponses, base::wire::kBytes));
   base::append_varint(text, prefix.size() + size);
   response_->fill(gap, text + prefix);
 }

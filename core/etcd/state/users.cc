@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 

@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/cluster/host_names.h"
+#include "core/etcd/node.h"
+#include "core/node/cluster/host_names.h"
 #include "io/world.h"
 
 namespace etcd::testing {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/parse.h"
 #include "core/etcd/state/txn.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 namespace {

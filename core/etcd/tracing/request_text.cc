@@ -5,8 +5,8 @@
 #include <cstdio>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/parse.h"
 #include "core/etcd/state/txn.h"
+#include "core/node/parse.h"
 
 namespace etcd {
 
@@ -182,19 +182,6 @@ RequestSummary describe_request(std::string_view path, std::string_view bytes, s
     else summary.text = "…";
   }
   return summary;
-}
-
-std::string wall_time_text(base::WallTime time) {
-  const std::chrono::nanoseconds since_epoch(time.nanoseconds);
-  const auto day_count = std::chrono::floor<std::chrono::days>(since_epoch);
-  const std::chrono::year_month_day date{std::chrono::sys_days(day_count)};
-  const std::chrono::hh_mm_ss<std::chrono::microseconds> clock(std::chrono::floor<std::chrono::microseconds>(since_epoch - day_count));
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%06dZ", static_cast<int>(date.year()),
-                static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), static_cast<int>(clock.hours().count()),
-                static_cast<int>(clock.minutes().count()), static_cast<int>(clock.seconds().count()),
-                static_cast<int>(clock.subseconds().count()));
-  return text.data();
 }
 
 }  // namespace etcd

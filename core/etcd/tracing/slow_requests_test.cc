@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "core/etcd/testing/test_server.h"
-#include "core/etcd/tracing/request_observer.h"
-#include "core/etcd/tracing/request_steps.h"
+#include "core/node/tracing/request_observer.h"
+#include "core/node/tracing/request_steps.h"
 
 namespace etcd {
 

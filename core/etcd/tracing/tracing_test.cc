@@ -10,7 +10,7 @@
 
 #include "core/api/trace.pb.h"
 #include "core/etcd/testing/test_server.h"
-#include "core/etcd/tracing/span_exporter.h"
+#include "core/node/tracing/span_exporter.h"
 
 namespace etcd {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/etcd/state/store_size.h"
+#include "core/node/state/store_size.h"
 
 namespace etcd {
 namespace {

@@ -11,8 +11,8 @@
 #include <optional>
 
 #include "core/base/time.h"
-#include "core/etcd/metrics/process_sample.h"
 #include "core/etcd/request/service_context.h"
+#include "core/node/metrics/process_sample.h"
 #include "core/rpc/server.h"
 #include "io/clock.h"
 #include "io/histogram.h"

@@ -65,7 +65,7 @@ async function measure(prefix) {
   byId('sizes-found').textContent = `${counted(sizes.keys, 'key')}, ${inBytes(sizes.bytes)} including values`;
 }
 
-// The label for the time that ends with each step of a request (core/etcd/tracing/request_steps.h).
+// The label for the time that ends with each step of a request (core/node/tracing/request_steps.h).
 const STEP_LABELS = {
   appended: 'proposal queue', 'write begun': 'WAL queue', synced: 'WAL sync', committed: 'replication', applied: 'apply',
   agreed: 'read index', reading: 'read queue', answered: 'response'};

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/gateway/gateway_caller.h"
-#include "core/etcd/gateway/gateway_response.h"
 #include "core/etcd/tracing/key_groups.h"
 #include "core/etcd/ui/json_endpoint.h"
+#include "core/node/gateway/gateway_caller.h"
+#include "core/node/gateway/gateway_response.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {

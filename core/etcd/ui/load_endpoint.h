@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/tracing/request_observer.h"
+#include "core/etcd/tracing/kv_request_observer.h"
 #include "core/etcd/watch/watch_service.h"
 #include "core/rpc/http.h"
 
@@ -14,13 +14,13 @@ namespace etcd {
 class LoadEndpoint final : public rpc::HttpHandler {
  public:
   // All arguments must outlive the endpoint.
-  LoadEndpoint(ServiceContext& context, RequestObserver& requests, const WatchService& watchers)
+  LoadEndpoint(ServiceContext& context, KvRequestObserver& requests, const WatchService& watchers)
       : context_(context), requests_(requests), watchers_(watchers) {}
   void handle(rpc::HttpCall& call) override;
 
  private:
   ServiceContext& context_;
-  RequestObserver& requests_;
+  KvRequestObserver& requests_;
   const WatchService& watchers_;
 };
 

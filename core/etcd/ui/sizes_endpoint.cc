@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/gateway/gateway_response.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/tracing/key_groups.h"
 #include "core/etcd/ui/json_endpoint.h"
+#include "core/node/gateway/gateway_response.h"
 #include "core/rpc/base64.h"
 #include "io/slice.h"
 

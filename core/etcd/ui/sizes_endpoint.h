@@ -6,11 +6,11 @@
 
 #include <string>
 
-#include "core/etcd/gateway/gateway_caller.h"
-#include "core/etcd/pool.h"
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/request/slice_queue.h"
 #include "core/etcd/ui/group_sizes.h"
+#include "core/node/gateway/gateway_caller.h"
+#include "core/node/pool.h"
+#include "core/node/request/slice_queue.h"
 #include "core/rpc/http.h"
 
 namespace etcd {

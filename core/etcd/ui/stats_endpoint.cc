@@ -7,9 +7,9 @@
 #include <string_view>
 #include <utility>
 
-#include "core/etcd/request/quota.h"
-#include "core/etcd/state/store_size.h"
 #include "core/etcd/ui/json_endpoint.h"
+#include "core/node/request/quota.h"
+#include "core/node/state/store_size.h"
 
 namespace etcd {
 namespace {

@@ -17,10 +17,10 @@
 #include "core/base/intrusive_list.h"
 #include "core/base/result.h"
 #include "core/etcd/request/service_context.h"
-#include "core/etcd/request/slice_queue.h"
 #include "core/etcd/watch/pending_events.h"
 #include "core/etcd/watch/watch_index.h"
 #include "core/etcd/watch/watcher.h"
+#include "core/node/request/slice_queue.h"
 #include "io/slice.h"
 #include "storage/mvcc/history_scan.h"
 

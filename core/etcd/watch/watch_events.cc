@@ -1,7 +1,7 @@
 #include "core/etcd/watch/watch_events.h"
 
 #include "core/base/assert.h"
-#include "storage/mvcc/proto_wire.h"
+#include "core/base/proto_wire.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {
@@ -34,16 +34,16 @@ void EventBatch::append(mvcc::RowKind kind, std::string_view record, mvcc::Revis
   std::string event;
   event.reserve(record.size() + previous.size() + 32);
   if (kind == mvcc::RowKind::tombstone) {
-    mvcc::wire::append_int64(event, kEventType, kDeleteType);
+    base::wire::append_int64(event, kEventType, kDeleteType);
     std::string deleted(record);  // the key alone
-    mvcc::wire::append_int64(deleted, kModRevision, to_signed(revision));
-    mvcc::wire::append_message(event, kEventKv, deleted);
+    base::wire::append_int64(deleted, kModRevision, to_signed(revision));
+    base::wire::append_message(event, kEventKv, deleted);
   } else {
-    mvcc::wire::append_message(event, kEventKv, record);
+    base::wire::append_message(event, kEventKv, record);
   }
-  if (!previous.empty()) mvcc::wire::append_message(event, kEventPrevKv, previous);
+  if (!previous.empty()) base::wire::append_message(event, kEventPrevKv, previous);
   std::string& bytes = own_bytes();
-  mvcc::wire::append_message(bytes, kWatchEvents, event);
+  base::wire::append_message(bytes, kWatchEvents, event);
   ends_.push_back(bytes.size());
 }
 
@@ -74,12 +74,12 @@ std::size_t fitting_events(const EventBatch& batch, std::size_t first, std::size
 }
 
 void append_words(std::string& out, const WatchWords& words) {
-  mvcc::wire::append_int64(out, kWatchId, words.watch_id);
-  mvcc::wire::append_int64(out, kWatchCreated, words.is_created ? 1 : 0);
-  mvcc::wire::append_int64(out, kWatchCanceled, words.is_canceled ? 1 : 0);
-  mvcc::wire::append_int64(out, kWatchCompactRevision, words.compact_revision);
-  mvcc::wire::append_bytes(out, kWatchCancelReason, words.cancel_reason);
-  mvcc::wire::append_int64(out, kWatchFragment, words.is_fragment ? 1 : 0);
+  base::wire::append_int64(out, kWatchId, words.watch_id);
+  base::wire::append_int64(out, kWatchCreated, words.is_created ? 1 : 0);
+  base::wire::append_int64(out, kWatchCanceled, words.is_canceled ? 1 : 0);
+  base::wire::append_int64(out, kWatchCompactRevision, words.compact_revision);
+  base::wire::append_bytes(out, kWatchCancelReason, words.cancel_reason);
+  base::wire::append_int64(out, kWatchFragment, words.is_fragment ? 1 : 0);
 }
 
 std::string id_words(std::int64_t watch_id) {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/etcd/request/led_streams.h"
+#include "core/node/request/led_streams.h"
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/watch/watch_hub.h"
 #include "core/etcd/watch/watch_stream.h"

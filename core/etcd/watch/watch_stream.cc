@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "storage/mvcc/key_range.h"
 
 namespace etcd {

@@ -18,12 +18,12 @@
 
 #include "core/api/watch.pb.h"
 #include "core/base/intrusive_list.h"
-#include "core/etcd/request/led_streams.h"
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/request/token_wait.h"
 #include "core/etcd/watch/lagging_stream.h"
 #include "core/etcd/watch/watch_hub.h"
 #include "core/etcd/watch/watcher.h"
+#include "core/node/request/led_streams.h"
 #include "io/clock.h"
 #include "io/slice.h"
 

@@ -9,7 +9,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/auth/signed_tokens.h"
 #include "sim/etcd/client/outcome.h"
 #include "sim/etcd/text/line_words.h"

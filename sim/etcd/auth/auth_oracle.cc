@@ -10,7 +10,7 @@
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/auth/passwords.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/auth/signed_tokens.h"
 #include "sim/etcd/client/outcome.h"

@@ -6,9 +6,9 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/membership.pb.h"
 #include "core/etcd/command.h"
-#include "core/etcd/group.h"
-#include "core/etcd/parse.h"
-#include "core/etcd/version.h"
+#include "core/node/group.h"
+#include "core/node/parse.h"
+#include "core/node/version.h"
 #include "core/raft/configuration.h"
 #include "core/replica/command.h"
 

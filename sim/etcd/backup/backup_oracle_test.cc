@@ -13,7 +13,7 @@
 #include "core/api/lease.pb.h"
 #include "core/api/lease_record.pb.h"
 #include "core/api/membership.pb.h"
-#include "core/etcd/backup/sha256.h"
+#include "core/node/backup/sha256.h"
 #include "core/replica/command.h"
 #include "storage/bbolt/writer.h"
 #include "storage/mvcc/row_key.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/etcd/errors.h"
-#include "core/etcd/parse.h"
+#include "core/node/errors.h"
+#include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/sizes/check_sizes.h"
 

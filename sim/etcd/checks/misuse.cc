@@ -10,7 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "core/etcd/errors.h"
+#include "core/node/errors.h"
 #include "core/rpc/client.h"
 #include "sim/etcd/client/http_response.h"
 #include "sim/etcd/client/outcome.h"

@@ -1,7 +1,7 @@
 #include "sim/etcd/checks/version_log.h"
 
 #include "core/api/membership.pb.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {

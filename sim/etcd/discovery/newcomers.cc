@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/discovery/register_client.h"
-#include "core/etcd/ids.h"
+#include "core/node/discovery/register_client.h"
+#include "core/node/ids.h"
 #include "sim/etcd/application/kv.h"
 #include "sim/etcd/application/requests.h"
 #include "sim/etcd/text/line_words.h"

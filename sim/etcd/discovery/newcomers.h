@@ -1,6 +1,6 @@
 // sim/etcd/discovery/newcomers.h: processes that use a simulated cluster for discovery, and the oracle for their results.
 //
-// The processes run the same code as new members (core/etcd/discovery/register_client.h).
+// The processes run the same code as new members (core/node/discovery/register_client.h).
 //
 //   join 3 2     joins with the token t3, for a cluster of two
 //
@@ -17,7 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/discovery/cluster_finder.h"
+#include "core/etcd/node.h"
+#include "core/node/discovery/cluster_finder.h"
 #include "sim/etcd/application/application.h"
 #include "sim/plan/plan.h"
 

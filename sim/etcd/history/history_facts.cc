@@ -6,7 +6,8 @@
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 #include "sim/etcd/text/wire_field.h"
 
 namespace sim::etcd {

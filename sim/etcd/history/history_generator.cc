@@ -6,7 +6,8 @@
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/txn_model.h"
 

@@ -4,7 +4,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/parse.h"
+#include "core/etcd/node.h"
+#include "core/node/parse.h"
 #include "sim/etcd/model/txn_model.h"
 
 namespace sim::etcd {

@@ -5,7 +5,7 @@
 #include "core/api/auth_record.pb.h"
 #include "core/api/lease_record.pb.h"
 #include "core/api/maintenance.pb.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/model/hash_model.h"
 #include "storage/mvcc/compacted_row.h"
 

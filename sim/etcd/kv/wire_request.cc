@@ -5,7 +5,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/assert.h"
 #include "core/etcd/config.h"
-#include "core/etcd/ids.h"
+#include "core/node/ids.h"
 #include "sim/etcd/addresses.h"
 
 namespace sim::etcd {

@@ -6,7 +6,7 @@
 
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/client/outcome.h"
 #include "sim/etcd/text/answer_text.h"
 

@@ -6,7 +6,7 @@
 #include "core/api/lock.pb.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace sim::etcd {
 

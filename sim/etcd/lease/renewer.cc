@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/api/lease.pb.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace sim::etcd {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/errors.h"
-#include "core/etcd/group.h"
+#include "core/node/errors.h"
+#include "core/node/group.h"
 
 namespace sim::etcd {
 

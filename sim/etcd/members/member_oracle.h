@@ -17,7 +17,8 @@
 #include <vector>
 
 #include "core/api/cluster.pb.h"
-#include "core/etcd/cluster/member_change.h"
+#include "core/etcd/node.h"
+#include "core/node/cluster/member_change.h"
 #include "core/raft/configuration.h"
 #include "core/rpc/status.h"
 #include "sim/oracles/committed_log.h"

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/errors.h"
-#include "core/etcd/group.h"
+#include "core/node/errors.h"
+#include "core/node/group.h"
 
 namespace sim::etcd {
 

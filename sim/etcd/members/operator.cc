@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/cluster/cluster_service.h"
-#include "core/etcd/forwarding/paths.h"
-#include "core/etcd/group.h"
+#include "core/node/cluster/cluster_service.h"
+#include "core/node/forwarding/paths.h"
+#include "core/node/group.h"
 #include "sim/etcd/addresses.h"
 
 namespace sim::etcd {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/group.h"
+#include "core/node/group.h"
 #include "sim/etcd/addresses.h"
 
 namespace sim::etcd {

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "core/etcd/errors.h"
-#include "core/etcd/version.h"
+#include "core/node/errors.h"
+#include "core/node/version.h"
 
 namespace sim::etcd {
 

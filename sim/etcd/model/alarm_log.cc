@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace sim::etcd {
 

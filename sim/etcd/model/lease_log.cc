@@ -4,7 +4,7 @@
 
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace sim::etcd {
 

@@ -5,7 +5,7 @@
 
 #include "core/api/auth.pb.h"
 #include "core/api/lease.pb.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 
 namespace sim::etcd {
 

@@ -6,7 +6,7 @@
 #include "core/api/auth.pb.h"
 #include "core/api/auth_record.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "core/rpc/base64.h"
 
 namespace sim::etcd {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/client/outcome.h"
 
 namespace sim::etcd {

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/group.h"
-#include "core/etcd/ids.h"
 #include "core/etcd/server/server.h"
+#include "core/node/group.h"
+#include "core/node/ids.h"
 #include "sim/etcd/addresses.h"
 #include "sim/etcd/application/application_run.h"
 #include "sim/etcd/auth/auth_clients.h"

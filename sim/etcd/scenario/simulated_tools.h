@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/etcd/debug/process_tools.h"
+#include "core/etcd/node.h"
+#include "core/node/debug/process_tools.h"
 
 namespace sim::etcd {
 

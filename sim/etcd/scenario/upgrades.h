@@ -1,10 +1,10 @@
-// sim/etcd/scenario/upgrades.h: tracks the feature level that each member's process supports (core/etcd/level.h).
+// sim/etcd/scenario/upgrades.h: tracks the feature level that each member's process supports (core/node/level.h).
 //
 // In mixed-version runs (plan.speaks_later), the older members start as the first released version, and a restart upgrades them. No member
 // starts the older version once the cluster's level has risen.
 //
 // This is also an oracle: the log must contain nothing that a running member does not support. The exception is an initial member that was
-// absent when a majority set the level of the new cluster (core/etcd/cluster/founding.h). It stops, and is upgraded.
+// absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It stops, and is upgraded.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,8 @@
 #include <set>
 
 #include "core/base/log_entry.h"
-#include "core/etcd/level.h"
+#include "core/etcd/node.h"
+#include "core/node/level.h"
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 

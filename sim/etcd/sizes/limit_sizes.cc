@@ -8,6 +8,7 @@ namespace sim::etcd {
 namespace {
 
 using ::etcd::Limits;
+using ::etcd::Tuning;
 using io::sim::Decisions;
 using io::sim::Identity;
 
@@ -19,7 +20,8 @@ struct LimitRange {
   std::string_view name;
   std::uint64_t first;
   std::uint64_t last;
-  std::uint64_t Limits::*field;
+  std::uint64_t Limits::*field;                 // of etcd, or null:
+  std::uint64_t Tuning::*node_field = nullptr;  // of the node
 };
 // These limits may delay the expiry of leases slightly. lease_rules() in lease/lease_clients.cc computes by how much.
 constexpr std::array kBounds = {
@@ -37,19 +39,20 @@ constexpr std::array kBounds = {
     LimitRange{"large_txn_fields", 2, 12, &Limits::large_txn_fields},
     LimitRange{"large_txn_piece_bytes", 1, 64, &Limits::large_txn_piece_bytes},
     LimitRange{"large_txns_waiting", 1, 4, &Limits::large_txns_waiting},
-    LimitRange{"large_answer_bytes", 32, 512, &Limits::large_answer_bytes},
-    LimitRange{"large_answer_part_bytes", 1, 128, &Limits::large_answer_part_bytes},
+    LimitRange{"large_answer_bytes", 32, 512, nullptr, &Tuning::large_answer_bytes},
+    LimitRange{"large_answer_part_bytes", 1, 128, nullptr, &Tuning::large_answer_part_bytes},
     LimitRange{"tokens_per_scan", 1, 4, &Limits::tokens_per_scan},
-    LimitRange{"readers_per_turn", 1, 4, &Limits::readers_per_turn},
-    LimitRange{"cut_entries_max", 5, 40, &Limits::cut_entries_max},  // per tick; with fewer, a member needs a minute to open its gate
-    LimitRange{"freed_changes", 1, 20, &Limits::freed_changes},
-    LimitRange{"recent_rows", 1, 8, &Limits::recent_rows},
-    LimitRange{"held_call_bytes", 1, 64, &Limits::held_call_bytes},
-    LimitRange{"waiting_clients", 1, 6, &Limits::waiting_clients},
+    LimitRange{"readers_per_turn", 1, 4, nullptr, &Tuning::readers_per_turn},
+    LimitRange{"cut_entries_max", 5, 40, nullptr,
+               &Tuning::cut_entries_max},  // per tick; with fewer, a member needs a minute to open its gate
+    LimitRange{"freed_changes", 1, 20, nullptr, &Tuning::freed_changes},
+    LimitRange{"recent_rows", 1, 8, nullptr, &Tuning::recent_rows},
+    LimitRange{"held_call_bytes", 1, 64, nullptr, &Tuning::held_call_bytes},
+    LimitRange{"waiting_clients", 1, 6, nullptr, &Tuning::waiting_clients},
     LimitRange{"observer_untaken_bytes", 1, 128, &Limits::observer_untaken_bytes},
-    LimitRange{"backup_untaken_seconds", 1, 3, &Limits::backup_untaken_seconds},
-    LimitRange{"parked_calls", 1, 4, &Limits::parked_calls},
-    LimitRange{"overdue_per_turn", 1, 4, &Limits::overdue_per_turn},
+    LimitRange{"backup_untaken_seconds", 1, 3, nullptr, &Tuning::backup_untaken_seconds},
+    LimitRange{"parked_calls", 1, 4, nullptr, &Tuning::parked_calls},
+    LimitRange{"overdue_per_turn", 1, 4, nullptr, &Tuning::overdue_per_turn},
 };
 
 }  // namespace
@@ -66,15 +69,15 @@ void draw_limit_sizes(Decisions& decisions, Plan& plan) {
 bool use_limit_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
   for (const LimitRange& bound : kBounds) {
     if (bound.name != name) continue;
-    config.tuning.limits.*bound.field = value;
+    (bound.field != nullptr ? config.tuning.limits.*bound.field : config.tuning.*bound.node_field) = value;
     return true;
   }
   return false;
 }
 
-std::string_view zero_in(const Limits& limits) {
+std::string_view zero_in(const Tuning& tuning) {
   for (const LimitRange& bound : kBounds) {
-    if (limits.*bound.field == 0) return bound.name;
+    if ((bound.field != nullptr ? tuning.limits.*bound.field : tuning.*bound.node_field) == 0) return bound.name;
   }
   return {};
 }

@@ -18,6 +18,6 @@ void draw_limit_sizes(io::sim::Decisions& decisions, Plan& plan);
 bool use_limit_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
 
 // Returns the name of a limit that is zero and would block all progress, or an empty string.
-std::string_view zero_in(const ::etcd::Limits& limits);
+std::string_view zero_in(const ::etcd::Tuning& tuning);
 
 }  // namespace sim::etcd

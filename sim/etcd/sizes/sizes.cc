@@ -230,7 +230,7 @@ std::string contradiction_in(const ::etcd::ServerConfig& config) {
   if (tuning.peer.keep_alive_interval >= tuning.peer.silence_timeout || tuning.peer.receipt_interval >= tuning.peer.silence_timeout) {
     return "`peer_keep_alive_interval_ns` and `peer_receipt_interval_ns` must be less than `peer_silence_timeout_ns`";
   }
-  if (const std::string_view zero = zero_in(tuning.limits); !zero.empty()) return "`" + std::string(zero) + "` must not be zero";
+  if (const std::string_view zero = zero_in(tuning); !zero.empty()) return "`" + std::string(zero) + "` must not be zero";
   return {};
 }
 

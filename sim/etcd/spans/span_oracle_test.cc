@@ -5,7 +5,8 @@
 #include <functional>
 #include <string>
 
-#include "core/etcd/tracing/trace_parent.h"
+#include "core/etcd/node.h"
+#include "core/node/tracing/trace_parent.h"
 #include "sim/etcd/scenario/single.h"
 #include "sim/run.h"
 

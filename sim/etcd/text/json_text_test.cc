@@ -5,7 +5,8 @@
 #include <set>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/gateway/json.h"
+#include "core/etcd/node.h"
+#include "core/node/gateway/json.h"
 
 namespace sim::etcd {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/etcd/parse.h"
+#include "core/node/parse.h"
 #include "sim/etcd/text/json_text.h"
 #include "sim/etcd/text/watch_text.h"
 

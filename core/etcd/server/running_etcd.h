@@ -1,0 +1,53 @@
+// core/etcd/server/running_etcd.h: etcd's parts of a member that exist while its replica runs, and the services and endpoints that it offers to clients.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/etcd/auth/password_queue.h"
+#include "core/etcd/lease/lease_question.h"
+#include "core/etcd/lease/lessor.h"
+#include "core/etcd/maintenance/initial_check.h"
+#include "core/etcd/request/service_context.h"
+#include "core/etcd/tracing/kv_request_observer.h"
+#include "core/etcd/ui/history.h"
+#include "core/node/forwarding/leader_channel.h"
+#include "core/node/request/running_application.h"
+
+namespace etcd {
+
+class RunningEtcd final : public RunningApplication, private InitialCheckListener {
+ public:
+  // All references outlive it.
+  RunningEtcd(const MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords);
+  LeaseContext& lease_context() { return lease_context_; }
+
+ private:
+  Context& context() override { return context_; }
+  std::vector<std::unique_ptr<BackgroundTask>> make_tasks() override;
+  RequestObserver& request_observer() override { return requests_; }
+  void add_to(ClientPort& port) override;
+  bool begin_initial_check(io::Completion& done) override;
+  void on_initially_checked(base::Status status) override { checked_->complete(std::move(status)); }
+  void on_leader(base::MemberId leader) override { lessor_.on_leader(leader); }
+  void add_metrics(MetricsText& text) override;
+  void add_status(etcdserverpb::StatusResponse& response) override;
+  std::unique_ptr<BackupSource> make_backup(base::EntryId applied) override;
+  void stop() override;
+  void refuse_requests() override { lessor_.stop(); }
+  void on_port_closing() override { history_->stop(); }
+
+  PasswordQueue& passwords_;
+  Callers callers_;
+  ServiceContext context_;
+  Lessor lessor_;
+  LeaderChannel leader_channel_;
+  LeaseContext lease_context_;
+  KvRequestObserver requests_;
+  std::optional<InitialCheck> initial_check_;
+  io::Completion* checked_ = nullptr;
+  History* history_ = nullptr;  // owned by the client port
+};
+
+}  // namespace etcd

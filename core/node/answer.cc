@@ -1,0 +1,27 @@
+#include "core/node/answer.h"
+
+#include "core/base/assert.h"
+
+namespace node {
+
+void begin_ok(std::string& answer) {
+  ASSERT(answer.empty());
+  answer.push_back(static_cast<char>(rpc::StatusCode::ok));
+}
+
+void append_error(std::string& answer, ErrorId id) {
+  ASSERT(answer.empty());
+  const WireError& error = wire_error(id);
+  answer.push_back(static_cast<char>(error.code));
+  answer.append(error.text);
+}
+
+void respond(rpc::UnaryCall& call, std::string_view answer) {
+  ASSERT(!answer.empty());
+  const auto code = static_cast<rpc::StatusCode>(answer.front());
+  answer.remove_prefix(1);
+  if (code == rpc::StatusCode::ok) return call.respond(answer);
+  call.fail({code, std::string(answer)});
+}
+
+}  // namespace node

@@ -1,0 +1,82 @@
+#include "core/node/cluster/agreement.h"
+
+#include <utility>
+
+#include "core/base/assert.h"
+
+namespace node {
+
+namespace {
+constexpr base::Duration kAnswerTimeout = std::chrono::seconds(2);
+}  // namespace
+
+Agreement::Agreement(Context& context, std::string_view path, base::Duration interval)
+    : world_(context.world), path_(path), interval_(interval), replica_(context.replica) {}
+
+Agreement::~Agreement() { pause(); }
+
+void Agreement::on_leader(base::MemberId leader) {
+  const bool is_self = leader == replica_.identity().member;
+  if (is_stopped_ || is_self == is_leading_) return;
+  is_leading_ = is_self;
+  pause();
+  if (is_leading_) world_.clock.arm(*this, world_.clock.now());
+}
+
+void Agreement::on_group() {
+  PeerAddresses others = peers_of(replica_.configuration(), replica_.identity().member);
+  if (others == others_) return;
+  pause();
+  others_ = std::move(others);
+  questions_.clear();
+  peer::PeerQuestionListener& listener = *this;
+  for (const auto& other : others_) {
+    if (!other.second.empty()) questions_.push_back(std::make_unique<peer::PeerQuestion>(world_, other.second, listener));
+  }
+  if (is_leading_) world_.clock.arm(*this, world_.clock.now());
+}
+
+void Agreement::stop() {
+  is_stopped_ = true;
+  is_leading_ = false;
+  pause();
+}
+
+void Agreement::pause() {
+  world_.clock.disarm(*this);
+  for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->stop();
+  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);
+}
+
+void Agreement::on_timer() {
+  if (interval_ == base::Duration(0)) return;
+  if (is_reached()) return world_.clock.arm(*this, world_.clock.now() + interval_);
+  answers_.assign(others_.size() - questions_.size(), std::nullopt);
+  open_count_ = questions_.size();
+  for (const std::unique_ptr<peer::PeerQuestion>& question : questions_) question->ask(path_, kAnswerTimeout);
+  if (open_count_ == 0) decide();
+}
+
+void Agreement::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
+  ASSERT(open_count_ > 0);
+  answers_.push_back(std::move(answer));
+  if (--open_count_ == 0) decide();
+}
+
+void Agreement::decide() {
+  world_.observer.log(io::Level::debug, "polled the other members", {{"path", std::string_view(path_)}});
+  world_.clock.arm(*this, world_.clock.now() + interval_);
+  const std::optional<std::string> command = next(answers_);
+  if (!command) return;
+  if (std::exchange(is_proposed_, false)) replica_.abandon(*this);  // the proposal was lost
+  is_proposed_ = replica_.propose(*command, {}, 0, *this).has_value();
+}
+
+void Agreement::on_applied(std::string /*response*/) {
+  is_proposed_ = false;
+  on_agreed();
+}
+
+void Agreement::on_refused(const base::Error& /*error*/) { is_proposed_ = false; }
+
+}  // namespace node

@@ -1,0 +1,76 @@
+#include "core/node/cluster/founding.h"
+
+#include <algorithm>
+#include <string>
+
+namespace node {
+
+namespace {
+
+// The n-th round waits n times as long. A founder that has connected and stays silent for all of them keeps the level where it is.
+constexpr base::Duration kFoundingRoundTimeout = std::chrono::seconds(1);
+constexpr std::uint32_t kFoundingRoundsMax = 3;
+
+}  // namespace
+
+bool is_founded(const Members& members) {
+  return std::any_of(members.all().begin(), members.all().end(), [](const auto& one) { return one.second.has_member_attributes(); });
+}
+
+void Founding::on_leader() {
+  if (!is_over_) context_.world.clock.arm(*this, context_.world.clock.now());
+}
+
+void Founding::stop() {
+  is_over_ = true;
+  cancel();
+}
+
+void Founding::cancel() {
+  context_.world.clock.disarm(*this);
+  round_.stop();
+  context_.replica.abandon(*this);
+}
+
+void Founding::poll_later() { context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval / 10); }
+
+void Founding::finish() {
+  stop();
+  listener_.on_founded();
+}
+
+void Founding::on_timer() {
+  cancel();
+  if (is_founded(context_.machine.members())) return finish();
+  const replica::Status status = context_.replica.status();
+  if (status.leader == base::MemberId::none) return;
+  // Until a leader has applied an entry of its own term, its state may lack a publication that is committed.
+  if (status.role != raft::Role::leader || status.applied_term != status.term) return poll_later();
+  round_.follow(peers_of(context_.replica.configuration(), context_.replica.identity().member));
+  round_count_ = std::min(round_count_ + 1, kFoundingRoundsMax);
+  round_.ask(level_.path, {}, round_count_ * kFoundingRoundTimeout);
+}
+
+void Founding::on_round_over(std::vector<PeerResponse> responses) {
+  std::uint32_t lowest = level_.supported;
+  for (const PeerResponse& response : responses) {
+    if (!response.answer && !response.is_unimplemented) {
+      if (!member_.has_seen(response.member)) continue;
+      if (round_count_ < kFoundingRoundsMax) return poll_later();
+    }
+    lowest = std::min(lowest, understood_level(response.answer));
+  }
+  if (lowest <= level_.current()) return finish();
+  // A proposal that waits for another leader would be based on what a former leader has seen.
+  if (context_.replica.status().role != raft::Role::leader) return poll_later();
+  if (!context_.replica.propose(level_.raise_command(lowest), {}, 0, *this)) poll_later();
+}
+
+void Founding::on_applied(std::string /*response*/) {
+  level_.log_raised();
+  finish();
+}
+
+void Founding::on_refused(const base::Error& /*error*/) { poll_later(); }
+
+}  // namespace node

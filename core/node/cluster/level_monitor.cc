@@ -1,0 +1,42 @@
+#include "core/node/cluster/level_monitor.h"
+
+#include <algorithm>
+
+#include "core/api/level.pb.h"
+#include "core/node/cluster/founding.h"
+#include "core/node/command.h"
+#include "core/node/forwarding/paths.h"
+
+namespace node {
+
+AgreedLevel feature_level(const Context& context) {
+  const auto current = [&context] { return to_number(context.machine.members().level()); };
+  const auto raise_command = [](std::uint32_t level) {
+    lockstep::FeatureLevel request;
+    request.set_level(level);
+    return encode_command(kRaiseLevelCommand, request);
+  };
+  const auto log_raised = [&context, current] {
+    context.world.observer.log(io::Level::info,
+                               "raised the feature level: members that run an earlier version can no longer join or run in this cluster",
+                               {{"feature-level", std::int64_t{current()}}});
+  };
+  return {kPeerLevelPath, to_number(context.config.understood_level), current, raise_command, log_raised};
+}
+
+std::uint32_t understood_level(const std::optional<std::string>& response) {
+  return to_number((response ? parse_level(*response) : std::nullopt).value_or(Level::first));
+}
+
+bool LevelMonitor::is_reached() const { return level_.current() >= level_.supported || !is_founded(machine_.members()); }
+
+std::optional<std::string> LevelMonitor::next(const std::vector<std::optional<std::string>>& answers) {
+  std::uint32_t lowest = level_.supported;
+  for (const std::optional<std::string>& answer : answers) {
+    lowest = std::min(lowest, understood_level(answer));
+  }
+  if (lowest <= level_.current()) return std::nullopt;
+  return level_.raise_command(lowest);
+}
+
+}  // namespace node

@@ -1,0 +1,36 @@
+// core/node/cluster/published_members.h: tells the bootstrap check that a member has run if it has published itself
+// (behaviour reference §7.2).
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "core/api/cluster.pb.h"
+#include "core/node/forwarding/paths.h"
+#include "core/node/state/machine.h"
+#include "core/peer/bootstrap_check.h"
+
+namespace node {
+
+class PublishedMembers final : public peer::MemberHistory {
+ public:
+  explicit PublishedMembers(const Machine& machine) : machine_(machine) {}
+
+  bool has_run(base::MemberId member) const override {
+    const auto found = machine_.members().all().find(member);
+    return found != machine_.members().all().end() && found->second.has_member_attributes();
+  }
+
+  std::string_view fallback_path() const override { return kPeerMembersPath; }
+  bool has_run(base::MemberId member, const std::string& fallback_response) const override {
+    etcdserverpb::MemberListResponse list;
+    const auto is_published = [member](const etcdserverpb::Member& one) { return one.id() == member.value() && one.clienturls_size() > 0; };
+    return list.ParseFromString(fallback_response) && std::any_of(list.members().begin(), list.members().end(), is_published);
+  }
+
+ private:
+  const Machine& machine_;
+};
+
+}  // namespace node

@@ -1,0 +1,40 @@
+// core/node/discovery/cluster_finder.h: the interface that finds the initial cluster when --initial-cluster is not given.
+//
+// Only a member without a WAL uses it. The daemon chooses the implementation: a discovery service (register_client.h) or DNS.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/node/config.h"
+
+namespace node {
+
+// Both take the place of what the flags say.
+struct FoundCluster {
+  std::vector<InitialMember> members;  // this member is one of them, by its name
+  std::string token;
+};
+
+class FoundClusterListener {
+ public:
+  // Once, on a turn of its own. An error ends the start of the member.
+  virtual void on_cluster_found(base::Result<FoundCluster> found) = 0;
+
+ protected:
+  ~FoundClusterListener() = default;
+};
+
+class ClusterFinder {
+ public:
+  virtual ~ClusterFinder() = default;
+  // Once. `self` and `listener` outlive the search.
+  virtual void find(const Config& self, FoundClusterListener& listener) = 0;
+  // The listener hears nothing from now on. At any time.
+  virtual void stop() = 0;
+  // Instead of find(): the member has a log, which knows its cluster.
+  virtual void pass_over() {}
+};
+
+}  // namespace node

@@ -1,0 +1,15 @@
+// core/node/forwarding/paths.h: the gRPC paths of requests between members, other than Raft messages. server/peer_service.h describes each.
+#pragma once
+
+#include <string_view>
+
+namespace node {
+
+inline constexpr std::string_view kPeerLevelPath = "/lockstep.etcd.Peers/Level";
+inline constexpr std::string_view kPeerMembersPath = "/lockstep.etcd.Peers/Members";
+inline constexpr std::string_view kPeerRemovedPath = "/lockstep.etcd.Peers/Removed";
+inline constexpr std::string_view kPeerChangeMemberPath = "/lockstep.etcd.Peers/ChangeMember";
+inline constexpr std::string_view kPeerDamagedPath = "/lockstep.etcd.Peers/Damaged";
+inline constexpr std::string_view kPeerStatePath = "/lockstep.etcd.Peers/State";
+
+}  // namespace node

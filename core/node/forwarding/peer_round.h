@@ -1,0 +1,62 @@
+// core/node/forwarding/peer_round.h: sends one request to all other members in parallel, and collects the responses.
+//   idle -> asking -> idle: every member has responded or timed out
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/node/group.h"
+#include "core/peer/peer_question.h"
+#include "io/world.h"
+
+namespace node {
+
+struct PeerResponse {
+  base::MemberId member;
+  std::optional<std::string> answer;  // nullopt: timed out, failed, or unimplemented
+  bool is_unimplemented = false;      // the member does not know the method
+};
+
+class PeerRoundListener {
+ public:
+  // One response per other member, sorted by ID. Called on a separate turn; may start the next round.
+  virtual void on_round_over(std::vector<PeerResponse> answers) = 0;
+
+ protected:
+  ~PeerRoundListener() = default;
+};
+
+class PeerRound final : private peer::PeerQuestionListener, private io::EndOfTurn {
+ public:
+  PeerRound(const io::World& world, PeerRoundListener& listener) : world_(world), listener_(listener) {}
+  ~PeerRound() { stop(); }
+
+  // Sets the members that later rounds go to. Requires: idle.
+  void follow(PeerAddresses others);
+  const PeerAddresses& others() const { return others_; }
+
+  // `timeout` applies to each address of a member. Requires: idle.
+  void ask(std::string_view path, std::string_view request, base::Duration timeout);
+  void stop();  // does not notify the listener; no effect when idle
+
+ private:
+  struct Asked {
+    base::MemberId member;
+    std::unique_ptr<peer::PeerQuestion> question;  // null: it has no address
+    std::optional<std::string> answer;
+  };
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_end_of_turn() override;
+
+  const io::World& world_;
+  PeerRoundListener& listener_;
+  PeerAddresses others_;
+  std::vector<Asked> asked_;
+  std::size_t open_count_ = 0;
+};
+
+}  // namespace node

@@ -1,0 +1,71 @@
+// core/node/gateway/json_call.h: one unary call in JSON.
+//
+//   idle -> reading -> serving -> writing -> idle
+//
+// The service sees it as a gRPC call, so the same admission checks and memory limits apply.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/node/gateway/counted_call.h"
+#include "core/node/gateway/gateway_caller.h"
+#include "core/node/gateway/gateway_context.h"
+#include "core/node/gateway/gateway_method.h"
+#include "core/node/gateway/json_input.h"
+#include "core/node/gateway/json_output.h"
+#include "core/node/pool.h"
+#include "core/rpc/http.h"
+#include "io/clock.h"
+
+namespace node {
+
+class JsonCall final : private HttpCaller<rpc::UnaryCall>,
+                       private JsonInput::Listener,
+                       private JsonOutput::Listener,
+                       private rpc::CallCancelled,
+                       private io::Timer {
+ public:
+  JsonCall(GatewayContext& context, Pool<JsonCall>& pool)
+      : context_(context), pool_(pool), input_(context, *this), output_(context, *this), counted_(context.service) {}
+
+  // Answers, now or later, and returns to the pool. `method`, `handler` and its `counts` outlive the call.
+  void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts);
+
+ private:
+  class StandardWriter;
+
+  // For the service.
+  void respond(std::string_view message) override { respond(std::vector<std::string>{std::string(message)}); }
+  void respond(std::vector<std::string> parts) override;
+  void fail(const rpc::Status& status) override;
+  void on_cancel(rpc::CallCancelled& waiting) override { service_ = &waiting; }
+  bool may_build(std::size_t bytes, io::MemoryWaiter& builder) override;
+
+  void on_request(base::Result<std::string> request) override;
+  void on_input_end() override { on_request(std::string()); }  // an empty body is the empty request
+  rpc::HttpCall& release_call() override;                      // and returns to the pool
+  void on_cancelled() override { release_call(); }
+  void on_timer() override;  // the deadline
+  void respond_in_standard_json(const std::vector<std::string>& parts);
+  void on_standard_json(base::Result<std::string> json);
+  void end_serving(rpc::StatusCode code);
+  void refuse(const rpc::Status& status);
+
+  GatewayContext& context_;
+  Pool<JsonCall>& pool_;
+  JsonInput input_;
+  JsonOutput output_;
+  CountedCall counted_;
+  rpc::HttpCall* call_ = nullptr;  // null: idle
+  io::MemoryLedger* memory_ = nullptr;
+  const google::protobuf::Descriptor* response_type_ = nullptr;
+  StandardWriter* writer_ = nullptr;  // while a worker converts the response
+  rpc::UnaryHandler* handler_ = nullptr;
+  rpc::CallCounts* counts_ = nullptr;
+  rpc::CallCancelled* service_ = nullptr;  // that keeps the call
+  io::MemoryWaiter* builder_ = nullptr;    // of a large response
+};
+
+}  // namespace node

@@ -1,0 +1,164 @@
+#include "core/node/gateway/json_output.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/release.h"
+#include "core/node/gateway/gateway_response.h"
+#include "core/node/gateway/json.h"
+#include "io/slice.h"
+
+namespace node {
+namespace {
+
+constexpr std::size_t kJsonPieceBytes = 32U << 10U;
+constexpr std::size_t kUnreadJsonBytesMax = 256U << 10U;  // less when memory is tight
+
+}  // namespace
+
+void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method) {
+  ASSERT(call_ == nullptr);
+  call_ = &call;
+  type_ = method.output_type();
+  is_stream_ = method.server_streaming();
+  suffix_ = !is_stream_ ? "" : call.delimits_parts() ? "}" : "}\n";
+  has_begun_ = waits_for_client_ = wants_drained_ = false;
+}
+
+std::size_t JsonOutput::push(std::vector<std::string> parts) {
+  ASSERT(!status_);
+  std::size_t size = 0;
+  for (const std::string& part : parts) size += part.size();
+  messages_.push_back(std::move(parts));
+  backlog_.use = is_stream_ ? io::MemoryUse::streams : size > rpc::kLargeAnswerBytes ? io::MemoryUse::answers : io::MemoryUse::output;
+  backlog_.bytes += size;
+  call_->set_backlog(backlog_);
+  schedule();
+  return size;
+}
+
+void JsonOutput::close(rpc::Status status) {
+  status_ = std::move(status);
+  schedule();
+}
+
+void JsonOutput::want_drained() {
+  wants_drained_ = true;
+  schedule();
+}
+
+// The call forgets the backlog by itself when it ends.
+void JsonOutput::stop() {
+  call_ = nullptr;
+  Sliced::unlink();
+  writer_.reset();
+  measurer_.reset();
+  base::release(piece_);
+  for (std::vector<std::string>& parts : messages_) context_.service.machine.off_loop().free(parts);
+  messages_.clear();
+  backlog_ = {};
+  status_.reset();
+}
+
+void JsonOutput::schedule() {
+  if (!waits_for_client_ && !is_linked()) context_.slices.add(*this);
+}
+
+void JsonOutput::wait_for_client() {
+  waits_for_client_ = true;
+  call_->want_room(*this);
+}
+
+void JsonOutput::on_room() {
+  waits_for_client_ = false;
+  schedule();
+}
+
+void JsonOutput::run_slice() {
+  const io::Slice slice = io::Slice::beside_others(context_.service.loop.budget());
+  while (!messages_.empty()) {
+    if (slice.is_over()) return schedule();
+    if (has_begun_ && call_->queued_bytes() > std::min(kUnreadJsonBytesMax, call_->memory().stream_bytes_max())) return wait_for_client();
+    step();
+    if (call_ == nullptr) return;
+  }
+  if (status_) return end();
+  if (!wants_drained_) return;
+  if (has_begun_ && call_->queued_bytes() > 0) return wait_for_client();
+  wants_drained_ = false;
+  listener_.on_drained();
+}
+
+void JsonOutput::step() {
+  io::Budget& budget = context_.service.loop.budget();
+  if (measurer_) {
+    budget.pay(io::Work::piece_parsed, kJsonPieceBytes / 1024);
+    measured_bytes_ += measurer_->measure(kJsonPieceBytes);
+    if (!measurer_->is_done()) return;
+    measurer_.reset();
+    begin_response(200);
+    call_->begin_part(piece_.size() + measured_bytes_ + suffix_.size());
+    return send_piece();
+  }
+  const bool is_first = !writer_;
+  if (is_first) begin_message();
+  writer_->write(piece_, kJsonPieceBytes);
+  budget.pay(io::Work::piece_parsed, 1 + piece_.size() / 1024);
+  if (is_first && !writer_->is_done()) {
+    measurer_ = writer_;
+  } else if (is_first && !is_stream_) {
+    rpc::HttpResponse response = gateway_answer(std::move(piece_));
+    listener_.release_call().respond(std::move(response));
+  } else {
+    begin_response(200);
+    send_piece();
+  }
+}
+
+void JsonOutput::begin_message() {
+  writer_.emplace(*type_, messages_.front());
+  piece_ = is_stream_ ? R"({"result":)" : "";
+  measured_bytes_ = freed_parts_ = 0;
+}
+
+void JsonOutput::send_piece() {
+  const bool is_last = writer_->is_done();
+  if (is_last) piece_ += suffix_;
+  call_->send(piece_);
+  base::release(piece_);
+  free_parts(is_last ? messages_.front().size() : writer_->parts_done());
+  if (!is_last) return;
+  writer_.reset();
+  messages_.pop_front();
+}
+
+// The first `count` of the first message.
+void JsonOutput::free_parts(std::size_t count) {
+  for (; freed_parts_ < count; ++freed_parts_) {
+    std::string& part = messages_.front()[freed_parts_];
+    backlog_.bytes -= part.size();
+    base::release(part);
+  }
+  call_->set_backlog(backlog_);
+}
+
+void JsonOutput::begin_response(int status) {
+  if (std::exchange(has_begun_, true)) return;
+  rpc::HttpResponse head = gateway_answer("");
+  head.status = status;
+  call_->begin(std::move(head));
+}
+
+void JsonOutput::end() {
+  const rpc::Status status = std::move(*status_);
+  if (status.code != rpc::StatusCode::ok) {
+    if (!is_stream_) return listener_.release_call().respond(gateway_error(status));
+    begin_response(http_status_of(status.code));
+    call_->send(R"({"error":)" + error_as_json(static_cast<int>(status.code), status.message) + suffix_);
+  }
+  if (!has_begun_) return listener_.release_call().respond({});  // a stream without any message
+  listener_.release_call().end();
+}
+
+}  // namespace node

@@ -1,0 +1,61 @@
+#include "core/node/maintenance/damage_notice.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/api/checks.pb.h"
+#include "core/node/forwarding/paths.h"
+
+namespace node {
+
+namespace {
+constexpr base::Duration kDamageHeardWithin = std::chrono::seconds(1);
+constexpr base::Duration kAskAgainAfter = std::chrono::milliseconds(100);  // about the time to commit an alarm
+}  // namespace
+
+void DamageNotice::begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within) {
+  std::vector<io::Address> addresses;
+  const auto add = [&](const std::vector<io::Address>& more) { addresses.insert(addresses.end(), more.begin(), more.end()); };
+  if (const auto found = others.find(leader); found != others.end()) add(found->second);
+  for (const auto& [member, its] : others) {
+    if (member != leader) add(its);
+  }
+  lockstep::records::DamagedMember message;
+  message.set_cluster_id(self.cluster.value());
+  message.set_member_id(self.member.value());
+  message_ = message.SerializeAsString();
+  until_ = world_.clock.now() + within;
+  peer::PeerQuestionListener& listener = *this;
+  if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
+  ask();
+}
+
+void DamageNotice::stop() {
+  world_.clock.disarm(*this);
+  question_.reset();
+}
+
+void DamageNotice::ask() {
+  world_.clock.arm(*this, until_);
+  if (question_ != nullptr) question_->ask(kPeerDamagedPath, kDamageHeardWithin, message_);
+}
+
+void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
+  if (answer) return end(true);
+  world_.clock.arm(*this, std::min(until_, world_.clock.now() + kAskAgainAfter));
+}
+
+void DamageNotice::on_timer() {
+  if (world_.clock.now() >= until_) return end(false);
+  ask();
+}
+
+void DamageNotice::end(bool is_reported) {
+  stop();
+  world_.observer.log(io::Level::error, is_reported ? "another member has raised the CORRUPT alarm for this member"
+                                                    : "no other member could raise the CORRUPT alarm for this member");
+  listener_.on_damage_reported();
+}
+
+}  // namespace node

@@ -1,0 +1,51 @@
+// core/node/maintenance/damage_notice.h: a member with corrupt files asks another member to raise the CORRUPT alarm for it, before it
+// exits.
+//   idle -> asking (each address in turn, the last leader first) -> waiting -> asking ... -> idle: alarm active, or timed out
+//
+// The member cannot propose the alarm itself, because its replica has stopped.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/node/group.h"
+#include "core/peer/peer_question.h"
+#include "io/clock.h"
+#include "io/world.h"
+#include "storage/wal/wal.h"
+
+namespace node {
+
+class DamageNoticeListener {
+ public:
+  // Called on a separate turn.
+  virtual void on_damage_reported() = 0;
+
+ protected:
+  ~DamageNoticeListener() = default;
+};
+
+class DamageNotice final : private peer::PeerQuestionListener, private io::Timer {
+ public:
+  DamageNotice(const io::World& world, DamageNoticeListener& listener) : world_(world), listener_(listener) {}
+  ~DamageNotice() { stop(); }
+
+  // Call it only once. `within` is the timeout for all attempts together.
+  void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
+  void stop();  // does not notify the listener; no effect when idle
+
+ private:
+  void on_peer_answer(peer::PeerQuestion& question, std::optional<std::string> answer) override;
+  void on_timer() override;
+  void ask();
+  void end(bool is_reported);
+
+  const io::World& world_;
+  DamageNoticeListener& listener_;
+  std::string message_;
+  base::Instant until_;
+  std::unique_ptr<peer::PeerQuestion> question_;
+};
+
+}  // namespace node

@@ -1,0 +1,55 @@
+// core/node/maintenance/leader_check.h: base class for the periodic checks in which the leader polls all other members to find a corrupt
+// one.
+//   idle (not the leader) -> waiting -> checking -> waiting …
+#pragma once
+
+#include <vector>
+
+#include "core/node/forwarding/peer_round.h"
+#include "core/node/maintenance/corrupt_alarm.h"
+#include "core/node/request/background_task.h"
+#include "core/node/request/context.h"
+
+namespace node {
+
+class LeaderCheck : public BackgroundTask, private PeerRoundListener, private io::Timer {
+ public:
+  LeaderCheck(const LeaderCheck&) = delete;
+  LeaderCheck& operator=(const LeaderCheck&) = delete;
+  ~LeaderCheck() override;
+
+  void start() final;
+  void on_leader(base::MemberId leader) final;
+  void on_group() final;
+  void stop() final;
+
+ protected:
+  // `interval` is the time from the end of one check to the start of the next. Zero disables the check.
+  LeaderCheck(Context& context, base::Duration interval);
+
+  // Starts a check, which ends by calling over(). Not called again before that.
+  virtual void begin_check() = 0;
+  virtual void on_answers(const std::vector<PeerResponse>& answers) = 0;  // to ask()
+  // Leadership was lost or the membership changed: silently abandon the current check. May be called when none is running.
+  virtual void break_off() = 0;
+
+  // Sends the request to all other members, each with the request timeout.
+  void ask(std::string_view path, std::string_view request) { round_.ask(path, request, context_.config.request_timeout()); }
+  void over();
+  std::size_t group_size() const { return round_.others().size() + 1; }
+
+  Context& context_;
+  CorruptAlarm alarm_{context_};
+
+ private:
+  void on_round_over(std::vector<PeerResponse> answers) final { on_answers(answers); }
+  void on_timer() final;
+  void pause();
+
+  const base::Duration interval_;
+  PeerRound round_;
+  bool is_stopped_ = false;
+  bool is_leading_ = false;
+};
+
+}  // namespace node

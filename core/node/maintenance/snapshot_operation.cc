@@ -1,0 +1,184 @@
+#include "core/node/maintenance/snapshot_operation.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/mark.h"
+#include "core/base/proto_wire.h"
+#include "core/base/release.h"
+#include "core/base/varint.h"
+#include "core/node/request/authenticator.h"
+#include "core/node/request/running_application.h"
+
+namespace node {
+
+namespace {
+
+// Field numbers of etcdserverpb.SnapshotResponse.
+constexpr std::uint32_t kRemainingBytes = 2;
+constexpr std::uint32_t kBlob = 3;
+constexpr std::uint32_t kVersion = 4;
+
+constexpr std::size_t kBlobBytes = 32U << 10U;  // etcd's chunk size
+constexpr std::size_t kSentAtOnce = 8;          // chunks per turn
+constexpr base::Duration kLookInterval = std::chrono::seconds(1);
+
+io::LogField total_bytes(const BackupSource& file) { return {"total-bytes", static_cast<std::int64_t>(file.size())}; }
+
+}  // namespace
+
+rpc::StreamReceiver* SnapshotHandler::open(rpc::StreamCall& call) {
+  if (const std::optional<ErrorId> refused = check_gates(context_, call)) {  // learners serve backups too
+    call.finish(to_status(*refused));
+    return nullptr;
+  }
+  SnapshotOperation& operation = operations_.take(context_, reader_pool_, slices_, operations_);
+  operation.start(call);
+  return &operation;
+}
+
+void SnapshotOperation::start(rpc::StreamCall& call) {
+  ASSERT(call_ == nullptr);
+  call_ = &call;
+  has_request_ = false;
+}
+
+void SnapshotOperation::on_message(std::string_view /*message*/) {
+  if (std::exchange(has_request_, true)) return;  // the request is empty, and further messages are ignored
+  if (!context_.callers.is_ahead(*call_)) return begin();
+  if (context_.is_stopped) return finish(to_status(ErrorId::stopped));  // it has stopped since check_gates()
+  begin_waiting();
+}
+
+void SnapshotOperation::on_half_close() {
+  if (!has_request_) finish(to_status(ErrorId::unmarshal_failed));
+}
+
+void SnapshotOperation::begin() {
+  if (const std::optional<ErrorId> refused = context_.callers.refused_as_admin(*call_)) return finish(to_status(*refused));
+  is_measured_ = false;
+  began_at_ = context_.world.clock.now();
+  sent_ = 0;
+  begin_reading(2);
+}
+
+// --- making it ---------------------------------------------------------------------------------------
+
+void SnapshotOperation::on_moment(base::EntryId applied) {
+  file_ = context_.application->make_backup(applied);
+  work_on();
+}
+
+base::Status SnapshotOperation::work(sqlite::Rows& rows) {
+  const base::Result<bool> has_more =
+      is_measured_ ? file_->write_some(rows, context_.tuning.stream_queued_bytes_max, bytes_) : file_->measure_some(rows);
+  if (!has_more) return base::fail(has_more.error());
+  has_more_ = *has_more;
+  return {};
+}
+
+void SnapshotOperation::on_worked() {
+  if (is_measured_) return slices_.add(*this);
+  if (!has_more_) {
+    is_measured_ = true;
+    context_.world.observer.log(io::Level::info, "sending database snapshot to client",
+                                {total_bytes(*file_), {"storage-version", std::string_view(file_->storage_version())}});
+  }
+  work_on();
+}
+
+// --- sending -----------------------------------------------------------------------------------------
+
+void SnapshotOperation::run_slice() {
+  if (!call_->has_room(context_.tuning.stream_queued_bytes_max)) {
+    unread_ = call_->queued_bytes();
+    waits_since_ = context_.world.clock.now();
+    context_.world.clock.arm(*this, waits_since_ + kLookInterval);
+    return call_->want_room();
+  }
+  if (!send_some()) return slices_.add(*this);
+  if (has_more_) return work_on();
+  const std::string checksum = file_->checksum();
+  context_.world.observer.log(io::Level::info, "sending database sha256 checksum to client",
+                              {total_bytes(*file_), {"checksum-size", static_cast<std::int64_t>(checksum.size())}});
+  send(checksum);
+  context_.world.observer.log(io::Level::info, "successfully sent database snapshot to client", {total_bytes(*file_)});
+  context_.world.observer.measures().add(io::Timed::store_backup, context_.world.clock.moment() - began_at_);
+  finish({});
+}
+
+// Returns true if less than one full message is left, or nothing at all at the end of the file.
+bool SnapshotOperation::send_some() {
+  std::string_view rest = bytes_;
+  const std::size_t least = has_more_ ? kBlobBytes : 1;
+  for (std::size_t i = 0; i < kSentAtOnce && rest.size() >= least; ++i) {
+    const std::string_view blob = rest.substr(0, kBlobBytes);
+    rest.remove_prefix(blob.size());
+    sent_ += blob.size();
+    send(blob);
+  }
+  bytes_.erase(0, bytes_.size() - rest.size());
+  return bytes_.size() < least;
+}
+
+void SnapshotOperation::send(std::string_view blob) {
+  std::string before;
+  base::wire::append_int64(before, kRemainingBytes, static_cast<std::int64_t>(file_->size() - sent_));
+  base::append_varint(before, base::wire::tag(kBlob, base::wire::kBytes));
+  base::append_varint(before, blob.size());
+  std::string after;
+  base::wire::append_bytes(after, kVersion, file_->storage_version());
+  call_->send({before, blob, after});
+}
+
+void SnapshotOperation::on_room() {
+  context_.world.clock.disarm(*this);
+  slices_.begin(*this);
+}
+
+void SnapshotOperation::on_timer() {
+  const base::Instant now = context_.world.clock.now();
+  if (context_.is_stopping) return on_unreadable(to_status(ErrorId::stopped));
+  const std::size_t unread = call_->queued_bytes();
+  if (unread < unread_ || unread == 0) waits_since_ = now;  // 0: the wait is for the member's memory, not for the client
+  unread_ = unread;
+  const std::chrono::seconds timeout(context_.tuning.backup_untaken_seconds);
+  if (now - waits_since_ < timeout) return context_.world.clock.arm(*this, now + kLookInterval);
+  context_.world.observer.reached(base::Mark::backup_untaken);
+  on_unreadable({rpc::StatusCode::deadline_exceeded, "etcdserver: snapshot aborted: the client has not read any data for a minute"});
+}
+
+// --- the end -----------------------------------------------------------------------------------------
+
+void SnapshotOperation::on_unreadable(const rpc::Status& why) {
+  context_.world.observer.log(io::Level::warn, "aborted sending database snapshot to client",
+                              {{"sent-bytes", static_cast<std::int64_t>(sent_)}, {"error", std::string_view(why.message)}});
+  finish(why);
+}
+
+void SnapshotOperation::finish(const rpc::Status& status) {
+  call_->finish(status);
+  leave();
+}
+
+// A backup may hold many users and leases, which take long to free.
+void SnapshotOperation::on_idle() {
+  constexpr std::size_t kFewBytes = 256U << 10U;
+  const bool is_large = file_ != nullptr && file_->bytes() > kFewBytes && !context_.is_stopping;
+  if (is_large) context_.machine.off_loop().free(std::shared_ptr<BackupSource>(std::move(file_)));
+  file_.reset();
+  base::release(bytes_);
+  pool_.give_back(*this);
+}
+
+void SnapshotOperation::leave() {
+  call_ = nullptr;
+  context_.world.clock.disarm(*this);
+  stop_waiting();
+  Sliced::unlink();
+  end_reading();
+}
+
+}  // namespace node

@@ -1,0 +1,89 @@
+// core/node/maintenance/snapshot_operation.h: Maintenance/Snapshot, which streams this member's state as a backup file
+// (backup reference §1).
+//
+//   idle -> waiting for the request -> (read index, if the token is ahead) -> measuring -> sending -> idle
+//
+// The file is a consistent view that includes everything applied before the request. Its size must be known before the first byte is sent,
+// so the store is read twice. The file is produced only as fast as the client reads it. An open read keeps the store from discarding old
+// data, so the backup is aborted if the client reads nothing for a minute, or if too much old data builds up (storage/sqlite/sources.h).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/node/backup/backup_source.h"
+#include "core/node/maintenance/store_reading.h"
+#include "core/node/pool.h"
+#include "core/node/request/linearizable_read.h"
+#include "core/node/request/slice_queue.h"
+
+namespace node {
+
+class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced, private io::Timer {
+ public:
+  SnapshotOperation(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices, Pool<SnapshotOperation>& pool)
+      : StoreReading(context, reader_pool), ReadIndexWait(context), slices_(slices), pool_(pool) {}
+  ~SnapshotOperation() { context_.world.clock.disarm(*this); }
+
+  // Receives the call's messages until the call ends.
+  void start(rpc::StreamCall& call);
+
+ private:
+  // rpc::StreamReceiver
+  void on_message(std::string_view message) override;
+  void on_half_close() override;
+  void on_room() override;
+  void on_cancelled() override { leave(); }
+
+  void on_read_allowed() override { begin(); }
+  void on_read_refused(ErrorId why) override { finish(to_status(why)); }
+
+  // StoreReading
+  void on_moment(base::EntryId applied) override;
+  base::Status work(sqlite::Rows& rows) override;
+  void on_worked() override;
+  void on_unreadable(const rpc::Status& why) override;
+  void on_idle() override;
+  std::size_t held_bytes() const override { return file_->bytes() + bytes_.capacity(); }
+
+  void run_slice() override;
+  std::uint64_t connection() const override { return call_->connection(); }
+  void on_timer() override;
+
+  void begin();
+  bool send_some();
+  void send(std::string_view blob);
+  void finish(const rpc::Status& status);
+  void leave();
+
+  using StoreReading::context_;
+  SliceQueue& slices_;
+  Pool<SnapshotOperation>& pool_;
+  rpc::StreamCall* call_ = nullptr;  // null: idle, or the client has gone
+  bool has_request_ = false;
+  base::Instant began_at_;
+  std::unique_ptr<BackupSource> file_;
+  bool is_measured_ = false;
+  bool has_more_ = false;      // to measure, or to write
+  std::string bytes_;          // the bytes of the file that are not sent yet
+  std::uint64_t sent_ = 0;     // bytes sent so far
+  std::size_t unread_ = 0;     // unread bytes at the last check, while the stream is full
+  base::Instant waits_since_;  // when that number last decreased
+};
+
+class SnapshotHandler final : public rpc::StreamHandler {
+ public:
+  SnapshotHandler(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices)
+      : context_(context), reader_pool_(reader_pool), slices_(slices) {}
+
+ private:
+  rpc::StreamReceiver* open(rpc::StreamCall& call) override;
+
+  Context& context_;
+  StoreReaderPool& reader_pool_;
+  SliceQueue& slices_;
+  Pool<SnapshotOperation> operations_;
+};
+
+}  // namespace node

@@ -1,0 +1,74 @@
+#include "core/node/maintenance/state_comparison.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace node {
+
+namespace {
+
+using StatesAtIndex = std::vector<std::pair<base::MemberId, base::Hash128>>;
+
+std::map<base::LogIndex, StatesAtIndex> by_index(const MemberStates& states, const std::set<base::MemberId>& known) {
+  std::map<base::LogIndex, StatesAtIndex> all;
+  for (const auto& [member, marks] : states) {
+    if (known.count(member) > 0) continue;
+    for (const auto& [index, state] : marks) all[index].emplace_back(member, state);
+  }
+  return all;
+}
+
+bool are_equal(const StatesAtIndex& states) {
+  return std::all_of(states.begin(), states.end(), [&](const auto& one) { return one.second == states.front().second; });
+}
+
+StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t group_size) {
+  StateDifference found;
+  found.index = index;
+  const auto count_of = [&](const base::Hash128& state) {
+    return static_cast<std::size_t>(std::count_if(states.begin(), states.end(), [&](const auto& one) { return one.second == state; }));
+  };
+  const bool has_majority =
+      std::any_of(states.begin(), states.end(), [&](const auto& one) { return count_of(one.second) * 2 > group_size; });
+  for (const auto& [member, state] : states) {
+    found.states += (found.states.empty() ? "" : ", ") + to_text(member) + ": " + to_text(state);
+    if (has_majority && found.member == base::MemberId::none && count_of(state) * 2 <= group_size) found.member = member;
+  }
+  found.is_certain = has_majority || states.size() == group_size;
+  return found;
+}
+
+}  // namespace
+
+// A difference persists, so any index that shows it will do. Prefer the one that most members remember, and then the newest.
+std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known) {
+  const std::map<base::LogIndex, StatesAtIndex> all = by_index(states, known);
+  const std::pair<const base::LogIndex, StatesAtIndex>* best = nullptr;
+  for (const auto& one : all) {
+    if (are_equal(one.second)) continue;
+    if (best == nullptr || one.second.size() >= best->second.size()) best = &one;
+  }
+  return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size));
+}
+
+base::LogIndex last_equal_index(const MemberStates& states, const std::set<base::MemberId>& known) {
+  const auto count = std::count_if(states.begin(), states.end(), [&](const auto& one) { return !known.contains(one.first); });
+  base::LogIndex last;
+  for (const auto& [index, at_index] : by_index(states, known)) {
+    if (std::ssize(at_index) == count && are_equal(at_index)) last = index;
+  }
+  return last;
+}
+
+std::optional<StateDifference> recorded_difference(io::ReplayHook& replay_hook, std::optional<StateDifference> found) {
+  if (!replay_hook.verdict(found.has_value())) return std::nullopt;
+  if (!found) found.emplace();
+  found->index = base::LogIndex(replay_hook.number(found->index.value()));
+  found->member = base::MemberId(replay_hook.number(found->member.value()));
+  found->is_certain = replay_hook.verdict(found->is_certain);
+  found->states = replay_hook.text(std::move(found->states));
+  return found;
+}
+
+}  // namespace node

@@ -1,0 +1,41 @@
+// Metrics that etcd does not have.
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "core/node/level.h"
+#include "core/node/metrics/families.h"
+#include "io/memory_ledger.h"
+
+namespace node {
+
+void add_own_families(MetricsText& text, const Context& context, const rpc::Server& server) {
+  const io::Measures& measures = context.world.observer.measures();
+  text.times("lockstep_turn_duration_seconds", "Duration of one turn of the event loop. A long turn delays all requests.",
+             measures.of(io::Timed::turn));
+  const replica::Status replica = context.replica.status();
+  text.gauge("lockstep_log_unsynced_entries", "Raft log entries that are not yet synced to this member's WAL.",
+             std::max(replica.last, replica.durable).since(replica.durable));
+  text.gauge("lockstep_store_unwritten_bytes", "Bytes of applied changes that are not yet written to the store.",
+             context.machine.backend().unmaterialised_bytes());
+  text.gauge("lockstep_feature_level", "The cluster's feature level, which every member supports.",
+             static_cast<std::uint64_t>(context.machine.members().level()));
+  text.gauge("lockstep_client_connections", "Open client connections.", server.connection_count());
+  const io::MemoryLedger& memory = server.memory();
+  const io::MemoryLedger& http_memory = server.http_memory();
+  for (std::size_t use = 0; use < io::kMemoryUseCount; ++use) {
+    const auto purpose = static_cast<io::MemoryUse>(use);
+    text.gauge("lockstep_client_memory_bytes", "Memory that this member holds for clients, by purpose.",
+               memory.held(purpose) + http_memory.held(purpose), {{"purpose", std::string(io::to_text(purpose))}});
+  }
+  // Without --memory-limit this metric is omitted.
+  if (context.config.memory_limit_bytes > 0) {
+    // The gRPC limit is the total limit minus what HTTP holds.
+    text.gauge("lockstep_client_memory_max_bytes", "Limit on the memory held for clients. Above it, requests have to wait.",
+               memory.bound() + std::min(http_memory.held(), http_memory.bound()));
+  }
+  text.counter("lockstep_client_memory_waits_total", "Times that a client was delayed or rejected because of the memory limit.",
+               memory.given_way_count() + http_memory.given_way_count());
+}
+
+}  // namespace node

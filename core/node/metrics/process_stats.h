@@ -1,0 +1,33 @@
+// core/node/metrics/process_stats.h: statistics that the operating system reports about the process, for /metrics.
+#pragma once
+
+#include <cstdint>
+
+namespace node {
+
+struct ProcessStats {
+  double cpu_seconds = 0;  // of all threads, in user mode and in the kernel
+  std::uint64_t descriptors = 0;
+  std::uint64_t descriptors_max = 0;
+  std::uint64_t resident_bytes = 0;
+  std::uint64_t virtual_bytes = 0;
+  std::uint64_t virtual_bytes_max = 0;
+  std::uint64_t received_bytes = 0;  // over IP, by the whole network namespace since its creation
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t threads = 0;
+  std::uint64_t processors = 0;  // that the process may run on
+  double began = 0;              // seconds since 1970
+  std::uint64_t disk_bytes = 0;  // of the data or WAL disk, whichever has less free space; 0: unknown
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t tape_bytes_max = 0;   // the flight recording's size limit; 0: the recorder is off
+  std::uint64_t tape_free_bytes = 0;  // 0: it has stopped
+};
+
+class ProcessMonitor {
+ public:
+  virtual ~ProcessMonitor() = default;
+  // Called on a worker thread, one call at a time, because it takes longer than a turn if many descriptors are open.
+  virtual ProcessStats look() = 0;
+};
+
+}  // namespace node

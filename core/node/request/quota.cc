@@ -1,0 +1,118 @@
+#include "core/node/request/quota.h"
+
+#include <string>
+
+#include "core/api/maintenance.pb.h"
+#include "core/node/command.h"
+#include "core/node/state/store_size.h"
+
+namespace node {
+
+namespace {
+
+constexpr std::int64_t kRecommendedMax = std::int64_t{8} << 30U;
+
+// The store's final size is unknown while compacted revisions are being removed. Until then it may exceed the quota by this much.
+std::int64_t leeway_of(std::int64_t quota) { return quota / 8; }
+
+}  // namespace
+
+Quota::Quota(Context& context) : context_(context) { decide(); }
+
+Quota::~Quota() {
+  if (is_proposed_) context_.replica.abandon(*this);
+  context_.loop.forget(*this);
+}
+
+// The default quota is not enforced on a store that already exceeds it after an upgrade or a snapshot, so that writes keep working. A
+// member with an active alarm had a quota before, and keeps it after a restart.
+void Quota::decide() {
+  const io::World& world = context_.world;
+  const std::int64_t used = store_size_in_use(context_.machine.backend());
+  generation_ = context_.machine.generation();
+  const bool is_default = context_.config.quota_backend_bytes == 0;
+  bytes_ = is_default ? context_.tuning.quota_bytes_default : context_.config.quota_backend_bytes;
+  const io::LogField in_force{"quota-size-bytes", bytes_};
+  if (bytes_ < 0) {
+    world.observer.log(io::Level::info, "disabled backend quota", {in_force});
+  } else if (is_default && used >= bytes_ && !is_alarm_active()) {
+    bytes_ = -1;
+    world.observer.log(io::Level::warn,
+                       "the store is already larger than the default quota, so no quota is enforced; set --quota-backend-bytes",
+                       {in_force, {"size-in-use-bytes", used}});
+  } else {
+    if (bytes_ > kRecommendedMax) {
+      world.observer.log(io::Level::warn, "quota exceeds the maximum value", {in_force, {"quota-maximum-size-bytes", kRecommendedMax}});
+    }
+    world.observer.log(io::Level::info, "enabled backend quota", {in_force});
+  }
+}
+
+void Quota::on_group() {
+  if (generation_ != context_.machine.generation()) decide();
+}
+
+bool Quota::has_room_for(std::uint64_t cost) {
+  const std::int64_t quota = bytes();
+  if (quota < 0 || cost == 0) return true;
+  const sqlite::Backend& backend = context_.machine.backend();
+  const std::int64_t used = store_size_in_use(backend) + static_cast<std::int64_t>(backend.unmaterialised_bytes() + cost);
+  return used < quota || (used - leeway_of(quota) < quota && context_.machine.is_removing());
+}
+
+bool Quota::is_alarm_active() const {
+  return context_.machine.alarms().all().contains({etcdserverpb::NOSPACE, context_.replica.identity().member});
+}
+
+bool Quota::raise_alarm(QuotaWait& wait) {
+  if (is_alarm_active()) return false;
+  if (!is_proposed_) {
+    if (Level::alarms > context_.machine.members().level()) return false;
+    etcdserverpb::AlarmRequest request;
+    request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+    request.set_alarm(etcdserverpb::NOSPACE);
+    request.set_memberid(context_.replica.identity().member.value());
+    if (!context_.replica.propose(encode_command(kAlarmCommand, request), {}, 0, *this)) return false;
+    context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});
+    is_proposed_ = true;
+    context_.timeouts.begin(*this);
+  }
+  waiting_.push_back(wait);
+  return true;
+}
+
+void Quota::on_applied(std::string /*response*/) {
+  const std::int64_t used = store_size_in_use(context_.machine.backend());
+  context_.world.observer.log(io::Level::warn,
+                              "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
+                              {{"quota-size-bytes", bytes_},
+                               {"size-in-use-bytes", used},
+                               {"what-helps", "run etcdctl compact, then etcdctl alarm disarm; or raise --quota-backend-bytes"}});
+  settle();
+}
+
+void Quota::on_refused(const base::Error& /*error*/) { settle(); }
+
+// The proposal was lost in a leader change. The next refused write tries again.
+void Quota::on_expired() {
+  context_.replica.abandon(*this);
+  settle();
+}
+
+void Quota::settle() {
+  is_proposed_ = false;
+  Expiring::unlink();
+  context_.loop.forget(*this);
+  on_end_of_turn();
+}
+
+// Notifies as many waiting writes as the turn's budget allows.
+void Quota::on_end_of_turn() {
+  while (!waiting_.is_empty()) {
+    context_.loop.budget().pay(io::Work::slice);
+    waiting_.pop_front().on_alarm_settled();
+    if (!waiting_.is_empty() && context_.loop.budget().is_spent()) return context_.loop.on_next_turn(*this);
+  }
+}
+
+}  // namespace node

@@ -1,0 +1,64 @@
+// core/node/request/quota.h: the storage quota, --quota-backend-bytes (behaviour reference §8.1).
+//
+// The quota is checked before a command is proposed. The result of applying a command never depends on a member's size, only on the
+// replicated alarm. The first refused write raises the NOSPACE alarm for this member, and all members then refuse new data until an
+// operator disarms it.
+//
+// The quota is compared with the pages in use, not with the file size, so a compaction alone frees space. Applied changes that are not yet
+// written to pages count with their size in bytes.
+#pragma once
+
+#include <cstdint>
+
+#include "core/base/ids.h"
+#include "core/base/intrusive_list.h"
+#include "core/node/request/context.h"
+#include "core/node/request/request_timeouts.h"
+#include "core/replica/replica.h"
+#include "io/loop.h"
+
+namespace node {
+
+// Base class of a refused write that waits for the alarm. QuotaWait::unlink() cancels the wait.
+class QuotaWait : public base::ListNode<QuotaWait> {
+ public:
+  virtual void on_alarm_settled() = 0;  // the alarm is active, or its outcome is unknown
+
+ protected:
+  ~QuotaWait() = default;
+};
+
+class Quota final : private replica::Proposal, private Expiring, private io::EndOfTurn {
+ public:
+  // `context` outlives it. Requires: the store is open.
+  explicit Quota(Context& context);
+  Quota(const Quota&) = delete;
+  Quota& operator=(const Quota&) = delete;
+  ~Quota();
+
+  // The quota in effect; negative if it is disabled.
+  std::int64_t bytes() const { return bytes_; }
+  // Checks whether an installed snapshot has replaced the store.
+  void on_group();
+  // `cost`: quota_cost() of the request.
+  bool has_room_for(std::uint64_t cost);
+  // Call it after has_room_for() fails. Returns false if there is nothing to wait for: the alarm is active, or cannot be raised now.
+  bool raise_alarm(QuotaWait& wait);
+
+ private:
+  void on_applied(std::string response) override;
+  void on_refused(const base::Error& error) override;
+  void on_expired() override;
+  void on_end_of_turn() override;
+  void decide();
+  bool is_alarm_active() const;
+  void settle();
+
+  Context& context_;
+  std::int64_t bytes_ = 0;
+  base::StoreGeneration generation_;  // of the store for which the quota was chosen
+  bool is_proposed_ = false;          // the alarm is in flight
+  base::IntrusiveList<QuotaWait> waiting_;
+};
+
+}  // namespace node

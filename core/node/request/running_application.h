@@ -1,0 +1,55 @@
+// core/node/request/running_application.h: the interface of the application's parts that exist while the replica runs.
+//
+// server/application.h creates it. The methods are listed in the order in which a member first calls them.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/node/request/background_task.h"
+#include "core/node/request/context.h"
+#include "io/completion.h"
+
+namespace node {
+
+struct AgreedLevel;
+class BackupSource;
+class ClientPort;
+class MetricsText;
+class RequestObserver;
+
+class RunningApplication {
+ public:
+  virtual ~RunningApplication() = default;
+
+  virtual Context& context() = 0;
+  // The node adds its own tasks after these.
+  virtual std::vector<std::unique_ptr<BackgroundTask>> make_tasks() = 0;
+  // A level of the application's own, which the cluster sets and raises like the feature level; null if it has none.
+  virtual const AgreedLevel* own_level() const { return nullptr; }
+  virtual RequestObserver& request_observer() = 0;
+  // Registers the application's gRPC methods and HTTP endpoints.
+  virtual void add_to(ClientPort& port) = 0;
+  // Asked of a member that has run before, before it serves clients. If this returns true, `done` follows unless stop() comes first, and an
+  // error stops the member.
+  virtual bool begin_initial_check(io::Completion& /*done*/) { return false; }
+
+  // As BackgroundTask::on_leader(), after all tasks.
+  virtual void on_leader(base::MemberId /*leader*/) {}
+  // This member leads, and has found that the members' states differ. `member` is the one in the minority, or none.
+  virtual void on_state_difference(base::MemberId /*member*/, base::LogIndex /*last_equal*/) {}
+  virtual void add_metrics(MetricsText& text) = 0;
+  virtual void add_status(etcdserverpb::StatusResponse& /*response*/) {}
+  // For the store's rows as they are after the entry `applied`.
+  virtual std::unique_ptr<BackupSource> make_backup(base::EntryId applied) = 0;
+
+  // The member is stopping, so nothing that takes long may start or continue. Each of these may be called twice.
+  virtual void stop() {}
+  // The replica accepts no more requests.
+  virtual void refuse_requests() {}
+  // The client port's servers are about to be destroyed.
+  virtual void on_port_closing() {}
+};
+
+}  // namespace node

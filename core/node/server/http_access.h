@@ -1,0 +1,37 @@
+// core/node/server/http_access.h: the access checks that run before every HTTP endpoint and the JSON gateway (behaviour reference §10.2).
+//
+//   plain HTTP   the host is not in --host-whitelist                              421
+//   TLS          the application's Authenticator rejects the request              400
+//   otherwise    CORS headers are added, by --cors; OPTIONS gets only these
+//
+// The first check prevents DNS rebinding, in which a malicious web page points its own host name at this member's address and has a local
+// browser send requests to it. With TLS the browser would reject the certificate.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/node/request/context.h"
+#include "core/rpc/http.h"
+
+namespace node {
+
+class HttpAccess final : public rpc::HttpAccess {
+ public:
+  // `context` outlives it.
+  explicit HttpAccess(const Context& context) : context_(context) {}
+  rpc::HttpAdmission admit(const rpc::HttpCall& call) override;
+
+ private:
+  void log_refusal(std::string_view host);
+
+  const Context& context_;
+  base::Instant quiet_until_{};  // rate limit for the log message
+};
+
+// Removes the port, and the brackets of an IPv6 address.
+std::string_view host_without_port(std::string_view host);
+
+}  // namespace node

@@ -1,0 +1,77 @@
+#include "core/node/server/peer_service.h"
+
+#include <utility>
+
+#include "core/api/checks.pb.h"
+#include "core/node/cluster/member_list.h"
+#include "core/node/forwarding/paths.h"
+#include "core/node/maintenance/state_check.h"
+#include "core/node/parse.h"
+#include "core/node/state/response_header.h"
+#include "core/peer/sealed.h"
+
+namespace node {
+
+void PeerService::add_to(rpc::Server& server) {
+  server_ = &server;
+  if (understood_ > Level::first) add_constant(kPeerLevelPath, std::to_string(to_number(understood_)));
+  if (understood_ >= Level::downgrades) {  // no earlier version knows these
+    add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
+    add(kPeerStatePath, std::bind_front(&PeerService::say_state, this));
+  }
+  add(kPeerMembersPath, std::bind_front(&PeerService::list_members, this));
+  add(kPeerRemovedPath, std::bind_front(&PeerService::list_removed, this));
+  add(kPeerChangeMemberPath, std::bind_front(&PeerService::change_member, this));
+  server.add_http("/members", members_page_);
+}
+
+void PeerService::add(std::string_view path, Method method) {
+  server_->add_unary(path, handlers_.emplace_back([this, gated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+    if (context_ != nullptr) return gated(call, request);
+    call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
+  }));
+}
+
+void PeerService::add_constant(std::string_view path, std::string_view text) {
+  server_->add_unary(
+      path, handlers_.emplace_back([sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view) { call.respond(sealed); }));
+}
+
+void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {
+  call.respond(peer::seal(member_list(context_->machine, context_->replica.settled_configuration()), kPeerMembersPath));
+}
+
+void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerDamagedPath);
+  lockstep::records::DamagedMember damaged;
+  if (!bytes || !parse(damaged, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  const base::MemberId member(damaged.member_id());
+  const bool is_ours =
+      damaged.cluster_id() == context_->replica.identity().cluster.value() && context_->replica.configuration().find(member) != nullptr;
+  if (!is_ours) return call.fail(to_status(ErrorId::member_not_found));
+  if (has_corrupt_alarm(context_->machine, member)) return call.respond(peer::seal({}, kPeerDamagedPath));
+  alarm_->raise(member);
+  call.fail({rpc::StatusCode::unavailable, "the alarm is not committed yet"});
+}
+
+void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {
+  call.respond(peer::seal(state_hashes_message(context_->machine), kPeerStatePath));
+}
+
+void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*/) {
+  etcdserverpb::MemberListResponse response;
+  fill_header(context_->machine, *response.mutable_header());
+  for (const base::MemberId member : context_->machine.members().removed()) response.add_members()->set_id(member.value());
+  call.respond(peer::seal(response.SerializeAsString(), kPeerRemovedPath));
+}
+
+void PeerService::change_member(rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<std::string_view> bytes = peer::unseal(request, kPeerChangeMemberPath);
+  // Nothing was changed, but the sender cannot tell whether the request or the response was corrupted.
+  if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  std::optional<MemberChange> change = decode_change(*bytes);
+  if (!change) return call.fail(to_status(ErrorId::unmarshal_failed));
+  operations_.take(*cluster_, operations_).start(call, std::move(*change), AskedBy::member);
+}
+
+}  // namespace node

@@ -1,0 +1,74 @@
+// core/node/server/peer_service.h: what members ask each other besides consensus, on the peer listener.
+//
+//   /lockstep.etcd.Peers/Level          () -> the newest feature level that this member understands (level.h), in digits
+//   /lockstep.etcd.Peers/Damaged        lockstep.records.DamagedMember -> () when the alarm CORRUPT is active for it, and otherwise raised
+//   /lockstep.etcd.Peers/State          () -> lockstep.records.StateHashes
+//   /lockstep.etcd.Peers/Members        () -> etcdserverpb.MemberListResponse, of what can no longer be undone, as far as this member knows
+//   /lockstep.etcd.Peers/Removed        () -> the same form: the header, and the ids of those that were removed
+//   /lockstep.etcd.Peers/ChangeMember   encode_change() -> etcdserverpb.MemberAddResponse, or etcd's error; only the leader decides
+//
+// Requests that have a message, and all responses, are sealed (core/peer/sealed.h). The methods are unavailable until the member has opened
+// its files, except for Level. So is GET /members (cluster/members_page.h). The application adds its own methods.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "core/node/cluster/member_operation.h"
+#include "core/node/cluster/members_page.h"
+#include "core/node/level.h"
+#include "core/node/maintenance/corrupt_alarm.h"
+#include "core/node/pool.h"
+#include "core/node/request/context.h"
+#include "core/rpc/server.h"
+
+namespace node {
+
+class PeerService {
+ public:
+  using Method = std::function<void(rpc::UnaryCall& call, std::string_view request)>;
+
+  // A member that supports only the first level does not serve Level, like the release of that level.
+  explicit PeerService(Level understood) : understood_(understood) {}
+  // Registers the node's methods. `server` is where add() registers the application's.
+  void add_to(rpc::Server& server);
+  rpc::Server& server() { return *server_; }
+  // A method that is unavailable until begin().
+  void add(std::string_view path, Method method);
+  // A method that always responds with this text.
+  void add_constant(std::string_view path, std::string_view text);
+
+  // The member has opened its files.
+  void begin(ClusterContext& cluster, CorruptAlarm& alarm) {
+    context_ = &cluster.context;
+    alarm_ = &alarm;
+    cluster_ = &cluster;
+    members_page_.begin(cluster.context);
+  }
+
+ private:
+  struct Handler final : rpc::UnaryHandler {
+    explicit Handler(Method its_method) : method(std::move(its_method)) {}
+    void handle(rpc::UnaryCall& call, std::string_view request) override { method(call, request); }
+    const Method method;
+  };
+
+  void list_members(rpc::UnaryCall& call, std::string_view request);
+  void report_damage(rpc::UnaryCall& call, std::string_view request);
+  void say_state(rpc::UnaryCall& call, std::string_view request);
+  void list_removed(rpc::UnaryCall& call, std::string_view request);
+  void change_member(rpc::UnaryCall& call, std::string_view request);
+
+  const Level understood_;
+  rpc::Server* server_ = nullptr;
+  Context* context_ = nullptr;
+  CorruptAlarm* alarm_ = nullptr;
+  ClusterContext* cluster_ = nullptr;
+  Pool<MemberOperation> operations_;
+  std::deque<Handler> handlers_;
+  MembersPage members_page_;
+};
+
+}  // namespace node

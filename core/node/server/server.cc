@@ -1,0 +1,443 @@
+#include "core/node/server/server.h"
+
+#include <optional>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/node/cluster/founding.h"
+#include "core/node/cluster/published_members.h"
+#include "core/node/cluster/publisher.h"
+#include "core/node/group.h"
+#include "core/node/maintenance/damage_notice.h"
+#include "core/node/server/application.h"
+#include "core/node/server/client_port.h"
+#include "core/node/server/early_client_listener.h"
+#include "core/node/server/membership_notifier.h"
+#include "core/node/server/options.h"
+#include "core/node/server/peer_service.h"
+#include "core/node/server/running_member.h"
+#include "core/node/server/starting_probes.h"
+#include "core/node/server/startup.h"
+#include "core/peer/member.h"
+
+namespace node {
+
+// The stage only moves forward, and any stage can go to stopping:
+//   idle -> starting (startup.h) -> booting (the files are opened) -> publishing -> serving -> stopping -> stopped
+// A failure leaves the stage unchanged and sets failed_.
+class Server::Impl final : private io::EndOfTurn,
+                           private StartupListener,
+                           private replica::ReplicaListener,
+                           private PublisherListener,
+                           private AppliedGroupListener,
+                           private MembershipListener,
+                           private DamageNoticeListener,
+                           private io::Completion,
+                           private FoundingListener,
+                           private RunningMember::Listener {
+ public:
+  Impl(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names, ClusterFinder* finder);
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
+  ~Impl();
+
+  void start();
+  void stop(io::Completion& done);
+  const std::vector<io::Address>& client_addresses() const;
+  std::string metrics() const { return clients_ != nullptr && clients_->is_open() ? clients_->metrics() : std::string(); }
+
+ private:
+  enum class Stage : std::uint8_t { idle, starting, booting, publishing, serving, stopping, stopped };
+
+  // Runs the steps of a shutdown in order: requests, then Raft, then the store.
+  class Stopping final : public io::Completion, public io::Timer {
+   public:
+    explicit Stopping(Impl& impl) : impl_(impl) {}
+    void begin(io::Completion& done);
+    void complete(base::Status status) override;  // the current step has finished
+    void on_timer() override;                     // the grace period for requests has ended
+    bool is_asked() const { return done_ != nullptr; }
+
+   private:
+    enum class Step : std::uint8_t { none, requests, group, store, workers, done };
+    void leave_group();
+    void close_store();
+    void wait_for_workers();
+
+    Impl& impl_;
+    io::Completion* done_ = nullptr;
+    Step step_ = Step::none;
+  };
+
+  void on_end_of_turn() override;
+  base::Status on_flags_checked() override;
+  void on_startup_over(base::Result<Joined> beginning) override;
+  void on_started() override;
+  void on_leader(base::MemberId leader) override;
+  void on_stopped(const base::Error& why) override { fail(why); }
+  void on_published() override;
+  void on_configuration() override { membership_notifier_.note(); }
+  void on_group_applied() override { membership_notifier_.note(); }
+  void on_membership_changed() override;
+  void on_removal_due() override { fail_removed(); }
+  void on_removed_elsewhere() override { fail_removed(); }
+  void on_read_failed(const base::Error& error) override { fail(error); }
+  void on_damage_reported() override { tell_failure(); }
+  void complete(base::Status status) override;  // of the initial check
+  void on_founded() override;
+
+  void adopt_peer_urls();
+  void publish();
+  void found(AgreedLevel level);
+  base::Status check_opened();
+  void fail(base::Error error);
+  void fail_removed();
+  void tell_failure();
+  void stop_background();
+  void log_ready();
+  void log_served(const io::Address& address, std::string_view traffic);
+
+  const io::World world_;
+  const std::unique_ptr<Application> application_;
+  const Tuning& tuning_ = application_->tuning();
+  Config config_;  // as given, except that a running member takes its peer URLs from the cluster
+  ServerListener& listener_;
+  Stage stage_ = Stage::idle;
+  std::optional<base::Error> failed_;  // final
+  bool is_removed_ = false;            // the failure is this member's removal
+  bool had_log_ = false;               // it has run before
+  bool is_notification_due_ = false;   // notify the listener of stage_ or failed_ on the next turn
+
+  // In dependency order; destroyed in reverse.
+  Machine& machine_ = application_->machine();
+  PublishedMembers published_members_{machine_};
+  PeerService peer_service_{config_.understood_level};
+  Startup startup_;
+  peer::Member member_;  // its server's handlers belong to the fields above
+  RequestTimeouts timeouts_;
+  Leadership leadership_;
+  MembershipNotifier membership_notifier_;
+  std::unique_ptr<RunningMember> running_;            // from publishing on
+  std::vector<std::unique_ptr<Founding>> foundings_;  // from publishing on, one per level
+  std::unique_ptr<Publisher> publisher_;              // from publishing on
+  EarlyClientListener early_listener_;                // open from the start
+  std::unique_ptr<StartingProbes> probes_;            // while a member without a WAL boots
+  std::unique_ptr<ClientPort> clients_;               // from publishing on; only for metrics until the member serves
+  DamageNotice damage_notice_;
+  Stopping stopping_;
+};
+
+Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names,
+                   ClusterFinder* finder)
+    : world_(world),
+      application_(std::move(application)),
+      config_(application_->config()),
+      listener_(listener),
+      startup_(world_, config_, log_options(tuning_), names, finder, *this),
+      member_(world_, machine_, *this, tuning_.peer),
+      timeouts_(world_.clock, config_.request_timeout()),
+      membership_notifier_(world_, *this),
+      early_listener_(world_, tuning_),
+      damage_notice_(world_, *this),
+      stopping_(*this) {
+  ASSERT(validate(config_, tuning_).has_value());
+  machine_.set_group_listener(*this);
+}
+
+Server::Impl::~Impl() {
+  if (running_ != nullptr) running_->context().is_stopped = true;  // calls that end now must start no new work
+  world_.loop.forget(*this);
+  world_.clock.disarm(stopping_);
+}
+
+// --- start ------------------------------------------------------------------------------------------
+
+void Server::Impl::start() {
+  ASSERT(stage_ == Stage::idle);
+  application_->on_starting();
+  stage_ = Stage::starting;
+  startup_.start();
+}
+
+// Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
+base::Status Server::Impl::on_flags_checked() {
+  for (const std::vector<io::Address>* const addresses : {&config_.listen_client, &config_.listen_http, &config_.listen_metrics}) {
+    if (base::Status opened = early_listener_.open(*addresses); !opened) return opened;
+  }
+  if (config_.listen_peer.empty()) return {};
+  rpc::Server& peers = member_.server();
+  peer_service_.add_to(peers);
+  application_->add_to(peer_service_);
+  for (const io::Address& address : config_.listen_peer) {
+    const base::Result<io::Address> bound = peers.listen(address);
+    if (!bound) return base::fail(bound.error());
+    const std::string text = io::to_text(*bound);
+    world_.observer.log(io::Level::info, "serving peer traffic", {{"address", std::string_view(text)}});
+  }
+  return {};
+}
+
+void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
+  ASSERT(stage_ == Stage::starting);
+  if (!beginning) return fail(beginning.error());
+  const bool has_log = beginning->identity.member == base::MemberId::none;
+  had_log_ = has_log;
+  if (config_.is_joining && !has_log) listener_.on_identified(beginning->identity.member);
+  stage_ = Stage::booting;
+  replica::Options options = replica_options(config_, tuning_);
+  options.identity = beginning->identity;
+  options.configuration = std::move(beginning->configuration);
+  if (!has_log && !config_.listen_metrics.empty())
+    probes_ = std::make_unique<StartingProbes>(world_, early_listener_, config_.listen_metrics);
+  peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_};
+  member_.start(std::move(options), std::move(bootstrap));
+}
+
+void Server::Impl::on_started() {
+  ASSERT(stage_ == Stage::booting);
+  probes_.reset();
+  const wal::Identity identity = member_.replica().identity();
+  listener_.on_identified(identity.member);
+  world_.observer.log(io::Level::info, had_log_ ? "restarting local member" : "starting local member",
+                      {{"cluster-id", to_text(identity.cluster)}, {"local-member-id", to_text(identity.member)}});
+  if (base::Status opened = check_opened(); !opened) return fail(opened.error());
+  if (machine_.members().is_removed(identity.member)) return fail_removed();
+  stage_ = Stage::publishing;
+  adopt_peer_urls();
+  machine_.set_identity(identity.cluster, identity.member);
+  RunningMember::Listener& running_listener = *this;
+  const io::World& world = member_.world();
+  const MemberParts parts{
+      world, config_, tuning_, member_.replica(), machine_, timeouts_, leadership_, member_.transport(), running_listener, world.loop};
+  running_ = std::make_unique<RunningMember>(parts, *application_, member_, running_listener);
+  peer_service_.begin(running_->cluster_context(), running_->alarm_for_others());
+  clients_ = std::make_unique<ClientPort>(running_->cluster_context(), early_listener_);
+  if (base::Status listening = clients_->listen_for_metrics(); !listening) return fail(listening.error());
+  world_.observer.log(io::Level::info, "now serving peer/client/metrics", {{"local-member-id", to_text(identity.member)}});
+  if (!had_log_ || !running_->application().begin_initial_check(*this)) publish();
+}
+
+void Server::Impl::complete(base::Status status) {
+  if (failed_ || stopping_.is_asked()) return;
+  status ? publish() : fail(status.error());
+}
+
+void Server::Impl::publish() { found(feature_level(running_->context())); }
+
+void Server::Impl::found(AgreedLevel level) {
+  FoundingListener& founding_listener = *this;
+  foundings_.push_back(std::make_unique<Founding>(running_->context(), member_, std::move(level), founding_listener));
+  foundings_.back()->start();
+}
+
+void Server::Impl::on_founded() {
+  const AgreedLevel* const own_level = running_->application().own_level();
+  if (own_level != nullptr && foundings_.size() == 1) return found(*own_level);
+  PublisherListener& publisher_listener = *this;
+  publisher_ = std::make_unique<Publisher>(world_, config_, member_.replica(), publisher_listener);
+  publisher_->start();
+}
+
+// The flag may be wrong: its default may be the URL of another member on this machine, or it may predate a member update.
+void Server::Impl::adopt_peer_urls() {
+  const raft::Member* const self = member_.replica().configuration().find(member_.replica().identity().member);
+  if (self == nullptr) return;
+  if (const base::Result<membershippb::Member> known = context_of(*self)) {
+    config_.initial_advertise_peer_urls.assign(known->raft_attributes().peer_urls().begin(), known->raft_attributes().peer_urls().end());
+  }
+}
+
+// Checks that this server may run in the cluster that its files describe.
+base::Status Server::Impl::check_opened() {
+  if (base::Status opened = application_->check_opened(); !opened) return opened;
+  const raft::Configuration& group = member_.replica().configuration();
+  const std::size_t learners = group.members.size() - group.voter_count();
+  if (!group.is_joint() && learners > config_.max_learners) {
+    return base::fail(base::Code::invalid,
+                      std::string(wire_error(ErrorId::too_many_learners).text) + ": start this member with a higher --max-learners");
+  }
+  return {};
+}
+
+void Server::Impl::on_leader(base::MemberId leader) {
+  leadership_.on_leader(leader, world_.clock.now());
+  if (running_ != nullptr) running_->on_leader(leader);
+  if (!foundings_.empty()) foundings_.back()->on_leader();
+  const std::string self = to_text(member_.replica().identity().member);
+  const std::string term = to_text(member_.replica().status().term);
+  if (leader == base::MemberId::none) {
+    return world_.observer.log(io::Level::info, "raft.node: " + self + " lost leader at term " + term);
+  }
+  if (leader == member_.replica().identity().member) world_.observer.log(io::Level::info, self + " became leader at term " + term);
+  world_.observer.log(io::Level::info, "raft.node: " + self + " elected leader " + to_text(leader) + " at term " + term);
+}
+
+void Server::Impl::on_published() {
+  ASSERT(stage_ == Stage::publishing);
+  const std::string self = to_text(member_.replica().identity().member);
+  const std::string cluster = to_text(member_.replica().identity().cluster);
+  world_.observer.log(io::Level::info, "published local member to cluster through raft",
+                      {{"local-member-id", std::string_view(self)},
+                       {"local-member-name", std::string_view(config_.name)},
+                       {"cluster-id", std::string_view(cluster)}});
+  if (base::Status listening = clients_->listen(); !listening) return fail(listening.error());
+  stage_ = Stage::serving;
+  running_->context().is_serving = true;
+  log_ready();
+  is_notification_due_ = true;
+  world_.loop.on_next_turn(*this);
+}
+
+void Server::Impl::log_ready() {
+  world_.observer.log(io::Level::info, "ready to serve client requests");
+  for (const io::Address& address : clients_->addresses()) log_served(address, clients_->http_addresses().empty() ? "grpc+http" : "grpc");
+  for (const io::Address& address : clients_->http_addresses()) log_served(address, "http");
+}
+
+void Server::Impl::log_served(const io::Address& address, std::string_view traffic) {
+  const std::string text = io::to_text(address);
+  world_.observer.log(io::Level::info,
+                      address.security == io::Security::clients ? "serving client traffic securely"
+                                                                : "serving client traffic insecurely; this is strongly discouraged!",
+                      {{"traffic", traffic}, {"address", std::string_view(text)}});
+}
+
+const std::vector<io::Address>& Server::Impl::client_addresses() const {
+  ASSERT(clients_ != nullptr);
+  return clients_->addresses();
+}
+
+// --- membership -------------------------------------------------------------------------------------
+
+void Server::Impl::on_membership_changed() {
+  if (running_ == nullptr || running_->context().is_stopped || failed_) return;
+  running_->on_group();
+  if (clients_ != nullptr) clients_->set_learner(running_->context().is_learner);
+  if (machine_.members().is_removed(member_.replica().identity().member)) membership_notifier_.note_removal();
+}
+
+// --- failure ----------------------------------------------------------------------------------------
+
+// Notifies the listener on a separate turn, because our caller is still on the stack.
+void Server::Impl::fail(base::Error error) {
+  // Requests that still pass the gates must not reach a stopped replica.
+  if (running_ != nullptr) running_->refuse_requests();
+  if (failed_ || stopping_.is_asked()) return;
+  failed_ = std::move(error);
+  stop_background();
+  is_notification_due_ = true;
+  world_.loop.on_next_turn(*this);
+}
+
+// The messages are etcd's (behaviour reference §7.5).
+void Server::Impl::fail_removed() {
+  if (failed_ || stopping_.is_asked()) return;
+  world_.observer.log(io::Level::warn, "server error", {{"error", "the member has been permanently removed from the cluster"}});
+  world_.observer.log(io::Level::warn, "data-dir used by this member must be removed");
+  is_removed_ = true;
+  fail({base::Code::invalid, "the member has been permanently removed from the cluster"});
+}
+
+// Stops this member's background work.
+void Server::Impl::stop_background() {
+  membership_notifier_.forget();
+  probes_.reset();
+  if (!foundings_.empty()) foundings_.back()->stop();
+  if (publisher_ != nullptr) publisher_->stop();
+  if (running_ != nullptr) running_->stop();
+}
+
+void Server::Impl::on_end_of_turn() {
+  if (!std::exchange(is_notification_due_, false)) return;
+  if (!failed_) return listener_.on_ready();
+  early_listener_.close();
+  if (clients_ != nullptr) clients_->close();
+  member_.fall_silent();
+  if (is_removed_) return listener_.on_removed(*failed_);
+  const bool has_files = stage_ >= Stage::booting;
+  if (!has_files || failed_->code != base::Code::damaged || !config_.reports_damage) return tell_failure();
+  const std::optional<replica::Replica::Self> self = member_.replica().self();
+  const PeerAddresses others = self ? peers_of(self->group, self->identity.member) : PeerAddresses();
+  if (others.empty()) return tell_failure();
+  damage_notice_.begin(self->identity, others, leadership_.leader(), config_.request_timeout());
+}
+
+void Server::Impl::tell_failure() {
+  world_.observer.log(io::Level::error, "member stopped after a fatal error", {{"error", std::string_view(failed_->detail)}});
+  listener_.on_failed(*failed_);
+}
+
+// --- stop -------------------------------------------------------------------------------------------
+
+void Server::Impl::stop(io::Completion& done) {
+  ASSERT(!stopping_.is_asked());
+  world_.observer.log(io::Level::info, "closing " + std::string(application_->name()) + " server",
+                      {{"name", std::string_view(config_.name)}});
+  world_.loop.forget(*this);
+  damage_notice_.stop();
+  stopping_.begin(done);
+}
+
+void Server::Impl::Stopping::begin(io::Completion& done) {
+  done_ = &done;
+  impl_.stop_background();
+  impl_.early_listener_.close();
+  if (!impl_.startup_.stop(*this)) return;  // complete() continues
+  impl_.stage_ = Stage::stopping;
+  if (impl_.clients_ == nullptr || !impl_.clients_->is_open()) return leave_group();
+  step_ = Step::requests;
+  impl_.world_.clock.arm(*this, impl_.world_.clock.now() + impl_.config_.request_timeout());
+  impl_.clients_->drain(*this);
+}
+
+void Server::Impl::Stopping::on_timer() {
+  ASSERT(step_ == Step::requests);
+  leave_group();
+}
+
+void Server::Impl::Stopping::complete(base::Status /*status*/) {
+  switch (step_) {
+    case Step::none: impl_.stage_ = Stage::stopping; return leave_group();
+    case Step::requests: impl_.world_.clock.disarm(*this); return leave_group();
+    case Step::group: return close_store();
+    case Step::store: return wait_for_workers();
+    case Step::workers: break;
+    case Step::done: ASSERT(false && "stopped twice");
+  }
+  step_ = Step::done;
+  impl_.stage_ = Stage::stopped;
+  impl_.world_.observer.log(io::Level::info, "closed " + std::string(impl_.application_->name()) + " server",
+                            {{"name", std::string_view(impl_.config_.name)}});
+  done_->complete({});
+}
+
+void Server::Impl::Stopping::leave_group() {
+  step_ = Step::group;
+  if (impl_.running_ != nullptr) impl_.running_->refuse_requests();
+  if (impl_.clients_ != nullptr) impl_.clients_->close();
+  impl_.member_.leave(*this);
+}
+
+void Server::Impl::Stopping::close_store() {
+  step_ = Step::store;
+  if (!impl_.machine_.is_open()) return complete({});
+  impl_.machine_.close(*this);
+}
+
+void Server::Impl::Stopping::wait_for_workers() {
+  step_ = Step::workers;
+  if (!impl_.application_->wait_for_workers(*this)) complete({});
+}
+
+// --- public interface -------------------------------------------------------------------------------
+
+Server::Server(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names,
+               ClusterFinder* finder)
+    : impl_(std::make_unique<Impl>(world, std::move(application), listener, names, finder)) {}
+Server::~Server() = default;
+void Server::start() { impl_->start(); }
+void Server::stop(io::Completion& done) { impl_->stop(done); }
+const std::vector<io::Address>& Server::client_addresses() const { return impl_->client_addresses(); }
+std::string Server::metrics() const { return impl_->metrics(); }
+
+}  // namespace node

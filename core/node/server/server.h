@@ -1,0 +1,67 @@
+// core/node/server/server.h: one member of a cluster, whatever it replicates, on any world.
+//
+// The daemon and the simulator run this same class. It opens the member's log and store, runs consensus,
+// publishes the member's attributes through the log, and only then serves clients (behaviour reference §7.4). Those who come before
+// that wait.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/result.h"
+#include "core/node/cluster/host_names.h"
+#include "core/node/config.h"
+#include "core/node/discovery/cluster_finder.h"
+#include "io/completion.h"
+#include "io/world.h"
+
+namespace node {
+
+class Application;
+
+// On turns of their own, but for on_identified().
+class ServerListener {
+ public:
+  // Which member this is, as its log says or the group that it joins; said before it promises anything, and perhaps again. Nothing of the
+  // server may be called from it.
+  virtual void on_identified(base::MemberId member) { static_cast<void>(member); }
+  // Clients are served; the log line `ready to serve client requests` has been written.
+  virtual void on_ready() = 0;
+  // The member cannot go on and no longer serves: stop() it, or end the process. The text is for the operator.
+  virtual void on_failed(const base::Error& error) = 0;
+  // The same, because the cluster goes on without this member, for ever: no failure of anybody's.
+  virtual void on_removed(const base::Error& why) { on_failed(why); }
+
+ protected:
+  ~ServerListener() = default;
+};
+
+class Server {
+ public:
+  // `names` and `finder` outlive the server. Without names URLs are compared by their text alone; with a finder a member without a log asks it
+  // who is in the cluster, and not the configuration.
+  Server(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names = nullptr, ClusterFinder* finder = nullptr);
+  // Requires: start() was never called, stop() has completed, or the member crashed (its I/O is dead).
+  ~Server();
+
+  // Opens the files and goes on by itself; on_ready() or on_failed() says what came of it. Once.
+  void start();
+
+  // Graceful: takes no new connection, lets requests in flight end within the request timeout, closes the
+  // files. `done` is told once, on a later turn, without an error; then destroy the server. At any stage, also
+  // after on_failed(); once. The listener hears nothing afterwards.
+  void stop(io::Completion& done);
+
+  // The addresses bound, with the ports that were chosen. Requires: on_ready() was called.
+  const std::vector<io::Address>& client_addresses() const;
+  // What /metrics says, without the process, for who has the member at hand. Between turns. Empty while it does not serve.
+  std::string metrics() const;
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace node

@@ -1,0 +1,35 @@
+// core/node/server/starting_probes.h: answers health probes on the metrics listeners while a member without data waits for its peers.
+//
+// That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a failed liveness probe must not get the
+// process killed meanwhile.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "core/node/server/early_client_listener.h"
+#include "core/rpc/http.h"
+#include "core/rpc/server.h"
+#include "io/world.h"
+
+namespace node {
+
+class StartingProbes final : private io::Timer, private rpc::HttpHandler {
+ public:
+  // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
+  // at every start. All references outlive it.
+  StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses);
+  ~StartingProbes();
+  StartingProbes(const StartingProbes&) = delete;
+  StartingProbes& operator=(const StartingProbes&) = delete;
+
+ private:
+  void on_timer() override;
+  void handle(rpc::HttpCall& call) override;
+
+  const io::World world_;
+  const std::vector<io::Address>& addresses_;
+  std::unique_ptr<rpc::Server> server_;
+};
+
+}  // namespace node

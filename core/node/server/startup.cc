@@ -1,0 +1,103 @@
+#include "core/node/server/startup.h"
+
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/node/group.h"
+#include "core/node/ids.h"
+#include "storage/wal/wal.h"
+
+namespace node {
+
+namespace {
+
+std::string listed(const PeerUrls& urls) {
+  std::string text;
+  for (const std::string& url : urls) text += (text.empty() ? "" : ",") + url;
+  return text;
+}
+
+}  // namespace
+
+void Startup::start() {
+  ASSERT(queue_ == nullptr);
+  is_looking_ = true;
+  queue_ = world_.workers.open_queue("start");
+  queue_->submit(*this);
+}
+
+bool Startup::stop(io::Completion& done) {
+  if (finder_ != nullptr) finder_->stop();
+  search_.reset();
+  question_.reset();
+  if (is_looking_) stopped_ = &done;
+  return !is_looking_;
+}
+
+void Startup::run() { has_log_.emplace(wal::exists(world_.disk, log_)); }
+
+void Startup::finished() {
+  ASSERT(has_log_.has_value());
+  is_looking_ = false;
+  if (stopped_ != nullptr) return stopped_->complete({});
+  if (!*has_log_) return listener_.on_startup_over(base::fail(has_log_->error()));
+  const bool has_log = **has_log_;
+  if (!has_log && finder_ == nullptr) {
+    if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return listener_.on_startup_over(base::fail(bootstrap.error()));
+  }
+  if (base::Status checked = listener_.on_flags_checked(); !checked) return listener_.on_startup_over(base::fail(checked.error()));
+  if (has_log) {
+    if (finder_ != nullptr) finder_->pass_over();
+    return listener_.on_startup_over(Joined());
+  }
+  if (finder_ == nullptr) return begin_without_log();
+  FoundClusterListener& found = *this;
+  finder_->find(config_, found);
+}
+
+void Startup::on_cluster_found(base::Result<FoundCluster> found) {
+  if (!found) return listener_.on_startup_over(base::fail(found.error()));
+  config_.initial_cluster = std::move(found->members);
+  config_.initial_cluster_token = std::move(found->token);
+  if (base::Status bootstrap = validate_bootstrap(config_); !bootstrap) return listener_.on_startup_over(base::fail(bootstrap.error()));
+  begin_without_log();
+}
+
+void Startup::begin_without_log() {
+  if (config_.is_joining) {
+    JoinListener& listener = *this;
+    question_ = std::make_unique<JoinQuestion>(world_, config_, names_, listener);
+    return question_->start();
+  }
+  if (is_advertised_as_listed()) return begin_new_cluster();
+  if (names_ == nullptr || own_peer_urls(config_).size() != config_.initial_advertise_peer_urls.size()) return on_addresses_learnt(true);
+  PeerUrls urls = own_peer_urls(config_);
+  urls.insert(urls.end(), config_.initial_advertise_peer_urls.begin(), config_.initial_advertise_peer_urls.end());
+  AddressSearchListener& listener = *this;
+  search_ = std::make_unique<AddressSearch>(world_, *names_, addresses_, listener);
+  search_->start(urls);
+}
+
+bool Startup::is_advertised_as_listed() const { return addresses_.are_same(own_peer_urls(config_), config_.initial_advertise_peer_urls); }
+
+void Startup::on_addresses_learnt(bool is_over) {
+  const bool is_same = is_advertised_as_listed();
+  if (!is_same && !is_over) return;
+  search_.reset();
+  if (is_same) return begin_new_cluster();
+  listener_.on_startup_over(base::fail(base::Code::invalid, "--initial-cluster has other URLs for \"" + config_.name + "\" (" +
+                                                                listed(own_peer_urls(config_)) + ") than --initial-advertise-peer-urls (" +
+                                                                listed(config_.initial_advertise_peer_urls) + ")"));
+}
+
+void Startup::begin_new_cluster() {
+  const InitialIds ids = initial_ids(config_);
+  listener_.on_startup_over(Joined{{ids.cluster, ids.self}, initial_configuration(ids)});
+}
+
+void Startup::on_joined(base::Result<Joined> joined) {
+  question_.reset();
+  listener_.on_startup_over(std::move(joined));
+}
+
+}  // namespace node

@@ -1,0 +1,127 @@
+#include "core/node/state/machine.h"
+
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/node/state/cluster_change_log.h"
+
+namespace node {
+
+Machine::Machine(const io::World& world, sqlite::BackendOptions options)
+    : world_(world), options_(std::move(options)), stores_(world_, options_, *this, *this), queue_(world.workers.open_queue("store")) {}
+
+void Machine::set_identity(base::ClusterId cluster, base::MemberId member) {
+  ASSERT(member != base::MemberId::none);
+  cluster_ = cluster;
+  member_ = member;
+}
+
+void Machine::open(const base::StoreMark& mark, base::LogIndex first_kept, replica::StateMachineListener& listener, io::Completion& done) {
+  listener_ = &listener;
+  stores_.open(mark, first_kept, done);
+}
+
+void Machine::on_room() {
+  answer_committed();
+  listener_->on_room();
+}
+
+bool Machine::wait_for_commit(CommitWait& wait) {
+  wait.batch_ = backend().newest_batch();
+  if (wait.batch_ <= backend().stored_batch()) return false;
+  committing_.push_back(wait);
+  return true;
+}
+
+void Machine::answer_committed() {
+  while (!committing_.is_empty() && committing_.front().batch_ <= backend().stored_batch()) committing_.pop_front().on_committed();
+}
+
+// --- snapshots --------------------------------------------------------------------------------------
+
+namespace {
+
+class Source final : public replica::SnapshotSource {
+ public:
+  explicit Source(std::unique_ptr<sqlite::Snapshot> snapshot) : snapshot_(std::move(snapshot)) {}
+  base::LogIndex applied() const override { return snapshot_->applied(); }
+  base::Result<bool> read(std::size_t bytes, std::string& piece) override { return snapshot_->read(bytes, piece); }
+  replica::SourceProgress progress() const override {
+    const sqlite::Snapshot::Progress progress = snapshot_->progress();
+    return {progress.read_bytes, progress.bytes, progress.wal_bytes, progress.wal_bytes_max};
+  }
+
+ private:
+  const std::unique_ptr<sqlite::Snapshot> snapshot_;
+};
+
+class Sink final : public replica::SnapshotSink {
+ public:
+  explicit Sink(sqlite::Receiver::Attempt& attempt) : attempt_(attempt) {}
+  ~Sink() override { attempt_.let_go(); }
+  void take(std::string piece, io::Completion& done) override { attempt_.take(std::move(piece), done); }
+  void end(io::Completion& done) override { attempt_.end(done); }
+
+ private:
+  sqlite::Receiver::Attempt& attempt_;
+};
+
+}  // namespace
+
+base::Result<std::unique_ptr<replica::SnapshotSource>> Machine::take_snapshot() {
+  // A member that has just received a snapshot may become leader before it is installed.
+  if (stores_.is_switching()) return base::fail(base::Code::overloaded, "a snapshot is being installed");
+  base::Result<std::unique_ptr<sqlite::Snapshot>> snapshot = backend().take_snapshot();
+  if (!snapshot) return base::fail(snapshot.error());
+  return std::make_unique<Source>(std::move(*snapshot));
+}
+
+base::Result<std::unique_ptr<sqlite::RowSnapshot>> Machine::take_rows(unsigned times) {
+  if (stores_.is_switching()) return base::fail(base::Code::unavailable, "a snapshot is being installed");
+  return backend().take_rows(times);
+}
+
+std::unique_ptr<replica::SnapshotSink> Machine::receive_snapshot(const base::StoreMark& mark) {
+  sqlite::Receiver::Attempt* const attempt = stores_.receive(mark);
+  return attempt == nullptr ? nullptr : std::make_unique<Sink>(*attempt);
+}
+
+void Machine::on_store_replaced() {
+  marks_.forget();
+  if (group_listener_ != nullptr) group_listener_->on_group_applied();
+  while (!committing_.is_empty()) committing_.pop_front().on_committed();
+}
+
+// --- applying ---------------------------------------------------------------------------------------
+
+replica::Effect Machine::finish_entry(base::EntryId id) {
+  ASSERT(!stores_.is_switching());
+  const sqlite::Changes changes = backend().finish_entry(id);
+  marks_.note(id.index, changes.state);
+  return {changes.effect, changes.state};
+}
+
+replica::Effect Machine::apply_configuration(base::EntryId id, const raft::Configuration& configuration) {
+  const ClusterChangeLog changes(world_.observer, stores_.current(), cluster_, member_);
+  stores_.current().members().follow(configuration);
+  changes.log_members();
+  const replica::Effect effect = finish_entry(id);
+  if (group_listener_ != nullptr) group_listener_->on_group_applied();
+  return effect;
+}
+
+void Machine::begin_command(const replica::Command& command) {
+  applying_ = command.id;
+  applying_kind_ = command.bytes.empty() ? 0 : static_cast<std::uint8_t>(command.bytes.front());
+  applying_since_ = world_.clock.moment();
+}
+
+replica::Effect Machine::finish_command(bool is_good) {
+  const base::Duration duration = world_.clock.moment() - applying_since_;
+  io::Measures& measures = world_.observer.measures();
+  measures.add(io::TimedByKind::apply, applying_kind_, is_good, duration);
+  measures.note_apply(duration);
+  return finish_entry(applying_);
+}
+
+}  // namespace node

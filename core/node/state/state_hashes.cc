@@ -1,0 +1,24 @@
+#include "core/node/state/state_hashes.h"
+
+namespace node {
+
+void StateHashes::note(base::LogIndex applied, const base::Hash128& state) {
+  std::uint64_t count = applied.value();
+  for (std::array<Mark, kStride>& row : rows_) {
+    row[count % kStride] = {applied, state};
+    if (count % kStride != 0) return;
+    count /= kStride;
+  }
+}
+
+std::map<base::LogIndex, base::Hash128> StateHashes::all() const {
+  std::map<base::LogIndex, base::Hash128> all;
+  for (const std::array<Mark, kStride>& row : rows_) {
+    for (const Mark& mark : row) {
+      if (mark.index != base::LogIndex()) all.emplace(mark.index, mark.state);
+    }
+  }
+  return all;
+}
+
+}  // namespace node

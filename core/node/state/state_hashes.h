@@ -1,0 +1,38 @@
+// core/node/state/state_hashes.h: remembers the hash of this member's state at some of the log indices that it has applied.
+//
+// The same log gives the same state on all members (sqlite::Backend::state()), but members are rarely at the same index at the same time.
+// So each keeps its latest hashes, and older ones at multiples of 64, of 4096, and so on. Members that are up to sixteen million entries
+// apart then have an index in common.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "core/base/hash.h"
+#include "core/base/ids.h"
+
+namespace node {
+
+class StateHashes {
+ public:
+  // Call it after each entry. Requires: the index is higher than in the previous call.
+  void note(base::LogIndex applied, const base::Hash128& state);
+  // Call it when the store has been replaced.
+  void forget() { *this = StateHashes(); }
+
+  std::map<base::LogIndex, base::Hash128> all() const;
+
+ private:
+  static constexpr std::uint64_t kStride = 64;  // from one row to the next
+  static constexpr std::size_t kRows = 4;
+  struct Mark {
+    base::LogIndex index;  // 0: none
+    base::Hash128 state;
+  };
+  // Row 0 has the latest indices, row 1 the latest multiples of kStride, and so on. Each row is a ring buffer.
+  std::array<std::array<Mark, kStride>, kRows> rows_{};
+};
+
+}  // namespace node

@@ -1,0 +1,57 @@
+// core/node/tuning.h: sizes, delays and queue limits that no flag sets.
+//
+// The simulator makes them small, so that what is rare in a daemon happens in every run. wal::Options, replica::Options,
+// sqlite::BackendOptions and peer::Options explain those that are passed on to them.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "core/base/time.h"
+#include "core/peer/options.h"
+
+namespace node {
+
+inline constexpr std::int64_t kQuotaBytesDefault = std::int64_t{2} << 30U;  // behaviour reference §8.1
+
+struct Tuning {
+  std::uint64_t log_segment_bytes = 16U << 20U;
+  std::uint64_t apply_slice_entries = 512;
+  std::uint64_t catch_up_entries = 5000;
+  std::uint64_t truncate_step_entries = 1000;
+  std::uint64_t unapplied_entries_max = 5000;
+  std::uint64_t kept_entries_max = 200'000;
+  std::uint64_t kept_bytes_max = 256U << 20U;
+  std::uint64_t kept_on_disk_bytes_max = std::uint64_t{8} << 30U;
+  std::uint64_t snapshots_max = 2;
+  std::uint64_t unmaterialised_bytes_max = 64U << 20U;
+  std::uint64_t store_batch_rows = 4000;
+  base::Duration store_batch_delay = std::chrono::milliseconds(100);
+  std::uint64_t store_wal_bytes_max = 64U << 20U;
+  std::uint64_t stream_queued_bytes_max = 1U << 20U;  // a client with this much unread gets nothing new
+  std::uint64_t store_snapshot_wal_bytes = 256U << 20U;
+  std::uint64_t store_snapshot_wal_bytes_max = std::uint64_t{4} << 30U;
+  base::Duration store_checkpoint_delay = std::chrono::seconds(5);
+  std::uint64_t store_vacuum_pages = 1024;
+  base::Duration store_vacuum_delay = std::chrono::seconds(1);
+  std::uint64_t store_page_cache_bytes = 64U << 20U;
+  std::uint64_t store_scrub_bytes = 1U << 20U;  // of the store, read at a time to find what has rotted; 0: disabled
+  base::Duration store_scrub_delay = std::chrono::milliseconds(250);
+  base::Duration store_scrub_rest = std::chrono::seconds(5);
+  base::Duration state_check_interval = std::chrono::seconds(5);  // between comparisons of the members' states; 0: there are none
+  std::int64_t quota_bytes_default = kQuotaBytesDefault;
+  std::uint64_t large_answer_bytes = 4U << 20U;       // a larger response to a write is sent in parts
+  std::uint64_t large_answer_part_bytes = 1U << 20U;  // the size of those parts
+  std::uint64_t held_call_bytes = 64U << 20U;         // of calls whose login is not applied yet
+  std::uint64_t waiting_clients = 256;                // per address, before the member serves. The oldest is dropped first
+  std::uint64_t backup_untaken_seconds = 60;          // a backup is aborted when its client reads nothing for this long
+  std::uint64_t readers_per_turn = 1000;              // replica::Options
+  std::uint64_t cut_entries_max = 10'000;             // replica::Options
+  std::uint64_t freed_changes = 10'000;               // sqlite::BackendOptions
+  std::uint64_t recent_rows = 1U << 14U;              // sqlite::BackendOptions
+  std::uint64_t parked_calls = 1000;                  // rpc::ServerOptions
+  std::uint64_t overdue_per_turn = 500;               // rpc::ServerOptions
+  peer::Options peer;
+};
+
+}  // namespace node
