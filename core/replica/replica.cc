@@ -295,6 +295,7 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
     if (std::erase_if(proposal->items, is_harmful) > 0) report_invalid(world_, from, "dropped a forwarded proposal that members could not apply");
   }
   if (pass_on(message) || slow_down(message)) return wake();
+  if (auto* const proposal = std::get_if<raft::ForwardedProposal>(&message)) stamp(proposal->items);
   is_asked_to_lead_ = std::holds_alternative<raft::TimeoutNow>(message);
   step(raft::Received{from, std::move(message)});
   is_asked_to_lead_ = false;
@@ -395,7 +396,11 @@ void Replica::flush_proposals() {
   const bool has_leader = raft_->leader() != base::MemberId::none;
   // The leader's next heartbeat, or the next tick, comes here again.
   if (has_leader && raft_->role() != raft::Role::leader && !transport_->can_forward(raft_->leader())) return;
-  if (proposals_.has_passed_on() && has_leader && !raft_->is_handing_over()) step(proposals_.take_passed_on());
+  if (proposals_.has_passed_on() && has_leader && !raft_->is_handing_over()) {
+    raft::Propose passed_on = proposals_.take_passed_on();
+    stamp(passed_on.items);
+    step(std::move(passed_on));
+  }
   while (!proposals_.is_queue_empty() && !is_refused_ && raft_->leader() != base::MemberId::none) {
     const bool leads = raft_->role() == raft::Role::leader;
     const Rate room = leads ? room_for_proposals() : Rate{RateLimiter::kAny, options_.forward_bytes_max};
@@ -405,11 +410,12 @@ void Replica::flush_proposals() {
 }
 
 bool Replica::propose_queued(const Rate& room) {
-  const Proposals::Batch batch = proposals_.next_batch(room.bytes, room.entries);
+  Proposals::Batch batch = proposals_.next_batch(room.bytes, room.entries);
   if (batch.propose.items.empty()) {
     proposals_.drop(batch);
     return true;
   }
+  stamp(batch.propose.items);
   output_.clear();
   raft_->step(batch.propose, output_);
   const bool is_taken = !output_.proposal_refused;
@@ -417,6 +423,17 @@ bool Replica::propose_queued(const Rate& room) {
   if (is_taken) pace_.spend(batch.propose.items.size(), batch.size_bytes);
   perform();
   return is_taken;
+}
+
+void Replica::stamp(std::vector<raft::ProposalItem>& items) {
+  if (!machine_.stamps_commands() || raft_->role() != raft::Role::leader) return;
+  for (raft::ProposalItem& item : items) {
+    auto record = std::make_shared<std::string>(*item.data);
+    const base::Result<DecodedCommand> command = decode_command(*record);
+    ASSERT(command.has_value());  // this member encoded it, or checked it on arrival
+    machine_.stamp(std::span(*record).last(command->bytes.size()));
+    item.data = std::move(record);
+  }
 }
 
 // A leader that hands over takes no proposals, and one that has done so may still be sent some: its followers hear of the next leader

@@ -201,6 +201,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   void tell_part();
   void flush_proposals();
   bool propose_queued(const Rate& room);         // false: refused, and still queued
+  void stamp(std::vector<raft::ProposalItem>& items);  // if this member leads
   bool pass_on(const raft::Message& message);    // true: it is a proposal for the leader that this member was
   void flush_reads();
   void ask_again();

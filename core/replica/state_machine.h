@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -72,6 +73,9 @@ class StateMachine {
     static_cast<void>(command);
     return true;
   }
+  // If this is true, the leader lets stamp() overwrite bytes of each command just before it appends the command to its log.
+  virtual bool stamps_commands() const { return false; }
+  virtual void stamp(std::span<char> command) { static_cast<void>(command); }
   // Requires: command.id.index == applied().next(). When `response` is not null somebody here waits, and
   // wants the answer appended to it; effects never depend on that. An error is the disk's, never the command's:
   // nothing was applied, nothing is to be answered, and the member must stop.
