@@ -41,6 +41,8 @@ TABLE = {
     'core/node/maintenance': ['core/node/forwarding', 'core/node/backup'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
                          'core/node/tracing'],
+    'lockstep': [],
+    'core/service': ['core/node/server', 'lockstep'],
     'core/etcd': ['core/node/server', 'storage/mvcc', 'storage/bbolt'],
     # The rooms of core/etcd. What the log makes, then what one member keeps of its own; no service includes another.
     'core/etcd/state': ['core/etcd'],
@@ -107,7 +109,8 @@ OUTSIDE = {
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/runs', 'property_tests', 'test'],
-    'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/etcd', 'sim/etcd', 'apps', 'property_tests'],
+    'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
+                         'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
@@ -165,6 +168,8 @@ def check(source):
         for extra in TEST_ROOMS[''] + TEST_ROOMS.get(house_of(room), []):
             allowed |= reachable(extra)
     for line, path, is_ours in source.includes():
+        if is_ours and path.endswith('.pb.h') and '/' not in path and (source.is_test or room.startswith(('apps/examples', 'property_tests'))):
+            continue  # a service's own messages, named as its users name them
         if is_ours:
             target = room_of(path)
             if target is None:

@@ -29,6 +29,6 @@ inline std::uint64_t records_at_once(const Tuning& tuning) { return 200 * tuning
 
 // The most that this member builds for one read-only transaction, or for one revision of a watcher with `prev_kv`: a quarter of its memory
 // limit, but no less than a write may return.
-std::uint64_t read_response_bytes_max(const Config& config);
+std::uint64_t read_response_bytes_max(const ServerConfig& config);
 
 }  // namespace etcd

@@ -1,0 +1,26 @@
+// core/service/application.h: makes a user's service the application of a node. The daemon and the simulator run this same code.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/node/server/application.h"
+#include "io/world.h"
+#include "lockstep/service.h"
+
+namespace service {
+
+struct Options {
+  node::Config config;
+  node::Tuning tuning = default_tuning();
+  std::vector<std::string> admins;  // see admins.h
+
+  // Without a quota, unless the operator sets one.
+  static node::Tuning default_tuning();
+};
+
+// Each start of a member needs a new `service`. Requires: validate() accepts the service (schema.h) and the options (core/node/config.h).
+std::unique_ptr<node::Application> make_application(const io::World& world, std::unique_ptr<lockstep::Service> service, Options options);
+
+}  // namespace service

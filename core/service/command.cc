@@ -1,0 +1,44 @@
+#include "core/service/command.h"
+
+#include "core/base/codec.h"
+#include "core/base/varint.h"
+
+namespace service {
+
+bool is_service_command(std::string_view bytes) {
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::set_version;
+}
+
+std::string encode(const Command& command) {
+  std::string bytes(1 + 2 * sizeof(std::uint64_t), static_cast<char>(command.kind));
+  write_stamp(bytes, command.stamp);
+  base::append_varint(bytes, command.session);
+  base::append_varint(bytes, command.number);
+  base::append_varint(bytes, command.name.size());
+  bytes.append(command.name).append(command.payload);
+  return bytes;
+}
+
+std::optional<Command> decode(std::string_view bytes) {
+  if (!is_service_command(bytes)) return std::nullopt;
+  base::ByteReader reader(bytes);
+  const auto kind = CommandKind{reader.u8()};
+  const auto monotonic = static_cast<std::int64_t>(reader.u64());
+  const auto wall = static_cast<std::int64_t>(reader.u64());
+  std::string_view rest = reader.raw(reader.remaining());
+  const std::optional<std::uint64_t> session = base::take_varint(rest);
+  const std::optional<std::uint64_t> number = base::take_varint(rest);
+  const std::optional<std::uint64_t> name_size = base::take_varint(rest);
+  if (!reader.ok() || !session || !number || !name_size || *name_size > rest.size()) return std::nullopt;
+  return Command{
+      kind, *session, *number, rest.substr(0, *name_size), rest.substr(*name_size), {base::Instant(base::Duration(monotonic)), {wall}}};
+}
+
+void write_stamp(std::span<char> bytes, const Stamp& stamp) {
+  std::size_t at = 1;
+  for (const std::int64_t number : {stamp.monotonic.since_start().count(), stamp.wall.nanoseconds}) {
+    for (unsigned shift = 0; shift < 64; shift += 8) bytes[at++] = static_cast<char>(number >> shift);
+  }
+}
+
+}  // namespace service

@@ -1,0 +1,45 @@
+// core/service/command.h: the log entries of a service (docs/formats/service.md).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/time.h"
+
+namespace service {
+
+// The numbers avoid etcd's, so a member stops with an error at the first entry of the wrong application.
+enum class CommandKind : std::uint8_t {
+  call = 64,           // a write handler: `name` is its method, `payload` its request, and `number` its sequence in `session`, if any
+  tick = 65,           // records the time, and fires up to `number` timers that are due
+  open_session = 66,   // `session` is a random ID, and `number` the timeout in milliseconds
+  close_session = 67,  // of `session`
+  set_version = 68,    // all members run version `number` of the service `name`
+};
+
+// The leader's clocks when it appended the entry.
+struct Stamp {
+  base::Instant monotonic;
+  base::WallTime wall;
+};
+
+struct Command {
+  CommandKind kind = CommandKind::tick;
+  std::uint64_t session = 0;  // 0: none
+  std::uint64_t number = 0;
+  std::string_view name = {};
+  std::string_view payload = {};  // last in the encoding, so the caller may append it instead
+  Stamp stamp = {};
+};
+
+bool is_service_command(std::string_view bytes);
+std::string encode(const Command& command);
+// The result points into `bytes`. nullopt: malformed, or of another kind.
+std::optional<Command> decode(std::string_view bytes);
+// Requires: decode() accepts the bytes.
+void write_stamp(std::span<char> bytes, const Stamp& stamp);
+
+}  // namespace service

@@ -1,0 +1,90 @@
+#include "core/service/methods.h"
+
+#include <charconv>
+#include <utility>
+
+#include "core/base/utf8.h"
+#include "core/service/protocol.h"
+#include "lockstep/sessions.pb.h"
+
+namespace service {
+
+namespace {
+
+rpc::Status invalid_session(std::string_view text) {
+  return failure(rpc::StatusCode::invalid_argument,
+                 "\"" + base::to_valid_utf8(text.substr(0, 64)) + "\" is not a session ID; call lockstep.Sessions/Open for one");
+}
+
+// Fills in the command's session and sequence number. Returns the error if the metadata is wrong.
+std::optional<rpc::Status> read_session(const rpc::CallContext& call, Command& command) {
+  const std::optional<std::string_view> session = call.metadata(kSessionHeader);
+  const std::optional<std::string_view> sequence = call.metadata(kSequenceHeader);
+  if (!session && !sequence) return std::nullopt;
+  if (!session || !sequence)
+    return failure(rpc::StatusCode::invalid_argument, "send both lockstep-session and lockstep-sequence, or neither");
+  const std::optional<std::uint64_t> id = parse_session(*session);
+  if (!id) return invalid_session(*session);
+  command.session = *id;
+  const char* const end = sequence->data() + sequence->size();
+  if (std::from_chars(sequence->data(), end, command.number).ptr == end && command.number > 0) return std::nullopt;
+  return failure(rpc::StatusCode::invalid_argument, "lockstep-sequence must be a decimal number from 1 to 2^64 - 1");
+}
+
+}  // namespace
+
+Methods::Methods(CallContext& context) : context_(context) {
+  for (const Method& method : context.machine.schema().definition().methods) requests_.emplace_back(method.request->New());
+}
+
+void Methods::add_to(rpc::Server& server) {
+  const lockstep::detail::Definition& definition = context_.machine.schema().definition();
+  for (std::size_t i = 0; i < definition.methods.size(); ++i) {
+    const std::string path = "/" + definition.name + "/" + definition.methods[i].name;
+    server.add_unary(path, handlers_.emplace_back(context_, std::bind_front(&Methods::serve_method, this, i)));
+  }
+  server.add_unary(kOpenSessionPath, handlers_.emplace_back(context_, std::bind_front(&Methods::open_session, this)));
+  server.add_unary(kCloseSessionPath, handlers_.emplace_back(context_, std::bind_front(&Methods::close_session, this)));
+}
+
+void Methods::Handler::handle(rpc::UnaryCall& call, std::string_view request) {
+  const std::optional<node::ErrorId> refused = context.is_learner ? node::ErrorId::not_supported_for_learner : check_gates(context, call);
+  if (refused) return call.fail(status_of(*refused));
+  serve(call, request);
+}
+
+void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::string_view request) {
+  const Method& method = context_.machine.schema().definition().methods[position];
+  if (const std::uint64_t version = context_.machine.header().version; method.since > version) {
+    return call.fail(failure(rpc::StatusCode::unimplemented, method.name + " needs version " + std::to_string(method.since) +
+                                                                 " on every member, but the cluster is at version " +
+                                                                 std::to_string(version) + "; finish the upgrade"));
+  }
+  if (!method.is_write) return reads_.take(context_, reads_).start(call, position, request);
+  Command command{CommandKind::call, 0, 0, method.name};
+  if (const std::optional<rpc::Status> wrong = read_session(call, command)) return call.fail(*wrong);
+  google::protobuf::Message& message = *requests_[position];
+  if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
+  // A later build knows more fields, and could fail to parse what this one has not checked.
+  message.DiscardUnknownFields();
+  std::string bytes = encode(command);
+  lockstep::detail::append_message(bytes, message);
+  writes_.take(context_, writes_).start(call, std::move(bytes), command.session, method.may_wait);
+}
+
+void Methods::open_session(rpc::UnaryCall& call, std::string_view /*request*/) {
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(context_.machine.schema().definition().session_timeout);
+  const std::uint64_t id = context_.world.random.draw("session", {++opened_count_});
+  writes_.take(context_, writes_)
+      .start(call, encode({CommandKind::open_session, id, static_cast<std::uint64_t>(timeout.count())}), 0, false);
+}
+
+void Methods::close_session(rpc::UnaryCall& call, std::string_view request) {
+  lockstep::CloseSessionRequest message;
+  if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*lockstep::CloseSessionRequest::descriptor()));
+  const std::optional<std::uint64_t> id = parse_session(message.id());
+  if (!id) return call.fail(invalid_session(message.id()));
+  writes_.take(context_, writes_).start(call, encode({CommandKind::close_session, *id}), 0, false);
+}
+
+}  // namespace service

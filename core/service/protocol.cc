@@ -1,0 +1,57 @@
+#include "core/service/protocol.h"
+
+#include <charconv>
+
+namespace service {
+
+std::string session_text(std::uint64_t session) {
+  std::string text;
+  for (int shift = 60; shift >= 0; shift -= 4) text.push_back("0123456789abcdef"[(session >> shift) & 15U]);
+  return text;
+}
+
+std::optional<std::uint64_t> parse_session(std::string_view text) {
+  std::uint64_t session = 0;
+  const char* const end = text.data() + text.size();
+  if (text.size() != 16 || std::from_chars(text.data(), end, session, 16).ptr != end || session == 0) return std::nullopt;
+  return session;
+}
+
+rpc::Status failure(rpc::StatusCode code, std::string_view text) { return {code, "lockstep: " + std::string(text)}; }
+
+rpc::Status session_expired() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one");
+}
+
+rpc::Status malformed(const google::protobuf::Descriptor& request) {
+  return failure(rpc::StatusCode::invalid_argument, "the request is not a valid " + request.full_name());
+}
+
+rpc::Status status_of(node::ErrorId id) {
+  using node::ErrorId;
+  using rpc::StatusCode;
+  struct Wording {
+    ErrorId id;
+    StatusCode code;
+    std::string_view text;
+  };
+  constexpr Wording kWordings[] = {
+      {ErrorId::no_space, StatusCode::resource_exhausted,
+       "the disk is nearly full or the quota is reached, so writes may not add rows; make space, then run `etcdctl alarm disarm`"},
+      {ErrorId::request_too_large, StatusCode::invalid_argument, "the request is larger than the server's --max-request-bytes"},
+      {ErrorId::request_too_many_requests, StatusCode::unavailable, "this member is overloaded; try again later"},
+      {ErrorId::corrupt, StatusCode::data_loss, "the alarm CORRUPT is active; the leader's log names the member that differs"},
+      {ErrorId::stopped, StatusCode::unavailable, "this member is stopping; try another"},
+      {ErrorId::no_leader, StatusCode::unavailable, "this member has no leader; try another"},
+      {ErrorId::leader_changed, StatusCode::unavailable, "the leader changed; try again"},
+      {ErrorId::not_supported_for_learner, StatusCode::unavailable, "this member is a learner; try another"},
+  };
+  for (const Wording& wording : kWordings) {
+    if (wording.id == id) return failure(wording.code, wording.text);
+  }
+  // The rest are kinds of timeout.
+  return failure(StatusCode::unavailable, "the request timed out, and a write may still take effect; retry it in a session");
+}
+
+}  // namespace service

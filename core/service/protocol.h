@@ -1,0 +1,34 @@
+// core/service/protocol.h: what a service and its clients agree on, besides the methods of its own .proto file.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <google/protobuf/descriptor.h>
+
+#include "core/node/errors.h"
+#include "core/rpc/status.h"
+
+namespace service {
+
+// See lockstep/sessions.proto.
+inline constexpr std::string_view kSessionHeader = "lockstep-session";
+inline constexpr std::string_view kSequenceHeader = "lockstep-sequence";
+inline constexpr std::string_view kOpenSessionPath = "/lockstep.Sessions/Open";
+inline constexpr std::string_view kCloseSessionPath = "/lockstep.Sessions/Close";
+
+// Sixteen hexadecimal digits.
+std::string session_text(std::uint64_t session);
+std::optional<std::uint64_t> parse_session(std::string_view text);
+
+// An error of the framework, which clients can tell from a handler's by the prefix `lockstep: `.
+rpc::Status failure(rpc::StatusCode code, std::string_view text);
+// This attempt had no effect. An earlier attempt of the same write may have had one.
+rpc::Status session_expired();
+rpc::Status malformed(const google::protobuf::Descriptor& request);
+// The node's errors, in words that do not mention etcd. Another member may serve a call that fails with UNAVAILABLE.
+rpc::Status status_of(node::ErrorId id);
+
+}  // namespace service

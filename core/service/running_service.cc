@@ -1,0 +1,110 @@
+#include "core/service/running_service.h"
+
+#include <utility>
+
+#include "core/node/gateway/json_gateway.h"
+#include "core/node/metrics/metrics_text.h"
+#include "core/node/server/client_port.h"
+#include "core/service/backup.h"
+#include "core/service/methods.h"
+
+namespace service {
+
+namespace {
+
+node::AgreedLevel service_version(const CallContext& context, std::string_view path) {
+  const lockstep::detail::Definition& definition = context.machine.schema().definition();
+  const auto current = [&context] { return static_cast<std::uint32_t>(context.machine.header().version); };
+  const auto raise_command = [&definition](std::uint32_t version) {
+    return encode({CommandKind::set_version, 0, version, definition.name});
+  };
+  const auto log_raised = [&context, current] {
+    context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
+                               {{"version", std::int64_t{current()}}});
+  };
+  return {path, definition.version, current, raise_command, log_raised};
+}
+
+// Serves `POST /package.Service/Method`.
+void add_json(node::ClientPort& port, CallContext& context, const google::protobuf::ServiceDescriptor& service) {
+  const Schema& schema = context.machine.schema();
+  std::vector<node::GatewayRoute> routes;
+  for (int i = 0; i < service.method_count(); ++i) {
+    const google::protobuf::MethodDescriptor& method = *service.method(i);
+    const std::optional<std::size_t> own = &service == &schema.descriptor() ? schema.find_method(method.name()) : std::nullopt;
+    routes.push_back({method.name(), method.full_name(), own && schema.definition().methods[*own].may_wait});
+  }
+  port.server().add_http("/" + service.full_name() + "/",
+                         port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
+}
+
+}  // namespace
+
+std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
+
+RunningService::RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins)
+    : admins_(std::move(admins)),
+      context_(parts, machine, admins_),
+      version_path_(version_path(machine.schema())),
+      version_(service_version(context_, version_path_)),
+      observer_(context_),
+      ticker_(context_),
+      search_(context_) {
+  machine.set_listener(this);
+}
+
+void RunningService::add_to(node::ClientPort& port) {
+  port.add<Methods>(context_);
+  if (!context_.config.has_json_gateway) return;
+  add_json(port, context_, context_.machine.schema().descriptor());
+  add_json(port, context_, *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("lockstep.Sessions"));
+  port.add<node::JsonGateway>(context_, port.server(), node::admin_routes(), node::GatewayStyle{false, true});
+}
+
+void RunningService::add_metrics(node::MetricsText& text) {
+  Machine& machine = context_.machine;
+  const lockstep::detail::Definition& definition = machine.schema().definition();
+  text.gauge("lockstep_service_info", "The service and the version that this member runs, in labels.", 1,
+             {{"service", definition.name}, {"version", std::to_string(definition.version)}});
+  text.gauge("lockstep_service_version", "The version of the service that all members run.", machine.header().version);
+  text.gauge("lockstep_service_waiting_calls", "Calls on this member that wait for a condition.", context_.waiters.size());
+  text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
+  for (TableId table = 0; table < machine.tables().table_count(); ++table) {
+    if (machine.tables().name(table).starts_with('$')) continue;
+    text.gauge("lockstep_service_table_rows", "Rows in a table.", machine.tables().size(table), {{"table", machine.tables().name(table)}});
+  }
+  for (const lockstep::detail::Gauge& gauge : definition.gauges) {
+    if (context_.is_stopped) return;
+    const base::Result<std::optional<double>> value = machine.measure(gauge);
+    if (!value) return context_.failure.on_read_failed(value.error());
+    if (*value) text.add(node::MetricsText::Kind::gauge, gauge.name, gauge.help, **value);
+  }
+}
+
+std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) { return make_backup_source(applied); }
+
+// Parked calls would otherwise hold up a graceful stop. Each finds that the member is stopping when it tries to park again.
+void RunningService::stop() {
+  ticker_.stop();
+  search_.stop();
+  context_.waiters.wake_all();
+}
+
+node::RequestSummary RunningService::Observer::describe(std::string_view /*path*/, std::string_view /*bytes*/, std::size_t size,
+                                                        std::string_view /*answer*/) const {
+  node::RequestSummary summary;
+  summary.size = static_cast<std::int64_t>(size);
+  return summary;
+}
+
+bool RunningService::Observer::describe_operation(std::string_view path, std::string_view /*bytes*/, lockstep::records::Span& span) const {
+  span.set_name(std::string(path.substr(path.rfind('/') + 1)));
+  return path.substr(1).starts_with(schema_.definition().name + "/");
+}
+
+bool RunningService::Observer::waits_for_others(std::string_view path) const {
+  const std::optional<std::size_t> method = schema_.find_method(path.substr(path.rfind('/') + 1));
+  return method && schema_.definition().methods[*method].may_wait;
+}
+
+}  // namespace service

@@ -1,0 +1,46 @@
+// core/service/schema.h: a service's definition, checked against its .proto file and completed with the framework's own tables.
+#pragma once
+
+#include <google/protobuf/descriptor.h>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "lockstep/service.h"
+
+namespace service {
+
+using lockstep::detail::Method;
+using lockstep::detail::TableId;
+
+// `invalid` says what the service's author must change.
+base::Status validate(lockstep::Service& service);
+
+class Schema {
+ public:
+  // Requires: validate() accepts the service.
+  explicit Schema(std::unique_ptr<lockstep::Service> service);
+
+  lockstep::detail::Definition& definition() const { return definition_; }
+  const google::protobuf::ServiceDescriptor& descriptor() const;
+  // The position in definition().methods.
+  std::optional<std::size_t> find_method(std::string_view name) const;
+
+  // The service's tables come first, then these three.
+  TableId own_table_count() const { return definition_.tables.size(); }
+  TableId deadlines() const { return own_table_count(); }             // of all timers: (deadline, table, key) -> nothing
+  TableId sessions() const { return own_table_count() + 1; }          // ID -> Session
+  TableId session_timeouts() const { return own_table_count() + 2; }  // timers by ID
+  std::vector<std::string> table_names() const;
+
+  // The error for data of another service, or of a later version. `where` is such as "this data directory".
+  base::Status check_data(std::string_view where, std::string_view name, std::uint64_t version) const;
+
+ private:
+  const std::unique_ptr<lockstep::Service> service_;
+  lockstep::detail::Definition& definition_;
+};
+
+}  // namespace service

@@ -1,0 +1,94 @@
+// core/service/tables.h: the rows of a service's tables: an index of their keys in memory, and one open transaction.
+//
+// Each put appends a row to the store, and never rewrites one. The row that it supersedes becomes garbage, which later writes delete in the
+// order of the row IDs. So a page of SQLite's is read and written once for several deletions, and a write to a random key costs about the
+// same whether or not the store fits in memory.
+//
+// A key has at most one garbage row. Erasing the key deletes both of its rows, so no tombstones are needed, and of two rows with the same key
+// the later one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "lockstep/definition.h"
+#include "storage/sqlite/backend.h"
+
+namespace service {
+
+using lockstep::detail::TableId;
+
+class Tables {
+ public:
+  // The tables get their IDs in this order. Tables that exist only in the store get later ones.
+  Tables(sqlite::Backend& backend, const std::vector<std::string>& names);
+
+  // While the store opens, for the rows of the bucket `key` in order. Returns false if the row is not a table's.
+  bool load(const sqlite::RowView& row);
+
+  std::size_t table_count() const { return tables_.size(); }
+  const std::string& name(TableId table) const { return tables_[table].name; }
+  std::optional<TableId> find(std::string_view name) const;
+  std::uint64_t row_count() const { return row_count_; }
+
+  // Reads see the open transaction. A view is valid until the next call.
+  std::size_t size(TableId table) const { return tables_[table].keys.size(); }
+  bool contains(TableId table, std::string_view key) const { return tables_[table].keys.contains(key); }
+  std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const;
+  // An error is the disk's.
+  base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key);
+
+  // The ID of the next row. The store records it, because the highest row may be erased.
+  std::uint64_t next_row() const { return next_row_; }
+  void set_next_row(std::uint64_t row) { next_row_ = row; }
+
+  void put(TableId table, std::string_view key, std::string_view value);
+  bool erase(TableId table, std::string_view key);
+  // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
+  std::int64_t growth(TableId end) const;
+  void roll_back();
+  // Calls `visit(table, hash)` for each change, and passes the new rows to the store. Call it within an entry.
+  template <typename Visit>
+  void commit(const Visit& visit) {
+    for (const Change& change : changes_) visit(change.table, base::hash64(change.row, change.is_put ? 0 : 1));
+    commit();
+  }
+  // Deletes the rows that commits have made obsolete. The entry must have put a row already: otherwise the store could make a deletion
+  // durable without the entry that caused it.
+  void delete_obsolete_rows();
+
+ private:
+  struct Place {
+    std::uint64_t row = 0;       // 0: the key does not exist
+    std::uint64_t previous = 0;  // the row that it superseded, which may be deleted by now; 0: none
+  };
+  struct Table {
+    std::string name;
+    absl::btree_map<std::string, Place, std::less<>> keys;
+  };
+  struct Change {
+    TableId table = 0;
+    bool is_put = false;
+    std::string row;  // without a value unless it is a put
+    Place before;
+  };
+
+  void commit();
+
+  sqlite::Backend& backend_;
+  std::vector<Table> tables_;
+  std::uint64_t row_count_ = 0;  // of all tables
+  std::uint64_t next_row_ = 1;
+  std::vector<Change> changes_;  // the one at position i has the row ID next_row_ + i
+  absl::btree_set<std::uint64_t> garbage_;
+  std::uint64_t swept_to_ = 0;
+  std::vector<std::uint64_t> obsolete_;  // rows that delete_obsolete_rows() must delete
+};
+
+}  // namespace service

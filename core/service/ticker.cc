@@ -1,0 +1,68 @@
+#include "core/service/ticker.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace service {
+
+namespace {
+
+constexpr std::uint64_t kTimersPerTick = 64;  // all fire in one turn
+
+}  // namespace
+
+void Ticker::on_leader(base::MemberId leader) {
+  if (std::exchange(is_proposed_, false)) context_.replica.abandon(*this);
+  context_.world.clock.disarm(*this);
+  term_.reset();
+  if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
+}
+
+void Ticker::stop() {
+  is_stopped_ = true;
+  on_leader(base::MemberId::none);
+}
+
+std::optional<base::Instant> Ticker::next_tick() const {
+  // Before the first entry of its term is applied, the last stamp is another leader's.
+  if (is_proposed_ || term_ != context_.machine.backend().applied_term()) return std::nullopt;
+  const std::optional<lockstep::Time> deadline = context_.machine.next_deadline();
+  if (!deadline) return std::nullopt;
+  const Header& header = context_.machine.header();
+  if (!header.last_stamp || *deadline <= header.now) return context_.world.clock.now();
+  const base::Duration remaining = *deadline - header.now;
+  return *header.last_stamp +
+         std::min(remaining, std::clamp<base::Duration>(remaining / 10, std::chrono::seconds(1), std::chrono::hours(1)));
+}
+
+// Most entries only postpone the tick, and on_timer() finds that out.
+void Ticker::look() {
+  const std::optional<base::Instant> at = next_tick();
+  if (at && (!is_armed() || *at < armed_for_)) arm(*at);
+}
+
+void Ticker::arm(base::Instant at) {
+  armed_for_ = at;
+  context_.world.clock.arm(*this, at);
+}
+
+void Ticker::on_timer() {
+  const std::optional<base::Instant> at = next_tick();
+  const base::Instant now = context_.world.clock.now();
+  if (!at) return;
+  if (*at > now) return arm(*at);
+  is_proposed_ = context_.replica.propose(encode({CommandKind::tick, 0, kTimersPerTick}), {}, 0, *this).has_value();
+  if (!is_proposed_) arm(now + context_.config.heartbeat_interval / 10);
+}
+
+void Ticker::on_applied(std::string /*response*/) {
+  is_proposed_ = false;
+  look();
+}
+
+void Ticker::on_refused(const base::Error& /*error*/) {
+  is_proposed_ = false;
+  if (term_) arm(context_.world.clock.now() + context_.config.heartbeat_interval);
+}
+
+}  // namespace service

@@ -1,0 +1,38 @@
+// core/service/ticker.h: the leader fires timers by proposing a tick when the first one is due.
+//
+// A new leader continues the clock from its predecessor's last entry (header.h). So while a timer is set, an idle leader also ticks after a
+// tenth of the time that remains, but at most once a second. A change of leader then delays a timer by that much, plus the election.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/service/call_context.h"
+
+namespace service {
+
+class Ticker final : private io::Timer, private replica::Proposal {
+ public:
+  explicit Ticker(CallContext& context) : context_(context) {}
+  ~Ticker() { stop(); }
+
+  // The state has changed. May be called from within the machine.
+  void look();
+  void on_leader(base::MemberId leader);
+  void stop();
+
+ private:
+  void on_timer() override;
+  void on_applied(std::string response) override;
+  void on_refused(const base::Error& error) override;
+  std::optional<base::Instant> next_tick() const;
+  void arm(base::Instant at);
+
+  CallContext& context_;
+  std::optional<base::Term> term_;  // that this member leads
+  bool is_stopped_ = false;
+  bool is_proposed_ = false;
+  base::Instant armed_for_;
+};
+
+}  // namespace service

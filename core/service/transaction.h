@@ -1,0 +1,57 @@
+// core/service/transaction.h: the tables as one handler sees them. Its changes take effect together, or not at all.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/service/schema.h"
+#include "core/service/store.h"
+
+namespace service {
+
+// A timer, from the table of deadlines.
+struct Deadline {
+  lockstep::Time at;
+  std::string table;
+  std::string key;
+};
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables);
+
+class Transaction final : public lockstep::detail::Rows {
+ public:
+  // The service's tables use it until it is destroyed, which drops the changes that were not committed.
+  Transaction(const Schema& schema, Tables& tables, io::Budget& budget);
+  ~Transaction();
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
+  // Runs a handler. Unless the result is a success, it drops the handler's changes. An error is the disk's, and the member must stop.
+  base::Result<lockstep::detail::Outcome> run(const std::function<lockstep::detail::Outcome()>& handler, bool may_write);
+  // Of the calls below, outside run().
+  const base::Status& status() const { return status_; }
+
+  std::size_t size(TableId table) override { return tables_.size(table); }
+  bool contains(TableId table, std::string_view key) override;
+  std::optional<std::string_view> get(TableId table, std::string_view key) override;
+  std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) override;
+  void put(TableId table, std::string_view key, std::string_view value) override;
+  bool erase(TableId table, std::string_view key) override;
+  bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
+  void on_undecodable(TableId table) override;
+  // Removes a timer that is due, without reading the disk.
+  void remove(const Deadline& deadline);
+
+ private:
+  void refuse(lockstep::Code code, TableId table, std::string_view why);
+
+  const Schema& schema_;
+  Tables& tables_;
+  io::Budget& budget_;
+  bool may_write_ = true;
+  base::Status status_;
+  std::optional<lockstep::Error> refusal_;  // replaces the handler's result
+};
+
+}  // namespace service

@@ -1,0 +1,102 @@
+// lockstep/handler.h: checks the signature of a handler, and erases its types. Nothing here is public API.
+#pragma once
+
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "lockstep/context.h"
+#include "lockstep/definition.h"
+#include "lockstep/encoding.h"
+#include "lockstep/result.h"
+
+namespace lockstep::detail {
+
+// The parts of a handler's return type.
+template <typename T>
+struct Returned {
+  using Response = T;
+  static constexpr bool kMayWait = false;
+  static Outcome deliver(const T& response, std::string& out) {
+    append_message(out, response);
+    return {};
+  }
+};
+
+template <typename T>
+struct Returned<Result<T>> : Returned<T> {
+  static Outcome deliver(const Result<T>& result, std::string& out) { return result ? Returned<T>::deliver(*result, out) : result.error(); }
+};
+
+template <typename T>
+struct Returned<OrWait<T>> {
+  using Response = T;
+  static constexpr bool kMayWait = true;
+  static Outcome deliver(const OrWait<T>& result, std::string& out) {
+    if (const Wait* const wait = std::get_if<Wait>(&result.value)) return *wait;
+    return Returned<Result<T>>::deliver(std::get<Result<T>>(result.value), out);
+  }
+};
+
+template <>
+struct Returned<void> {
+  using Response = void;
+  static constexpr bool kMayWait = false;
+};
+
+// The parts of a handler's type. This primary template is for the types that are not handlers.
+template <typename Pointer>
+struct Signature {
+  static constexpr bool kIsHandler = false;
+};
+
+template <typename Its, typename Argument, typename Return, bool kWrites>
+struct HandlerSignature : Returned<Return> {
+  static constexpr bool kIsHandler = true;
+  static constexpr bool kIsWrite = kWrites;
+  using Owner = Its;
+  using Request = Argument;
+};
+
+template <typename Return, typename Owner, typename Request, bool kNoexcept>
+struct Signature<Return (Owner::*)(Write&, const Request&) noexcept(kNoexcept)> : HandlerSignature<Owner, Request, Return, true> {};
+template <typename Return, typename Owner, typename Request, bool kNoexcept>
+struct Signature<Return (Owner::*)(const Read&, const Request&) const noexcept(kNoexcept)>
+    : HandlerSignature<Owner, Request, Return, false> {};
+template <typename Return, typename Owner, typename Request, bool kNoexcept>
+struct Signature<Return (Owner::*)(const Request&) const noexcept(kNoexcept)> : HandlerSignature<Owner, Request, Return, false> {};
+
+// Each wrong signature gets exactly one compile error.
+template <typename Pointer>
+constexpr bool check_handler() {
+  using Parts = Signature<Pointer>;
+  static_assert(Parts::kIsHandler,
+                "a handler must be a member function `Response name(lockstep::Write& at, const Request& request)` for a write, or "
+                "`Response name(const Request& request) const` for a read, which may also take `const lockstep::Read& at` first");
+  if constexpr (Parts::kIsHandler) {
+    constexpr bool kTakesMessage = ProtobufMessage<typename Parts::Request>;
+    constexpr bool kReturnsMessage = ProtobufMessage<typename Parts::Response>;
+    constexpr bool kWaitsOnlyInWrite = Parts::kIsWrite || !Parts::kMayWait;
+    static_assert(kTakesMessage, "a handler's request must be the method's protobuf message");
+    static_assert(kReturnsMessage,
+                  "a handler must return the method's protobuf message, lockstep::Result<Response> or lockstep::OrWait<Response>");
+    static_assert(kWaitsOnlyInWrite, "only a write handler may return lockstep::OrWait; give it `lockstep::Write& at` and remove `const`");
+    return kTakesMessage && kReturnsMessage && kWaitsOnlyInWrite;
+  }
+  return false;
+}
+
+template <typename Pointer>
+Method make_method(std::string name, typename Signature<Pointer>::Owner& owner, Pointer handler) {
+  using Parts = Signature<Pointer>;
+  using Request = typename Parts::Request;
+  const auto erased = [&owner, handler](Write& at, const google::protobuf::Message& message, std::string& out) {
+    const auto& request = static_cast<const Request&>(message);
+    if constexpr (std::is_invocable_v<Pointer, decltype(owner), const Request&>) return Parts::deliver((owner.*handler)(request), out);
+    else return Parts::deliver((owner.*handler)(at, request), out);
+  };
+  return {std::move(name), &Request::default_instance(), &Parts::Response::default_instance(), Parts::kIsWrite, Parts::kMayWait, 1, erased};
+}
+
+}  // namespace lockstep::detail

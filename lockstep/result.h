@@ -1,0 +1,75 @@
+// lockstep/result.h: what a handler returns, and what a client receives.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace lockstep {
+
+// gRPC's status codes.
+enum class Code : std::uint8_t {
+  cancelled = 1,
+  unknown = 2,
+  invalid_argument = 3,
+  deadline_exceeded = 4,
+  not_found = 5,
+  already_exists = 6,
+  permission_denied = 7,
+  resource_exhausted = 8,
+  failed_precondition = 9,
+  aborted = 10,
+  out_of_range = 11,
+  unimplemented = 12,
+  internal = 13,
+  unavailable = 14,  // clients retry this one, so a handler should choose another
+  data_loss = 15,
+  unauthenticated = 16,
+};
+
+struct Error {
+  Code code = Code::unknown;
+  std::string message;
+  friend bool operator==(const Error&, const Error&) = default;
+};
+
+// A response or an error. `return {};` is the empty response.
+template <typename T>
+class [[nodiscard]] Result {
+ public:
+  Result() = default;
+  Result(T response) : value_(std::move(response)) {}
+  Result(Error error) : value_(std::move(error)) {}
+
+  explicit operator bool() const { return value_.index() == 0; }
+  // Requires: it is a response.
+  T& operator*() { return std::get<T>(value_); }
+  const T& operator*() const { return std::get<T>(value_); }
+  T* operator->() { return &**this; }
+  const T* operator->() const { return &**this; }
+  // Requires: it is an error.
+  const Error& error() const { return std::get<Error>(value_); }
+
+ private:
+  std::variant<T, Error> value_;
+};
+
+// The result of Write::wait_for().
+struct [[nodiscard]] Wait {
+  std::string condition;  // opaque
+};
+
+// The return type of a write handler that may wait: a response, an error, or `at.wait_for(condition)`.
+template <typename T>
+struct [[nodiscard]] OrWait {
+  OrWait() = default;
+  OrWait(T response) : value(Result<T>(std::move(response))) {}
+  OrWait(Error error) : value(Result<T>(std::move(error))) {}
+  OrWait(Result<T> result) : value(std::move(result)) {}
+  OrWait(Wait wait) : value(std::move(wait)) {}
+
+  std::variant<Result<T>, Wait> value;
+};
+
+}  // namespace lockstep
