@@ -43,6 +43,7 @@ TABLE = {
                          'core/node/tracing'],
     'lockstep': [],
     'core/service': ['core/node/server', 'lockstep'],
+    'core/service/testing': ['core/service', 'io/sim'],
     'core/etcd': ['core/node/server', 'storage/mvcc', 'storage/bbolt'],
     # The rooms of core/etcd. What the log makes, then what one member keeps of its own; no service includes another.
     'core/etcd/state': ['core/etcd'],
@@ -93,7 +94,7 @@ TABLE = {
 }
 
 # What a test beside its code may reach besides.
-TEST_ROOMS = {'': ['io/sim'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps': ['core/etcd/testing']}
+TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps': ['core/etcd/testing', 'core/service/testing']}
 TEST_HEADERS = ['property_tests/property.h']
 
 # Outside headers by prefix, and the folders (with everything under them) where they may stand.
@@ -142,7 +143,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/etcd', 'sim/etcd') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd') if room.startswith(house + '/')), room)
 
 
 def reachable(room):
