@@ -5,3 +5,6 @@ service_lib = static_library('lockstep_service',
   'waiters.cc', 'write_call.cc',
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
+
+test('service', executable('service_test', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
+  proto_code.process('script.proto'), implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -1,0 +1,121 @@
+// The checks of a service's definition, its version, and its determinism.
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "core/service/testing/test_script.h"
+
+namespace service::testing {
+namespace {
+
+// Lets a test call what a constructor would.
+struct Draft : lockstep::Service {
+  explicit Draft(std::string name = "script.Script", std::uint32_t version = 1) : Service(std::move(name), version) {}
+  using Service::gauge;
+  using Service::method;
+  using Service::session_timeout;
+  script::Text echo(const script::Text& request) const { return request; }
+  script::Other other(const script::Text& /*request*/) const { return {}; }
+};
+
+TEST_CASE("a wrong definition gets a message that says what to change") {
+  const auto table = [](Draft& draft, const char* name) { const lockstep::Set<int> set(&draft, name); };
+  const std::pair<std::function<void(Draft&)>, std::string_view> cases[] = {
+      {[](Draft& d) { d.method("Raed", &Draft::echo); }, "Raed is not in script.proto, which declares Write, Read, Later"},
+      {[](Draft& d) { d.method("Read", &Draft::echo); }, "Read has two handlers"},
+      {[](Draft& d) { d.method("Stream", &Draft::echo); }, "only unary methods"},
+      {[](Draft& d) { d.method("Different", &Draft::echo); }, "takes script.Other, but its handler takes script.Text"},
+      {[](Draft& d) { d.method("Write", &Draft::other); }, "returns script.Text, but its handler returns script.Other"},
+      {[](Draft& d) { d.method("Later", &Draft::echo).since(2); }, "is new in version 2"},
+      {[&](Draft& d) { table(d, "a b"); }, "the table \"a b\" needs a name"},
+      {[&](Draft& d) { table(d, "a"), table(d, "a"); }, "two tables are named \"a\""},
+      {[](Draft& d) { d.gauge("etcd_rows", "", [] { return 0; }); }, "prefix of the built-in metrics"},
+      {[](Draft& d) { d.session_timeout(0s); }, "the session timeout must be"},
+  };
+  for (const auto& one : cases) {
+    Draft draft;
+    draft.method("Read", &Draft::echo);
+    REQUIRE(validate(draft).has_value());
+    one.first(draft);
+    const base::Status status = validate(draft);
+    REQUIRE_FALSE(status.has_value());
+    CHECK_MESSAGE(status.error().detail.find(one.second) != std::string::npos, status.error().detail);
+  }
+  Draft without_package("Script");
+  CHECK(validate(without_package).error().detail.find("with its package") != std::string::npos);
+}
+
+TEST_CASE("new methods and rules apply once every member has them, and then an old build refuses to start") {
+  ScriptCluster cluster(3);
+  cluster.start();
+  const auto later = [&] { return cluster.outcome(*cluster.begin_call(0, "/script.Script/Later", text("version").SerializeAsString())); };
+  const auto restart = [&](std::size_t member, std::uint32_t version) {
+    cluster[member].crash();
+    cluster[member].make_service = [version] { return std::make_unique<Script>(version); };
+    cluster[member].start();
+    cluster.sim.run_for(12s);
+  };
+  for (std::size_t member = 0; member < 3; ++member) {
+    CHECK_EQ(cluster.write(0, "version"), "1");
+    CHECK(later().starts_with("UNIMPLEMENTED"));
+    restart(member, 2);
+  }
+  CHECK_EQ(later(), "2");
+  restart(1, 1);
+  REQUIRE(cluster[1].failure.has_value());
+  CHECK(cluster[1].failure->detail.ends_with("has version 2 of script.Script, but this build has only version 1; run a later build"));
+}
+
+TEST_CASE("a new cluster has its members' version before it serves") {
+  TestCluster cluster(3, [] { return std::make_unique<Script>(3); });
+  cluster.start();
+  for (std::size_t member = 0; member < 3; ++member) {
+    CHECK(cluster[member].server->metrics().find("\nlockstep_service_version 3\n") != std::string::npos);
+  }
+}
+
+TEST_CASE("a member refuses the data of another service, whether it is in the store or only in the log") {
+  for (const base::Duration age : {0s, 10s}) {
+    ScriptCluster cluster(1);
+    cluster.start();
+    cluster.sim.run_for(age);
+    cluster[0].crash();
+    cluster[0].make_service = [] {
+      auto other = std::make_unique<Draft>("script.Second");
+      other->method("Read", &Draft::echo);
+      return other;
+    };
+    cluster[0].start();
+    cluster.wait_until([&] { return cluster[0].failure.has_value(); });
+    CHECK(cluster[0].failure->detail.ends_with("belongs to script.Script, but this program serves script.Second"));
+  }
+}
+
+TEST_CASE("nondeterminism is reported with the member, the entry and the table, and stops writes") {
+  ScriptCluster cluster(3);
+  for (const std::size_t first_member : {0U, 2U}) {
+    cluster.set_custom(
+        [first_member](Script& script, lockstep::Write& /*at*/) {
+          script.rows.put("same", "1");
+          script.counter.set(static_cast<std::int64_t>(first_member));
+          return std::string();
+        },
+        first_member);
+  }
+  cluster.start();
+  cluster.write(0, "custom");
+  const std::uint64_t index = cluster.status(0).raftappliedindex();
+  for (int i = 0; i < 10; ++i) cluster.write(0, "put a 1");
+  cluster.sim.run_for(7s);
+
+  const std::string odd = base::to_text(base::MemberId(cluster.status(2).header().member_id()));
+  const TestMember& leader = cluster[cluster.leader()];
+  CHECK(leader.has_logged("member-in-minority=" + odd));
+  CHECK(leader.has_logged("log-index=" + std::to_string(index) + " method=Write table=counter"));
+  CHECK(cluster.write(0, "add").starts_with("DATA_LOSS"));
+  CHECK_EQ(cluster.read(0, "same"), "1");
+  CHECK(cluster.read(2, "same").starts_with("DATA_LOSS"));
+}
+
+}  // namespace
+}  // namespace service::testing
