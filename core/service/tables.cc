@@ -42,6 +42,8 @@ std::optional<RowParts> decode_row(std::string_view row) {
 
 }  // namespace
 
+bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main == 0 && row.sub == 0 && decode_row(row.value); }
+
 Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names) : backend_(backend) {
   for (const std::string& name : names) tables_.push_back({name, {}});
 }
@@ -53,7 +55,7 @@ std::optional<TableId> Tables::find(std::string_view name) const {
 
 bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
-  if (!parts || row.main != 0 || row.id == 0) return false;
+  if (!is_table_row(row)) return false;
   const TableId table = find(parts->table).value_or(tables_.size());
   if (table == tables_.size()) tables_.push_back({std::string(parts->table), {}});
   Place& place = tables_[table].keys[std::string(parts->key)];

@@ -24,6 +24,9 @@ namespace service {
 
 using lockstep::detail::TableId;
 
+// Whether a row of the bucket `key` has the form of a table's row.
+bool is_table_row(const sqlite::RowView& row);
+
 class Tables {
  public:
   // The tables get their IDs in this order. Tables that exist only in the store get later ones.
