@@ -134,6 +134,8 @@ base::Status Machine::call(Transaction& rows, const Command& command, std::strin
     answer = answer_of(status_of(node::ErrorId::no_space));
   } else if (command.session != 0 && answer.front() != kWaitAnswer) {
     sessions.end_write(command, answer);
+  } else if (command.session != 0) {
+    sessions.renew_if_needed(command.session);
   }
   return {};
 }
@@ -142,11 +144,12 @@ base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::st
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   Command decoded = *decode(command);
   decoded.stamp.wall = world_.clock.wall_now();
+  const bool renews = decoded.session != 0 && Sessions(schema_, rows, caller, header().now).needs_renewal(decoded.session);
   std::string answer;
   const base::Status called = call(rows, decoded, caller, answer);
   notified_.clear();
   if (!called) return base::fail(called.error());
-  if (answer.front() == kWaitAnswer) return Trial{answer.substr(1)};
+  if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
   return Trial{std::nullopt, tables().growth(schema_.own_table_count()) > 0};
 }
 

@@ -84,4 +84,15 @@ void Sessions::end_write(const Command& command, std::string_view answer) {
   put(command.session, writing_);
 }
 
+bool Sessions::needs_renewal(std::uint64_t id) {
+  const std::optional<Session> session = find(id);
+  return session && now_ - session->last_used > session->timeout / 2;
+}
+
+void Sessions::renew_if_needed(std::uint64_t id) {
+  if (!needs_renewal(id)) return;
+  writing_.last_used = now_;
+  put(id, writing_);
+}
+
 }  // namespace service

@@ -46,6 +46,12 @@ class Sessions {
   // Requires: begin_write() returned nullopt.
   void end_write(const Command& command, std::string_view answer);
 
+  // A client may repeat a waiting call for longer than the session's timeout. After half of the timeout, an attempt therefore goes through
+  // the log although it waits, and renews the session.
+  bool needs_renewal(std::uint64_t id);
+  // Requires: begin_write() returned nullopt for this session.
+  void renew_if_needed(std::uint64_t id);
+
  private:
   std::optional<Session> find(std::uint64_t id);
   void put(std::uint64_t id, const Session& session);
