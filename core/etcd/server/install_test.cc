@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/etcd/server/running_etcd.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
 #include "core/etcd/kv/kv_service.h"
@@ -15,6 +16,7 @@
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/testing/test_watch.h"
 #include "core/etcd/watch/watch_service.h"
+#include "core/node/maintenance/admin_service.h"
 #include "core/peer/member.h"
 
 namespace etcd {
@@ -118,15 +120,18 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
     machine_->set_identity(identity.cluster, identity.member);
     member_->join({}, true);
     ReadFailure& failure = *this;
-    callers_ = std::make_unique<Callers>(node_.world(), config_, *machine_);
-    context_.reset(new ServiceContext({node_.world(), config_, config_.tuning, member_->replica(), *machine_, *timeouts_, leadership_,
-                                       nullptr, failure, node_.world().loop},
-                                      config_, *machine_, *callers_));
+    const MemberParts parts{node_.world(), config_, config_.tuning, member_->replica(), *machine_, *timeouts_, leadership_, nullptr,
+                            failure, node_.world().loop};
+    running_ = std::make_unique<RunningEtcd>(parts, config_, *machine_, passwords_);
+    context_ = &running_->lease_context().context;
+    context_->application = running_.get();
+    admin_ = std::make_unique<AdminService>(*context_, readers_);
     kv_ = std::make_unique<KvService>(*context_);
     maintenance_ = std::make_unique<MaintenanceService>(*context_, readers_);
     watch_ = std::make_unique<WatchService>(*context_);
     server_ = std::make_unique<rpc::Server>(node_.world(), rpc::ServerOptions());
     kv_->add_to(*server_);
+    admin_->add_to(*server_);
     maintenance_->add_to(*server_);
     watch_->add_to(*server_);
     REQUIRE(server_->listen({"m1", 2379}).has_value());
@@ -143,11 +148,13 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
   Leadership leadership_;
   std::unique_ptr<StateMachine> machine_;
   std::unique_ptr<RequestTimeouts> timeouts_;
-  std::unique_ptr<Callers> callers_;
+  PasswordQueue passwords_{node_.world().workers, config_.auth.bcrypt_cost};
   std::unique_ptr<peer::Member> member_;
-  std::unique_ptr<ServiceContext> context_;
+  std::unique_ptr<RunningEtcd> running_;
+  ServiceContext* context_ = nullptr;
   std::unique_ptr<KvService> kv_;
   StoreReaderPool readers_{memory_};
+  std::unique_ptr<AdminService> admin_;
   std::unique_ptr<MaintenanceService> maintenance_;
   std::unique_ptr<WatchService> watch_;
   std::unique_ptr<rpc::Server> server_;
