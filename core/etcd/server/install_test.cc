@@ -59,8 +59,9 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
     watch_.reset();
     maintenance_.reset();
     kv_.reset();
+    admin_.reset();
+    running_.reset();
     member_.reset();
-    callers_.reset();
     timeouts_.reset();
     machine_.reset();
   }
