@@ -1,0 +1,110 @@
+// core/service/client/client.h: an asynchronous client of a service, for any world. It works on serialized messages.
+//
+// It tries one member after the other until one responds. Every attempt of a call carries the same session and sequence number, so a write
+// takes effect at most once, and the caller gets its first response. The client does not know which methods are writes: members ignore the
+// session on reads.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "core/rpc/client.h"
+#include "core/rpc/status.h"
+#include "io/clock.h"
+#include "io/network.h"
+#include "io/world.h"
+
+namespace service {
+
+class Client final : private rpc::ClientCall, private rpc::ChannelListener, private io::Timer {
+ public:
+  // `response` is empty unless the status is OK. The callback may start another call, or destroy the client.
+  using Callback = std::function<void(rpc::Status status, std::string response)>;
+
+  // A call that waits for a condition looks like a member that hangs, so each attempt has a timeout, and the next one goes to the next
+  // member. Each attempt that times out doubles the timeout for the rest of the call.
+  static constexpr base::Duration kAttemptTimeoutMin = std::chrono::seconds(3);
+  static constexpr base::Duration kAttemptTimeoutMax = std::chrono::seconds(12);
+
+  // Requires: `members` is not empty. The client tries them in this order, and connects at the first call.
+  Client(const io::World& world, std::vector<io::Address> members);
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+  // Cancels the current call without its callback, and leaves the session to expire.
+  ~Client() override;
+
+  // Calls `done` once, on a later turn. `path` is `/package.Service/Method`. Requires: !is_busy().
+  //
+  // A handler's error is returned unchanged. After any other error a write may have taken effect, at most once. In particular:
+  //   DEADLINE_EXCEEDED  the deadline passed. The message has the last failure. The write may still take effect, but not after a later one.
+  //   session_expired()  the session expired after an attempt with an unknown outcome.
+  void call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  // Closes the session, if there is one. A later call opens another. Requires: !is_busy().
+  void close(std::optional<base::Instant> deadline, Callback done);
+
+  bool is_busy() const { return call_.has_value(); }
+  // Empty if there is no session.
+  std::string_view session() const { return session_ ? std::string_view(session_->id) : std::string_view(); }
+
+ private:
+  struct Session {
+    std::string id;
+    base::Duration timeout{};
+    base::Instant opened_at;
+    std::uint64_t sequence = 0;  // of the current call
+  };
+
+  enum class Step : std::uint8_t { close_session, open_session, request };
+  enum class Stage : std::uint8_t { pausing, connecting, sent };
+
+  struct Call {
+    std::string path;  // empty for close()
+    std::string request;
+    std::optional<base::Instant> deadline;
+    Callback done;
+    Step step = Step::request;
+    Stage stage = Stage::pausing;
+    base::Instant attempt_began_at = {};
+    base::Duration attempt_timeout = kAttemptTimeoutMin;
+    std::size_t failure_count = 0;  // since the last attempt that a member kept until its timeout
+    bool is_in_doubt = false;       // an earlier attempt of the request may have had an effect
+    std::string last_failure = {};
+    std::string response = {};
+  };
+
+  void on_connected() override;
+  void on_disconnected(const base::Error& why) override;
+  void on_message(std::string_view message) override { call_->response = message; }
+  void on_status(const rpc::Status& status) override;
+  void on_timer() override;
+
+  void pause(base::Duration time);
+  void attempt();
+  void send();
+  void on_result(const rpc::Status& status);
+  void on_session_opened(const rpc::Status& status);
+  void retry(std::string_view failure);
+  void leave_member();
+  void on_deadline();
+  void finish(rpc::Status status);
+
+  const io::World world_;
+  const std::vector<io::Address> members_;
+  std::size_t member_ = 0;
+  std::unique_ptr<rpc::Channel> channel_;  // to members_[member_], or null
+  base::Duration silence_{};               // how long calls have waited for this member since its last response
+  std::uint64_t retry_count_ = 0;          // names the random draws
+  std::optional<Session> session_;
+  std::optional<Call> call_;
+};
+
+}  // namespace service
