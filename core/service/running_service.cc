@@ -7,6 +7,7 @@
 #include "core/node/server/client_port.h"
 #include "core/service/backup.h"
 #include "core/service/methods.h"
+#include "core/service/reflection/reflection.h"
 
 namespace service {
 
@@ -55,6 +56,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
 
 void RunningService::add_to(node::ClientPort& port) {
   port.add<Methods>(context_);
+  port.add<Reflection>(context_.world.loop.budget());
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
   add_json(port, context_, *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("lockstep.Sessions"));
