@@ -2,6 +2,7 @@
 subdir('runs')
 subdir('flight')
 subdir('lockstepd')
+subdir('client')
 subdir('lockstep')
 subdir('examples')
 subdir('packages')

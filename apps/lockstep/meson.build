@@ -1,5 +1,5 @@
 # bench/, and the parts of client/ that every command needs to reach a server.
-bench_deps = [cli_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
+bench_deps = [cli_dep, endpoint_dep, rpc_dep, api_dep, tls_dep, io_real_dep, io_dep, base_dep, json_dep]
 bench_lib = static_library('lockstep_bench', 'bench/figures.cc', 'bench/lease.cc', 'bench/lease_tracker.cc', 'bench/lease_report.cc',
   'bench/load.cc', 'client/login.cc', 'bench/options.cc', 'client/server_process.cc', 'bench/report.cc', 'bench/run.cc', 'client/session.cc', 'bench/target.cc',
   'bench/watch.cc', 'bench/watch_tracker.cc', 'bench/watch_report.cc', 'bench/precise_timer.cc',

@@ -86,7 +86,7 @@ TABLE = {
     'sim/etcd/discovery': ['sim/etcd/application'],
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/members', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
-    'apps': ['apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
+    'apps': ['core/service', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours

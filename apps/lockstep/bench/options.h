@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/client/endpoint.h"
 #include "apps/lockstep/client/login.h"
 #include "apps/runs/flags.h"
 #include "core/base/result.h"
@@ -72,9 +73,6 @@ struct BenchOptions {
   bool json = false;
 };
 
-// An endpoint: HOST:PORT, with an IPv6 literal in brackets. The prefix `https://` selects TLS. With `wants_tls` every endpoint uses
-// TLS, unless it has the prefix `http://`.
-std::optional<io::Address> parse_address(std::string_view text, bool wants_tls = false);
 inline bool has_tls_files(const io::real::tls::Settings& tls) { return !tls.trusted_ca_file.empty() || tls.own.is_given(); }
 
 std::vector<runs::Flag> bench_flags();

@@ -1,0 +1,76 @@
+// lockstep/client.h: a blocking client for any service. Link it with the code that protoc generates from the service's .proto file.
+//
+//   lockstep::Client client("jobs.Queue", {.endpoints = {"https://a:2379", "https://b:2379", "https://c:2379"}, .ca_file = "ca.pem"});
+//   lockstep::Result<jobs::PutResponse> put = client.call<jobs::PutResponse>("Put", request);
+//
+// A call tries the members in turn until one responds, and retries within a session, so a write takes effect at most once.
+//
+// A client makes one call at a time, so give each thread its own. Any thread may make the next call; one that overlaps another call fails
+// with `failed_precondition`. Do not move or destroy a client during a call. It does nothing between calls, may stay idle for any time,
+// and starts threads only to look up host names. It handles no signals and prints nothing. After fork() the child gets a new session.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include <google/protobuf/message.h>
+
+#include "lockstep/result.h"
+
+namespace lockstep {
+
+class Client {
+ public:
+  using Timeout = std::chrono::nanoseconds;
+  // Waits for a response, and for a member that can serve the call, for as long as it takes.
+  static constexpr Timeout kNoTimeout = Timeout::max();
+
+  struct Options {
+    // Each is `https://HOST:PORT`, `http://HOST:PORT`, `unixs://PATH` or `unix://PATH`; or `HOST:PORT`, which uses TLS if a file below is
+    // given. The client starts with the first.
+    std::vector<std::string> endpoints = {};
+    // PEM files. Without `ca_file` the system's CAs verify the members. A replaced file takes effect for the next connection.
+    std::string ca_file = {};
+    std::string cert_file = {};
+    std::string key_file = {};
+    // For calls that have no timeout of their own. It includes all retries.
+    Timeout timeout = std::chrono::seconds(10);
+  };
+
+  // `service` is the name in the .proto file, with its package. This does not connect, and cannot fail: calls report bad options.
+  Client(std::string service, Options options);
+  // Closes the session. It waits at most half a second for that.
+  ~Client();
+  Client(Client&& other) noexcept;
+  Client& operator=(Client&& other) noexcept;
+
+  // Returns the response, or the handler's error unchanged, or an error of the client or the framework:
+  //
+  //   invalid_argument     The options, the method's name or the types are wrong. Nothing was sent.
+  //   deadline_exceeded    The timeout passed; the message has the last failure. A write may have taken effect, or may still take effect
+  //                        before this client's next write.
+  //   failed_precondition  The session expired during the call, after an attempt that may have taken effect.
+  //   unimplemented        The member does not have the method, or not all members have it yet.
+  template <typename Response>
+  Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout = std::nullopt) {
+    static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
+    Response response;
+    if (std::optional<Error> error = call_into(method, request, response, timeout)) return std::move(*error);
+    return Result<Response>(std::move(response));
+  }
+
+ private:
+  class Impl;
+  std::optional<Error> call_into(std::string_view method, const google::protobuf::Message& request, google::protobuf::Message& response,
+                                 std::optional<Timeout> timeout);
+
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace lockstep
