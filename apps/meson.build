@@ -1,6 +1,7 @@
 # The only place where a world is chosen. Programs follow.
 subdir('runs')
 subdir('flight')
+subdir('daemon')
 subdir('lockstepd')
 subdir('lockstep')
 subdir('examples')

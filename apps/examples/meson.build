@@ -1,4 +1,6 @@
 # Tenants of the framework that are not etcd's, and know nothing of it.
+subdir('queue')
+subdir('kv')
 subdir('bank')
 subdir('seats')
 test('your_state_machine_page', bank_python, suite: 'tree',

@@ -13,14 +13,14 @@ namespace flight {
 
 namespace {
 
-class RecordedProcessStats final : public etcd::ProcessMonitor, public etcd::ProcessTools {
+class RecordedProcessStats final : public node::ProcessMonitor, public node::ProcessTools {
  public:
-  RecordedProcessStats(const etcd::ServerConfig& real, io::ReplayHook& replay_hook, io::recording::Observer& observer)
+  RecordedProcessStats(const node::Config& real, io::ReplayHook& replay_hook, io::recording::Observer& observer)
       : process_(real.process), tools_(real.tools), replay_hook_(replay_hook), observer_(observer) {}
 
-  etcd::ProcessStats look() override {
-    static_assert(std::is_trivially_copyable_v<etcd::ProcessStats>);
-    etcd::ProcessStats stats = process_ != nullptr ? process_->look() : etcd::ProcessStats();
+  node::ProcessStats look() override {
+    static_assert(std::is_trivially_copyable_v<node::ProcessStats>);
+    node::ProcessStats stats = process_ != nullptr ? process_->look() : node::ProcessStats();
     const std::string kept = replay_hook_.text(std::string(reinterpret_cast<const char*>(&stats), sizeof stats));
     if (kept.size() == sizeof stats) std::memcpy(&stats, kept.data(), sizeof stats);
     return stats;
@@ -56,30 +56,30 @@ class RecordedProcessStats final : public etcd::ProcessMonitor, public etcd::Pro
         replay_hook_.text(tools_ != nullptr ? io::recording::to_bytes(ask()) : std::string()));
   }
 
-  const std::shared_ptr<etcd::ProcessMonitor> process_;
-  const std::shared_ptr<etcd::ProcessTools> tools_;
+  const std::shared_ptr<node::ProcessMonitor> process_;
+  const std::shared_ptr<node::ProcessTools> tools_;
   io::ReplayHook& replay_hook_;
   io::recording::Observer& observer_;
 };
 
-std::string encode_cluster(const base::Result<etcd::FoundCluster>& found) {
+std::string encode_cluster(const base::Result<node::FoundCluster>& found) {
   using io::recording::to_bytes;
   if (!found) return to_bytes(base::Status(base::fail(found.error())));
   std::string bytes = to_bytes(base::Status()) + to_bytes(found->token);
-  for (const etcd::InitialMember& member : found->members) {
+  for (const node::InitialMember& member : found->members) {
     bytes.append(to_bytes(member.name)).append(to_bytes(member.peer_urls)).append(to_bytes(member.is_learner));
   }
   return bytes;
 }
 
-base::Result<etcd::FoundCluster> decode_cluster(base::ByteReader in) {
+base::Result<node::FoundCluster> decode_cluster(base::ByteReader in) {
   base::Status status;
   io::recording::take(in, status);
   if (!status) return base::fail(status.error());
-  etcd::FoundCluster found;
+  node::FoundCluster found;
   io::recording::take(in, found.token);
   while (in.ok() && !in.at_end()) {
-    etcd::InitialMember& member = found.members.emplace_back();
+    node::InitialMember& member = found.members.emplace_back();
     io::recording::take(in, member.name);
     io::recording::take(in, member.peer_urls);
     io::recording::take(in, member.is_learner);
@@ -89,7 +89,7 @@ base::Result<etcd::FoundCluster> decode_cluster(base::ByteReader in) {
 
 }  // namespace
 
-etcd::ServerConfig with_recorded_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer) {
+node::Config with_recorded_process(node::Config config, io::ReplayHook& replay_hook, io::recording::Observer& observer) {
   const auto recorded = std::make_shared<RecordedProcessStats>(config, replay_hook, observer);
   config.process = recorded;
   config.tools = recorded;
@@ -113,13 +113,13 @@ void RecordedLookups::deliver(Mark mark, std::string_view bytes) {
   if (waiting) waiting.mapped().answer.on_addresses(std::move(addresses));
 }
 
-void RecordedLookups::look_up(const std::string& host, etcd::ResolvedHost& answer) {
+void RecordedLookups::look_up(const std::string& host, node::ResolvedHost& answer) {
   ++lookup_count_;
   Waiting& waiting = waiting_.try_emplace(lookup_count_, *this, lookup_count_, answer).first->second;
   if (names_ != nullptr) names_->look_up(host, waiting);
 }
 
-void RecordedLookups::cancel(etcd::ResolvedHost& answer) {
+void RecordedLookups::cancel(node::ResolvedHost& answer) {
   const auto found = std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& one) { return &one.second.answer == &answer; });
   if (found == waiting_.end()) return;
   if (names_ != nullptr) names_->cancel(found->second);
@@ -130,7 +130,7 @@ void RecordedLookups::Waiting::on_addresses(std::vector<std::string> addresses) 
   lookups.record(Mark::addresses, io::recording::to_bytes(number) + io::recording::to_bytes(addresses));
 }
 
-void RecordedLookups::find(const etcd::Config& self, etcd::FoundClusterListener& listener) {
+void RecordedLookups::find(const node::Config& self, node::FoundClusterListener& listener) {
   listener_ = &listener;
   if (finder_ != nullptr) finder_->find(self, *this);
 }
@@ -144,6 +144,6 @@ void RecordedLookups::pass_over() {
   if (finder_ != nullptr) finder_->pass_over();
 }
 
-void RecordedLookups::on_cluster_found(base::Result<etcd::FoundCluster> found) { record(Mark::cluster, encode_cluster(found)); }
+void RecordedLookups::on_cluster_found(base::Result<node::FoundCluster> found) { record(Mark::cluster, encode_cluster(found)); }
 
 }  // namespace flight

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/config.h"
 #include "core/node/cluster/host_names.h"
+#include "core/node/config.h"
 #include "core/node/discovery/cluster_finder.h"
 #include "io/recording/world.h"
 
@@ -21,41 +21,41 @@ namespace flight {
 enum class Mark : std::uint8_t { start, stop, log_level, addresses, cluster };
 
 // Wraps `config.process` and `config.tools` so that their results pass through the replay hook. In a replay, both are null on input.
-etcd::ServerConfig with_recorded_process(etcd::ServerConfig config, io::ReplayHook& replay_hook, io::recording::Observer& observer);
+node::Config with_recorded_process(node::Config config, io::ReplayHook& replay_hook, io::recording::Observer& observer);
 
-class RecordedLookups final : public etcd::HostNames, public etcd::ClusterFinder, private etcd::FoundClusterListener {
+class RecordedLookups final : public node::HostNames, public node::ClusterFinder, private node::FoundClusterListener {
  public:
   // All arguments must outlive this object. `finder` may be null.
-  RecordedLookups(io::recording::Recording& recording, etcd::HostNames& names, etcd::ClusterFinder* finder)
+  RecordedLookups(io::recording::Recording& recording, node::HostNames& names, node::ClusterFinder* finder)
       : recording_(&recording), names_(&names), finder_(finder) {}
   RecordedLookups() = default;  // for a replay
 
   // Delivers a lookup result to the member. `mark` is Mark::addresses or Mark::cluster.
   void deliver(Mark mark, std::string_view bytes);
 
-  void look_up(const std::string& host, etcd::ResolvedHost& answer) override;
-  void cancel(etcd::ResolvedHost& answer) override;
-  void find(const etcd::Config& self, etcd::FoundClusterListener& listener) override;
+  void look_up(const std::string& host, node::ResolvedHost& answer) override;
+  void cancel(node::ResolvedHost& answer) override;
+  void find(const node::Config& self, node::FoundClusterListener& listener) override;
   void stop() override;
   void pass_over() override;
 
  private:
-  struct Waiting final : etcd::ResolvedHost {
-    Waiting(RecordedLookups& of, std::uint64_t place, etcd::ResolvedHost& to) : lookups(of), number(place), answer(to) {}
+  struct Waiting final : node::ResolvedHost {
+    Waiting(RecordedLookups& of, std::uint64_t place, node::ResolvedHost& to) : lookups(of), number(place), answer(to) {}
     void on_addresses(std::vector<std::string> addresses) override;
     RecordedLookups& lookups;
     const std::uint64_t number;
-    etcd::ResolvedHost& answer;
+    node::ResolvedHost& answer;
   };
-  void on_cluster_found(base::Result<etcd::FoundCluster> found) override;
+  void on_cluster_found(base::Result<node::FoundCluster> found) override;
   void record(Mark mark, const std::string& bytes);
 
   io::recording::Recording* const recording_ = nullptr;
-  etcd::HostNames* const names_ = nullptr;
-  etcd::ClusterFinder* const finder_ = nullptr;
+  node::HostNames* const names_ = nullptr;
+  node::ClusterFinder* const finder_ = nullptr;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t lookup_count_ = 0;
-  etcd::FoundClusterListener* listener_ = nullptr;
+  node::FoundClusterListener* listener_ = nullptr;
 };
 
 }  // namespace flight

@@ -13,20 +13,20 @@ namespace flight {
 
 namespace {
 
-class StatsWithRecording final : public etcd::ProcessMonitor {
+class StatsWithRecording final : public node::ProcessMonitor {
  public:
-  StatsWithRecording(std::shared_ptr<etcd::ProcessMonitor> process, std::uint64_t bytes_max, std::optional<RecordingWriter>& writer)
+  StatsWithRecording(std::shared_ptr<node::ProcessMonitor> process, std::uint64_t bytes_max, std::optional<RecordingWriter>& writer)
       : process_(std::move(process)), bytes_max_(bytes_max), writer_(writer) {}
 
-  etcd::ProcessStats look() override {
-    etcd::ProcessStats stats = process_->look();
+  node::ProcessStats look() override {
+    node::ProcessStats stats = process_->look();
     stats.tape_bytes_max = bytes_max_;
     stats.tape_free_bytes = writer_ ? writer_->free_bytes() : 0;
     return stats;
   }
 
  private:
-  const std::shared_ptr<etcd::ProcessMonitor> process_;
+  const std::shared_ptr<node::ProcessMonitor> process_;
   const std::uint64_t bytes_max_;
   std::optional<RecordingWriter>& writer_;
 };
@@ -48,7 +48,7 @@ Recorder::Recorder(RecordedEnvironment real, const RecorderOptions& options)
     log.log(io::Level::warn, "cannot keep the previous flight recording", {{"error", kept.error().detail}});
   } else if (*kept) {
     log.log(io::Level::warn, "the previous process did not stop cleanly; its flight recording is kept",
-            {{"recording", (*kept)->path}, {"end", to_words((*kept)->end)}, {"see", "lockstep replay " + (*kept)->path}});
+            {{"recording", (*kept)->path}, {"end", to_words((*kept)->end)}, {"see", (*kept)->replay_command()}});
   }
   if (options.bytes_max == 0) return;
   real_.config.process = std::make_shared<StatsWithRecording>(real_.config.process, options.bytes_max, writer_);
@@ -81,7 +81,7 @@ base::Status Recorder::begin(const RecorderOptions& options) {
   if (base::Status written = write_head(path_, head); !written) return written;
 
   writer_.emplace(std::move(*tape), std::move(*end), RecordingWriter::Options{path_, options.bytes_max, [this] { discard(); }});
-  recording_.emplace(below_, *writer_, io::recording::RecordingOptions{.is_complete = false, .redaction = &redaction_});
+  recording_.emplace(below_, *writer_, io::recording::RecordingOptions{.is_complete = false, .redaction = options.redaction});
   lookups_.emplace(*recording_, *real_.names, real_.finder);
   const io::World& world = recording_->world();
   recorded_.emplace(RecordedEnvironment{world, with_recorded_process(real_.config, world.random.replay_hook(), recording_->observer()),

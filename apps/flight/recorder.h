@@ -13,8 +13,8 @@
 #include "apps/flight/fatal_signals.h"
 #include "apps/flight/old_pages.h"
 #include "apps/flight/recording_writer.h"
-#include "core/etcd/redaction/redaction.h"
 #include "io/recording/world.h"
+#include "io/redaction.h"
 
 namespace flight {
 
@@ -22,15 +22,16 @@ struct RecorderOptions {
   std::uint64_t bytes_max = 0;  // limit of the input log; 0: recording is disabled
   std::string data_directory;
   std::string shelf;
-  Head head;  // the recorder fills in the start time and the files
+  Head head;                           // the recorder fills in the start time and the files
+  io::Redaction* redaction = nullptr;  // outlives the recorder; null: secrets are recorded too
 };
 
-// The dependencies of an etcd::Server.
+// The dependencies of a node::Server.
 struct RecordedEnvironment {
   io::World world;
-  etcd::ServerConfig config;
-  etcd::HostNames* names = nullptr;
-  etcd::ClusterFinder* finder = nullptr;  // may be null
+  node::Config config;
+  node::HostNames* names = nullptr;
+  node::ClusterFinder* finder = nullptr;  // may be null
 };
 
 class Recorder final : private CrashListener {
@@ -59,7 +60,6 @@ class Recorder final : private CrashListener {
   const std::thread::id loop_thread_ = std::this_thread::get_id();
   CopyOnWriteDisk disk_;
   const io::World below_;
-  etcd::redaction::Redaction redaction_{etcd::redaction::Scope::secrets};
   std::optional<RecordingWriter> writer_;
   std::optional<io::recording::Recording> recording_;
   std::optional<RecordedLookups> lookups_;

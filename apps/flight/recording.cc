@@ -48,6 +48,9 @@ std::optional<Head> head_of(const json& all) {
                         read_field(all, "has_fillers", Type::boolean, head.has_placeholders) &&
                         read_field(all, "flags", Type::object, flags) && read_field(all, "files", Type::array, files);
   if (!is_whole) return std::nullopt;
+  if (all.contains("service") &&
+      !(read_field(all, "service", Type::string, head.service) && read_field(all, "program", Type::string, head.program)))
+    return std::nullopt;
   for (const auto& flag : flags.items()) {
     if (!flag.value().is_string()) return std::nullopt;
     head.flags[flag.key()] = flag.value().get<std::string>();
@@ -141,6 +144,10 @@ base::Status write_head(const std::string& path, const Head& head) {
               {"has_fillers", head.has_placeholders},
               {"flags", head.flags},
               {"files", json::array()}};
+  if (!head.service.empty()) {
+    all["service"] = head.service;
+    all["program"] = head.program;
+  }
   for (const KeptFile& file : head.files) all["files"].push_back({{"path", file.path}, {"size", file.size}});
   return write_file(path + kHeadFile, all.dump(1, ' ', false, json::error_handler_t::replace) + "\n");
 }

@@ -30,7 +30,9 @@ struct KeptFile {
 
 struct Head {
   std::string build;
-  std::string member;  // its name
+  std::string member;   // its name
+  std::string service;  // the full name of a user's service; empty for lockstepd
+  std::string program;  // the executable of that service
   base::WallTime began;
   std::map<std::string, std::string, std::less<>> flags;  // the flags that were set, without secrets
   std::string default_host;
@@ -69,6 +71,8 @@ struct Recording {
   bool is_in_use = false;  // its member is running, even if the recorder has stopped
 
   std::uint64_t files_bytes() const;
+  // The command line that replays it. Only a service's own executable has the service's code.
+  std::string replay_command() const { return (head.service.empty() ? "lockstep" : head.program) + " replay " + path; }
 };
 
 bool is_recording(const std::string& path);

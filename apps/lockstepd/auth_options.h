@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstepd/command_line.h"
+#include "apps/daemon/command_line.h"
+#include "apps/lockstepd/program.h"
 #include "core/etcd/config.h"
 
 namespace lockstepd {

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "apps/lockstepd/options.h"
+#include "apps/lockstepd/program.h"
 #include "core/etcd/auth/jwt_samples.h"
 
 namespace lockstepd {
@@ -33,7 +34,7 @@ class KeyOnDisk {
 };
 
 Parsed<Options> with_auth(const std::vector<std::string>& arguments) {
-  const Parsed<Settings> settings = parse_arguments(arguments);
+  const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   return make_options(*settings, "");
 }

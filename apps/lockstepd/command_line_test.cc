@@ -1,17 +1,19 @@
-#include "apps/lockstepd/command_line.h"
+#include "apps/daemon/command_line.h"
 
 #include <doctest/doctest.h>
 
 #include <ostream>
 
+#include "apps/lockstepd/program.h"
+
 using namespace lockstepd;
 
 namespace {
 
-Parsed<Settings> parse(std::vector<std::string> arguments) { return parse_arguments(arguments); }
+Parsed<Settings> parse(std::vector<std::string> arguments) { return parse_arguments(program(), arguments); }
 
 Parsed<Settings> with_environment(std::vector<std::string> arguments, std::vector<std::string> environment) {
-  Parsed<Settings> settings = parse_arguments(arguments);
+  Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   return add_environment(std::move(*settings), environment);
 }
@@ -128,9 +130,9 @@ TEST_CASE("flags that etcd ignores are ignored, with a warning") {
 }
 
 TEST_CASE("every flag of the table is understood by its own name") {
-  for (const Flag& flag : all_flags()) {
+  for (const Flag& flag : program().flags()) {
     CAPTURE(flag.name);
-    CHECK(find_flag(flag.name) == &flag);  // hence no name twice
+    CHECK(program().find_flag(flag.name) == &flag);  // hence no name twice
     if (flag.name == "help") continue;
     CHECK(parse({"--" + std::string(flag.name) + "=" + std::string(flag.fallback)}).has_value());
   }

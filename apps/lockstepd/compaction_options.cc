@@ -7,7 +7,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "apps/lockstepd/values.h"
+#include "apps/daemon/values.h"
 
 namespace lockstepd {
 namespace {

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "apps/lockstepd/program.h"
+
 namespace lockstepd {
 namespace {
 
@@ -40,7 +42,7 @@ TEST_CASE("the retention is a time or a number of revisions") {
   for (const Case& c : cases) {
     CAPTURE(c.mode);
     CAPTURE(c.retention);
-    Settings settings;
+    Settings settings(program());
     settings.values["auto-compaction-mode"] = c.mode;
     settings.values["auto-compaction-retention"] = c.retention;
     const Parsed<etcd::AutoCompaction> read = read_auto_compaction(settings);

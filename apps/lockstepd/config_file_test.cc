@@ -1,6 +1,6 @@
 // Configuration files as people write and save them. Each yields the settings of the clean file, or one error that names file, line and
 // cause.
-#include "apps/lockstepd/config_file.h"
+#include "apps/daemon/config_file.h"
 
 #include <doctest/doctest.h>
 
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/lockstepd/options.h"
+#include "apps/lockstepd/program.h"
 
 namespace lockstepd {
 
@@ -28,7 +29,7 @@ constexpr std::string_view kClean =
 
 // Returns the settings as flags, or `!` and the error.
 std::string said_by(std::string_view bytes) {
-  const Parsed<Settings> settings = parse_config(bytes, "f.yml");
+  const Parsed<Settings> settings = parse_config(program(), bytes, "f.yml");
   if (!settings) return "!" + settings.error().text;
   std::string all;
   for (const auto& [name, value] : settings->values) all.append("--").append(name).append("=").append(value).append(" ");
@@ -36,7 +37,7 @@ std::string said_by(std::string_view bytes) {
 }
 
 std::string warnings_of(std::string_view bytes) {
-  const Parsed<Settings> settings = parse_config(bytes, "f.yml");
+  const Parsed<Settings> settings = parse_config(program(), bytes, "f.yml");
   REQUIRE(settings.has_value());
   std::string all;
   for (const std::string& warning : settings->warnings) all += warning + "\n";
@@ -227,7 +228,7 @@ TEST_CASE("what follows the first document is ignored with a warning, as etcd ig
     CHECK_EQ(said_by(text), "--name=a ");
     CHECK(warnings_of(text).find("only the first one is read") != std::string::npos);
   }
-  CHECK(parse_config("name: a\n---\nname: b\n", "f.yml")->has_unknown_keys);
+  CHECK(parse_config(program(), "name: a\n---\nname: b\n", "f.yml")->has_unknown_keys);
   CHECK_EQ(warnings_of("name: a\n---\n# nothing\n---\n"), "");
 }
 
@@ -253,7 +254,7 @@ TEST_CASE("merge keys bring TLS settings, and a warning names those that are rep
   const std::string merged = "x-tls: &tls {client-cert-auth: true}\nclient-transport-security: {<<: *tls, cert-file: c}\n";
   CHECK_EQ(said_by(merged), "--cert-file=c --client-cert-auth=true ");
   CHECK_EQ(warnings_of(merged), "");
-  CHECK(parse_config("x-tls: &unused {client-cert-auth: true}\n", "f.yml")->has_unknown_keys);
+  CHECK(parse_config(program(), "x-tls: &unused {client-cert-auth: true}\n", "f.yml")->has_unknown_keys);
   CHECK_EQ(warnings_of("<<: {client-transport-security: {client-cert-auth: true}}\nclient-transport-security: {cert-file: c}\n"),
            "f.yml:1: client-cert-auth has no effect, since line 2 replaces all of client-transport-security\n");
   CHECK_EQ(warnings_of("name: a\n<<: {name: b}\n"), "f.yml:2: name is merged by a later <<; this value overrides the one on line 1\n");
@@ -262,7 +263,7 @@ TEST_CASE("merge keys bring TLS settings, and a warning names those that are rep
 
 TEST_CASE("lists keep their items whole") {
   using Items = std::vector<std::string>;
-  const auto options_of = [](const std::string& text) { return make_options(*parse_config(text, "f.yml"), ""); };
+  const auto options_of = [](const std::string& text) { return make_options(*parse_config(program(), text, "f.yml"), ""); };
   const std::string peers = "peer-transport-security:\n  cert-file: c\n  key-file: k\n  ";
   CHECK_EQ(options_of(peers + "allowed-cn: ['Doe, John', Roe]")->tls.members->admission.common_names, Items{"Doe, John", "Roe"});
   CHECK_EQ(options_of(peers + "allowed-cn: ['']")->tls.members->admission.common_names, Items{""});
@@ -278,7 +279,7 @@ TEST_CASE("values that etcd ignores or replaces in a file") {
   CHECK_EQ(said_by("max-learners: 2\nexperimental-max-learners: 3\nexperimental-memory-mlock: maybe\n"), "--max-learners=2 ");
   CHECK_EQ(said_by("v2-deprecation: not-yet\nself-signed-cert-validity: 0\n"), "--self-signed-cert-validity=1 ");
   CHECK_EQ(said_by("auth-token: ''\ndata-dir: ''\n"), "--auth-token= ");
-  CHECK(make_options(*parse_config("discovery-srv: a.invalid\ninitial-cluster: default=http://localhost:2380\n", "f.yml"), "")
+  CHECK(make_options(*parse_config(program(), "discovery-srv: a.invalid\ninitial-cluster: default=http://localhost:2380\n", "f.yml"), "")
             ->discovery.dns);
 }
 
@@ -302,7 +303,7 @@ TEST_CASE("an unknown key is ignored with a warning that suggests the intended k
     const std::string warnings = warnings_of(c.text);
     CAPTURE(warnings);
     CHECK(warnings.find(c.says) != std::string::npos);
-    CHECK(parse_config(c.text, "f.yml")->has_unknown_keys);
+    CHECK(parse_config(program(), c.text, "f.yml")->has_unknown_keys);
     CHECK_EQ(said_by(c.text), "");
   }
 }
@@ -319,7 +320,7 @@ TEST_CASE("keys of earlier versions mean what their successors mean") {
   CHECK(warnings.find("f.yml:2: key experimental-initial-corrupt-check was renamed to feature-gates InitialCorruptCheck=…") !=
         std::string::npos);
   CHECK(warnings.find("f.yml:6: key enable-v2 has no effect since etcd 3.6") != std::string::npos);
-  CHECK_FALSE(parse_config(text, "f.yml")->has_unknown_keys);
+  CHECK_FALSE(parse_config(program(), text, "f.yml")->has_unknown_keys);
 }
 
 TEST_CASE("repeated keys and durations without a unit cause warnings") {
@@ -344,7 +345,7 @@ TEST_CASE("every key of etcd's sample file is accepted, and a member can start w
       "auto-compaction-mode: periodic\nauto-compaction-retention: \"0\"\n"
       "cipher-suites: [\n  TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,\n  TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384\n]\n"
       "tls-min-version: 'TLS1.2'\ntls-max-version: 'TLS1.3'\n";
-  const Parsed<Settings> settings = parse_config(sample, "etcd.conf.yml");
+  const Parsed<Settings> settings = parse_config(program(), sample, "etcd.conf.yml");
   REQUIRE_MESSAGE(settings.has_value(), settings.error().text);
   CHECK_FALSE(settings->has_unknown_keys);
   const Parsed<Options> options = make_options(*settings, "");
@@ -355,19 +356,19 @@ TEST_CASE("every key of etcd's sample file is accepted, and a member can start w
 }
 
 TEST_CASE("with a file, other flags are ignored and advertise-client-urls is optional") {
-  Settings given;
+  Settings given(program());
   given.values["name"] = "a";
   CHECK_EQ(with_config_file(given)->get("name"), "a");
   given.values["config-file"] = "no/such/file.yml";
   CHECK_EQ(with_config_file(given).error().text, "--config-file no/such/file.yml cannot be read: No such file or directory");
   given.values["config-file"] = ".";
   CHECK_EQ(with_config_file(given).error().text, "--config-file . cannot be read: Is a directory");
-  const Parsed<Settings> settings = parse_config("listen-client-urls: http://127.0.0.1:7\n", "f.yml");
+  const Parsed<Settings> settings = parse_config(program(), "listen-client-urls: http://127.0.0.1:7\n", "f.yml");
   CHECK_EQ(make_options(*settings, "")->config.advertise_client_urls, std::vector<std::string>{"http://localhost:2379"});
 }
 
 TEST_CASE("an error about a flag names the line that set it") {
-  const Parsed<Settings> settings = parse_config("name: a\ninitial-cluster: a\n", "f.yml");
+  const Parsed<Settings> settings = parse_config(program(), "name: a\ninitial-cluster: a\n", "f.yml");
   const Parsed<Options> options = make_options(*settings, "");
   REQUIRE_FALSE(options.has_value());
   CHECK_EQ(located(options.error(), *settings).text, "f.yml:2: --initial-cluster: \"a\" does not have the form name=url");

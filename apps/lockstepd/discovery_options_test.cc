@@ -1,8 +1,9 @@
-#include "apps/lockstepd/discovery_options.h"
+#include "apps/daemon/discovery_options.h"
 
 #include <doctest/doctest.h>
 
 #include "apps/lockstepd/options.h"
+#include "apps/lockstepd/program.h"
 
 using namespace lockstepd;
 
@@ -11,7 +12,7 @@ namespace {
 const std::string kToken = "--discovery-token=t";
 
 Parsed<Options> options_with(const std::vector<std::string>& arguments) {
-  const Parsed<Settings> settings = parse_arguments(arguments);
+  const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   return make_options(*settings, "");
 }

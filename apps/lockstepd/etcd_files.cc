@@ -1,31 +1,20 @@
 #include "apps/lockstepd/etcd_files.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdint>
 #include <fstream>
 #include <optional>
 #include <string>
 #include <system_error>
 #include <vector>
 
-#include "apps/lockstepd/paths.h"
-#include "apps/lockstepd/volume_names.h"
-#include "io/real/errors.h"
+#include "apps/daemon/paths.h"
+#include "apps/daemon/volume_names.h"
 #include "storage/bbolt/page.h"
 
 namespace lockstepd {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view kMarkerText =
-    "This is a data directory of lockstepd. This file keeps etcd from starting an empty cluster here.\n"
-    "To move the data to etcd, save a backup from lockstepd and restore it into a new directory with etcdutl.\n";
-constexpr std::uintmax_t kMarkerBytesMax = 1024;  // less than any database of etcd
 
 constexpr int kSearchDepth = 6;      // var/lib/etcd/member/snap/db, as an archive unpacks
 constexpr int kLinkSearchDepth = 3;  // member/snap/db; a link may lead to a large tree that is not the member's
@@ -51,31 +40,6 @@ std::optional<fs::path> find_etcd_file(const fs::path& path, int depth) {
 }
 
 }  // namespace
-
-bool is_marker(const fs::path& path) {
-  std::error_code error;
-  return (path.filename() == kEtcdDirectory || path.filename() == kSecondMarker) && fs::is_regular_file(fs::symlink_status(path, error)) &&
-         fs::file_size(path, error) <= kMarkerBytesMax;
-}
-
-base::Status write_marker(const io::real::DataDirectory& directory) {
-  std::error_code error;
-  fs::path path = fs::path(directory.path()) / kEtcdDirectory;
-  if (fs::exists(fs::symlink_status(path, error)) && !is_marker(path)) path.replace_filename(kSecondMarker);
-  const auto failed = [&](int error_number) { return base::fail(io::real::error_of(error_number, path.string() + " cannot be created")); };
-  const io::real::Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, io::real::kFileMode));
-  // A member must start on a full disk, since only a running one can free space. The next start tries again.
-  if (!file.is_open() && (errno == ENOSPC || errno == EDQUOT)) return {};
-  if (!file.is_open() && errno != EEXIST) return failed(errno);
-  if (file.is_open()) {
-    // The name alone stops etcd, so a full disk may leave the file empty.
-    const bool has_text = ::write(file.get(), kMarkerText.data(), kMarkerText.size()) > 0;
-    if (::fsync(file.get()) != 0 && has_text && errno != ENOSPC) return failed(errno);
-  }
-  // Also if the file was there: the process that created it may have ended before this point.
-  if (::fsync(directory.descriptor()) != 0 && errno != EINVAL) return failed(errno);
-  return {};
-}
 
 base::Status check_no_etcd_data(const fs::path& path) {
   const std::optional<fs::path> found = find_etcd_file(path, kSearchDepth);

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/lockstepd/refusal.h"
+#include "apps/daemon/refusal.h"
+#include "apps/lockstepd/program.h"
 #include "core/etcd/config.h"
 
 namespace lockstepd {

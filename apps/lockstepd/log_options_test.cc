@@ -1,4 +1,4 @@
-#include "apps/lockstepd/log_options.h"
+#include "apps/daemon/log_options.h"
 
 #include <doctest/doctest.h>
 
@@ -8,13 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lockstepd/program.h"
 #include "io/real/test_directory.h"
 
 namespace lockstepd {
 namespace {
 
 Parsed<LogOptions> log_of(const std::vector<std::string>& arguments) {
-  const Parsed<Settings> settings = parse_arguments(arguments);
+  const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   return read_log(*settings);
 }

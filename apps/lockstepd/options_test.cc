@@ -4,12 +4,14 @@
 
 #include <ostream>
 
+#include "apps/lockstepd/program.h"
+
 using namespace lockstepd;
 
 namespace {
 
 Parsed<Options> options(const std::vector<std::string>& arguments, const std::string& default_host = "") {
-  const Parsed<Settings> settings = parse_arguments(arguments);
+  const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   return make_options(*settings, default_host);
 }
@@ -180,14 +182,14 @@ TEST_CASE("what is accepted without effect is said") {
 TEST_CASE("a member may use three quarters of the machine's memory unless it is told otherwise, and what can be no such number is refused") {
   Parsed<Options> untouched = options({});
   REQUIRE(untouched.has_value());
-  use_memory_of(4000, *untouched);
+  use_memory_of(4000, *untouched, untouched->config);
   CHECK(untouched->config.memory_limit_bytes == 3000);
   CHECK(untouched->warnings.empty());
   Parsed<Options> told = options({"--memory-limit=0x1000_0000"});
   REQUIRE(told.has_value());
-  use_memory_of(0, *told);
+  use_memory_of(0, *told, told->config);
   CHECK(told->warnings.empty());
-  use_memory_of(4000, *told);
+  use_memory_of(4000, *told, told->config);
   CHECK(told->config.memory_limit_bytes == 268435456);
   REQUIRE(told->warnings.size() == 1);
   CHECK(told->warnings[0].find("more than the 4000 bytes") != std::string::npos);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "apps/lockstepd/program.h"
 #include "core/base/assert.h"
 
 namespace lockstepd {
@@ -47,13 +48,13 @@ constexpr Gated kGated[] = {
 
 }  // namespace
 
-std::optional<Successor> successor_of(std::string_view earlier) {
+std::optional<Successor> find_successor(std::string_view earlier) {
   if (!earlier.starts_with(kPrefix)) return std::nullopt;
   earlier.remove_prefix(kPrefix.size());
   const auto* const gated = std::find_if(std::begin(kGated), std::end(kGated), [&](const Gated& one) { return one.name == earlier; });
   const bool is_gated = gated != std::end(kGated);
   if (!is_gated && std::find(std::begin(kKept), std::end(kKept), earlier) == std::end(kKept)) return std::nullopt;
-  const Flag* const flag = find_flag(is_gated ? "feature-gates" : earlier);
+  const Flag* const flag = program().find_flag(is_gated ? "feature-gates" : earlier);
   ASSERT(flag != nullptr);
   return Successor{flag, is_gated ? gated->gate : std::string_view()};
 }

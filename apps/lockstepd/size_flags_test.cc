@@ -4,9 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstepd/config_file.h"
+#include "apps/daemon/config_file.h"
+#include "apps/daemon/recorded_flags.h"
 #include "apps/lockstepd/options.h"
-#include "apps/lockstepd/recorded_flags.h"
+#include "apps/lockstepd/program.h"
 
 namespace lockstepd {
 namespace {
@@ -14,9 +15,10 @@ namespace {
 constexpr Origin kSizeOrigins[] = {Origin::command_line, Origin::environment, Origin::file};
 
 Parsed<Settings> set_size(Origin origin, const std::string& flag, const std::string& value) {
-  if (origin == Origin::file) return parse_config(flag + ": " + value + "\n", "f.yml");
-  if (origin == Origin::environment) return add_environment({}, std::vector{variable_of(*find_flag(flag)) + "=" + value});
-  return parse_arguments(std::vector{"--" + flag + "=" + value});
+  if (origin == Origin::file) return parse_config(program(), flag + ": " + value + "\n", "f.yml");
+  if (origin == Origin::environment)
+    return add_environment(Settings(program()), std::vector{program().variable_of(*program().find_flag(flag)) + "=" + value});
+  return parse_arguments(program(), std::vector{"--" + flag + "=" + value});
 }
 
 TEST_CASE("size flags accept units and every plain number, as flags, variables and keys") {
@@ -86,7 +88,7 @@ TEST_CASE("etcd's size flags accept no units") {
 
 TEST_CASE("a flight recording stores sizes in bytes, and its replay has the same limit") {
   for (const Origin origin : kSizeOrigins) {
-    const flight::Head head = head_of(set_size(origin, "memory-limit", "512MiB").value(), "", 0);
+    const flight::Head head = head_of(set_size(origin, "memory-limit", "512MiB").value(), {});
     CHECK_EQ(head.flags.at("memory-limit"), "536870912");
     CHECK_EQ(config_of(head).value().memory_limit_bytes, 536'870'912);
   }

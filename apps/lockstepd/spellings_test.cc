@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/lockstepd/options.h"
+#include "apps/lockstepd/program.h"
 
 namespace lockstepd {
 
@@ -203,7 +204,7 @@ std::vector<std::string> company_of(std::string_view flag) {
 }
 
 Parsed<Options> read(const std::vector<std::string>& arguments, const std::vector<std::string>& environment) {
-  Parsed<Settings> settings = parse_arguments(arguments);
+  Parsed<Settings> settings = parse_arguments(program(), arguments);
   if (settings) settings = add_environment(std::move(*settings), environment);
   if (!settings) return tl::unexpected(settings.error());
   return make_options(*settings, "");
@@ -226,9 +227,9 @@ TEST_CASE("flags and variables mean what they mean to etcd") {
     CAPTURE(one.flag);
     CAPTURE(one.value);
     std::vector<std::string> arguments = company_of(one.flag);
-    const Flag* const flag = find_flag(one.flag);
+    const Flag* const flag = program().find_flag(one.flag);
     REQUIRE(flag != nullptr);
-    check_meaning(one, read(arguments, {variable_of(*flag) + "=" + std::string(one.value)}));
+    check_meaning(one, read(arguments, {program().variable_of(*flag) + "=" + std::string(one.value)}));
     arguments.push_back("--" + std::string(one.flag) + "=" + std::string(one.value));
     check_meaning(one, read(arguments, {}));
   }
@@ -246,12 +247,12 @@ TEST_CASE("no value of any flag reaches an assertion") {
                                 ",",
                                 "\xFC",
                                 "{\"maxsize\":" + std::string(30'000, '[') + std::string(30'000, ']') + "}"};
-  for (const Flag& flag : all_flags()) {
+  for (const Flag& flag : program().flags()) {
     for (const std::string& value : values) {
       CAPTURE(flag.name);
-      Settings settings;
+      Settings settings(program());
       settings.values = {{"enable-log-rotation", "true"}, {"log-outputs", "a.log"}, {"enable-distributed-tracing", "true"}};
-      if (flag.support == Support::obsolete || !check_value(flag, value, Origin::command_line)) continue;
+      if (flag.support == Support::obsolete || !check_value(program(), flag, value, Origin::command_line)) continue;
       if (value.size() > 100 && flag.name != "log-rotation-config-json") continue;
       settings.values[std::string(flag.name)] = value;
       const Parsed<Options> options = make_options(settings, "");

@@ -1,14 +1,15 @@
-#include "apps/lockstepd/tls_options.h"
+#include "apps/daemon/tls_options.h"
 
 #include <doctest/doctest.h>
 
 #include "apps/lockstepd/options.h"
+#include "apps/lockstepd/program.h"
 
 namespace lockstepd {
 namespace {
 
 Parsed<Options> options_of(const std::vector<std::string>& arguments) {
-  Parsed<Settings> settings = parse_arguments(arguments);
+  Parsed<Settings> settings = parse_arguments(program(), arguments);
   if (!settings) return tl::unexpected(settings.error());
   return make_options(*settings, "");
 }

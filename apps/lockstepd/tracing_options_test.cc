@@ -1,15 +1,17 @@
-#include "apps/lockstepd/tracing_options.h"
+#include "apps/daemon/tracing_options.h"
 
 #include <doctest/doctest.h>
 
 #include <string>
 #include <vector>
 
+#include "apps/lockstepd/program.h"
+
 namespace lockstepd {
 namespace {
 
 Parsed<etcd::ServerConfig> insight(const std::vector<std::string>& arguments, io::Level level = io::Level::info) {
-  const Parsed<Settings> settings = parse_arguments(arguments);
+  const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
   etcd::ServerConfig config;
   if (const Parsed<bool> filled = fill_insight(*settings, level, config); !filled) return tl::unexpected(filled.error());

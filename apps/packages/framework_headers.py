@@ -19,6 +19,7 @@ def framework_headers(root: Path) -> list[str]:
     """Without those that protoc writes."""
     manual = list(root.glob('docs/your-*.md')) + [path for path in root.glob('apps/examples/**/*') if path.suffix in {'.h', '.cc'}]
     waiting = [name for path in manual for name in included(path.read_text(encoding='utf-8'))]
+    waiting += [str(path.relative_to(root)) for path in root.glob('lockstep/*.h')]
     # The released paths of headers that have moved.
     waiting += [str(path.relative_to(root)) for path in root.glob('sim/**/*.h') if 'pragma: export' in path.read_text(encoding='utf-8')]
     found: set[str] = set()

@@ -15,10 +15,10 @@ page_assets = custom_target('page_assets',
     'kGlossary=' + meson.project_source_root() / 'docs/glossary.md', 'kMarks=' + meson.project_source_root() / 'core/base/mark.h'],
   depend_files: files('page/embed.py', 'page/page.html', 'page/page.css', '../../docs/glossary.md', '../../core/base/mark.h') + page_script_files)
 # Flags, help and the progress line, for commands that need no simulator too.
-cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', kwargs: judge_settings, dependencies: base_dep)
+cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', 'stderr_tap.cc', kwargs: judge_settings, dependencies: base_dep)
 cli_dep = declare_dependency(link_with: cli_lib, include_directories: root_inc, dependencies: base_dep)
 runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'guided_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
-  'report_data.cc', 'report_page.cc', 'sim_command.cc', 'stderr_tap.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [cli_dep])
+  'report_data.cc', 'report_page.cc', 'sim_command.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [cli_dep])
 runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [cli_dep])
 
 build_text = 'lockstep @0@, sqlite @1@, nghttp2 @2@'.format(meson.project_version(), sqlite_dep.version(), nghttp2_dep.version())

@@ -85,7 +85,9 @@ TABLE = {
     'sim/etcd/discovery': ['sim/etcd/application'],
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/members', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
-    'apps': ['apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
+    'apps/flight': ['io/real', 'io/recording', 'core/node/server'],
+    'apps/daemon': ['apps/flight', 'apps/runs', 'core/service'],  # of apps/runs, only the command table and the child's stderr
+    'apps': ['apps/daemon', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
@@ -101,21 +103,21 @@ TEST_HEADERS = ['property_tests/property.h']
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests'],
-    'cxxopts': ['apps'],
+    'cxxopts': ['apps', 'apps/daemon'],
     'nghttp2/': ['core/rpc', 'core/etcd/redaction', 'property_tests'],
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
     'xxhash.h': ['core/base'],
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/runs', 'property_tests', 'test'],
+    'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
                          'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/runs', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
+#include "core/base/report_text.h"
 
 namespace sim {
 
@@ -72,11 +73,6 @@ std::string partition_words(const Action& action) {
   }
   ASSERT(false && "a shape outside the enumeration");
   return {};
-}
-
-std::string entry_words(base::EntryId id) {
-  if (id.index == base::LogIndex()) return "index 0";
-  return base::to_text(id.index) + " (term " + base::to_text(id.term) + ")";
 }
 
 struct RateWords {
@@ -166,14 +162,7 @@ constexpr Promise kPromises[] = {
 
 }  // namespace
 
-std::string seconds_text(base::Duration time) {
-  const auto nanoseconds = static_cast<double>(time.count());
-  char text[40];
-  if (std::abs(time.count()) >= 1'000'000'000) std::snprintf(text, sizeof text, "%.3f s", nanoseconds / 1e9);
-  else if (std::abs(time.count()) >= 1'000'000) std::snprintf(text, sizeof text, "%.0f ms", nanoseconds / 1e6);
-  else std::snprintf(text, sizeof text, "%.0f µs", nanoseconds / 1e3);
-  return text;
-}
+std::string seconds_text(base::Duration time) { return base::rounded_text(time); }
 
 std::string to_words(const Action& action) {
   const std::string self = action.hits_leader ? "the leader" : member_name(action.member);
@@ -255,7 +244,7 @@ std::string chance_words(std::string_view purpose) {
   return std::string(purpose);
 }
 
-std::string entry_text(base::EntryId id) { return id.index == base::LogIndex() ? "index 0" : "entry " + entry_words(id); }
+std::string entry_text(base::EntryId id) { return base::entry_label(id); }
 
 std::string store_text(const base::StoreMark& mark) {
   return base::to_text(mark.generation) + " (up to index " + base::to_text(mark.applied) + ")";
@@ -265,7 +254,7 @@ MessageWords to_words(const raft::Message& message) {
   return std::visit(
       base::Overloaded{
           [](const raft::VoteRequest& m) -> MessageWords {
-            const std::string log = "; last log entry " + entry_words(m.last);
+            const std::string log = "; last log entry " + base::entry_id_text(m.last);
             if (m.is_pre_vote) return {MessageKind::vote, "pre-vote request for term " + base::to_text(m.term) + log};
             return {MessageKind::vote,
                     "vote request for term " + base::to_text(m.term) + (m.is_transfer ? " (leadership transfer)" : "") + log};
@@ -278,19 +267,19 @@ MessageWords to_words(const raft::Message& message) {
           [](const raft::Append& m) -> MessageWords {
             const std::string committed = "commit index " + base::to_text(m.committed);
             if (m.is_news_only) return {MessageKind::append, committed};
-            if (m.entries.empty()) return {MessageKind::append, "empty append after " + entry_words(m.previous) + "; " + committed};
+            if (m.entries.empty()) return {MessageKind::append, "empty append after " + base::entry_id_text(m.previous) + "; " + committed};
             const std::string first = base::to_text(m.entries.front().id.index);
             const std::string last = base::to_text(m.entries.back().id.index);
             const std::string what = first == last ? "entry " + first : "entries " + first + " to " + last;
-            return {MessageKind::append, "append " + what + " after " + entry_words(m.previous) + "; " + committed};
+            return {MessageKind::append, "append " + what + " after " + base::entry_id_text(m.previous) + "; " + committed};
           },
           [](const raft::Snapshot& m) -> MessageWords {
-            return {MessageKind::snapshot, "snapshot up to " + entry_words(m.last)};
+            return {MessageKind::snapshot, "snapshot up to " + base::entry_id_text(m.last)};
           },
           [](const raft::AppendReply& m) -> MessageWords {
             if (m.is_accepted) return {MessageKind::reply, "append accepted; log durable up to " + base::to_text(m.index)};
             return {MessageKind::reply,
-                    "append rejected at index " + base::to_text(m.index) + "; last possible match: " + entry_words(m.hint)};
+                    "append rejected at index " + base::to_text(m.index) + "; last possible match: " + base::entry_id_text(m.hint)};
           },
           [](const raft::Heartbeat& m) -> MessageWords {
             return {MessageKind::heartbeat,

@@ -1,10 +1,7 @@
 #include "apps/lockstep/flight/command_line.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <utility>
 
-#include "apps/flight/recording_directory.h"
 #include "apps/lockstep/flight/incident.h"
 
 namespace lockstep {
@@ -15,54 +12,13 @@ bool is_about_recording(std::span<const std::string> arguments) {
   });
 }
 
-std::string recording_directory_at(const std::string& path) {
-  const std::filesystem::path directory = std::filesystem::path(path) / flight::kShelfName;
-  std::error_code ignored;
-  return std::filesystem::is_directory(directory, ignored) ? directory.string() : path;
-}
-
-base::Result<std::vector<flight::Recording>> recordings_named(const runs::Flags& flags) {
-  if (flags.words().empty()) return base::fail(base::Code::invalid, "name a recording");
-  std::vector<flight::Recording> all;
-  for (const std::string& word : flags.words()) {
-    if (::access(word.c_str(), R_OK) != 0) return flight::system_failure(word);
-    const std::string path = flight::is_recording(word) ? word : recording_directory_at(word) + flight::kCurrent;
-    if (!flight::is_recording(path)) {
-      return base::fail(base::Code::not_found,
-                        word +
-                            " is not a recording, and has no current recording. Start the member with --flight-recorder-bytes to record; "
-                            "`lockstep flight list DATA-DIR` lists the recordings");
-    }
-    base::Result<flight::Recording> one = flight::open_recording(path);
-    if (!one) return base::fail(one.error());
-    all.push_back(std::move(*one));
-  }
-  return all;
-}
-
-base::Result<flight::Recording> recording_named(const runs::Flags& flags) {
-  if (flags.words().size() > 1) return base::fail(base::Code::invalid, "name only one recording");
-  base::Result<std::vector<flight::Recording>> all = recordings_named(flags);
-  if (!all) return base::fail(all.error());
-  return std::move(all->front());
-}
-
 base::Result<std::vector<IncidentLog>> incident_named(const runs::Flags& flags) {
-  const base::Result<std::vector<flight::Recording>> recordings = recordings_named(flags);
-  const base::Result<std::uint64_t> until = positive_flag(flags, "until");
+  const base::Result<std::vector<flight::Recording>> recordings = shell::recordings_named(flags);
+  const base::Result<std::uint64_t> until = shell::positive_flag(flags, "until");
   if (!recordings || !until) return base::fail(recordings ? until.error() : recordings.error());
   base::Result<std::vector<IncidentLog>> incident_logs = incident_logs_of(*recordings, *until);
   if (incident_logs) align_clocks(*incident_logs);
   return incident_logs;
-}
-
-base::Result<std::uint64_t> positive_flag(const runs::Flags& flags, std::string_view name) {
-  std::uint64_t number = 0;
-  const std::string text = flags.text(name);
-  if ((flags.has(name) || !text.empty()) && (!runs::parse_number(text, number) || number == 0)) {
-    return runs::bad_value({std::string(name), text}, "a number of 1 or more");
-  }
-  return number;
 }
 
 base::Result<std::string> output_flag(const runs::Flags& flags) {

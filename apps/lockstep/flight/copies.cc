@@ -9,10 +9,11 @@
 #include <memory>
 #include <utility>
 
+#include "apps/daemon/replay/player.h"
 #include "apps/flight/blocks.h"
 #include "apps/lockstep/client/value_output.h"
-#include "apps/lockstep/flight/player.h"
 #include "apps/lockstep/flight/redact_files.h"
+#include "apps/lockstepd/program.h"
 #include "apps/runs/arguments.h"
 #include "core/etcd/redaction/redaction.h"
 
@@ -152,10 +153,11 @@ base::Result<Exported> export_recording(const flight::Recording& recording, cons
   if (!done) return base::fail(done.error());
   const base::Result<flight::Recording> filled = flight::open_recording(copy.path());
   if (!filled) return base::fail(filled.error());
-  const base::Result<Played> played = play(*filled, {});
+  const base::Result<shell::Played> played = shell::play(lockstepd::program(), *filled, {});
   if (!played) return base::fail(played.error());
   // A recording whose own replay does not reach the recorded end is still worth exporting.
-  const bool is_kept = played->is_faithful() || play(recording, {}).value_or(Played()).words == played->words;
+  const bool is_kept =
+      played->is_faithful() || shell::play(lockstepd::program(), recording, {}).value_or(shell::Played()).words == played->words;
   if (is_kept) done = copy.finish();
   if (!done) return base::fail(done.error());
   return Exported{is_kept, played->words};

@@ -17,10 +17,10 @@ constexpr runs::Flag kCopyFlag{"output", "DIR", "directory to create for the cop
 
 base::Result<int> list_with(const runs::Flags& flags) {
   if (flags.words().size() != 1) return base::fail(base::Code::invalid, "name one data directory, or one --flight-recorder-dir");
-  const std::string directory = recording_directory_at(flags.words()[0]);
+  const std::string directory = shell::recording_directory_at(flags.words()[0]);
   if (::access(directory.c_str(), R_OK) != 0) return flight::system_failure(directory);
   const base::Result<std::vector<flight::Recording>> all =
-      flight::is_recording(directory) ? recordings_named(flags) : flight::recordings_on(directory);
+      flight::is_recording(directory) ? shell::recordings_named(flags) : flight::recordings_on(directory);
   if (!all) return base::fail(all.error());
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
   std::string text = all->empty() ? directory + " has no recording; start the member with --flight-recorder-bytes to record\n" : "";
@@ -34,9 +34,11 @@ base::Result<int> list_with(const runs::Flags& flags) {
                     {"has_fillers", one.head.has_placeholders},
                     {"end", to_text(one.end.kind)},
                     {"message", to_words(one.end)}});
-    text += one.path + "\n  member " + one.head.member + ", started " + began + ": " + as_size(one.tape_bytes) + " of recorded input, " +
-            as_size(one.files_bytes()) + " of files" + (one.head.has_placeholders ? ", values redacted" : "") + "\n  " + to_words(one.end) +
-            "\n";
+    const std::string& service = one.head.service;
+    if (!service.empty()) rows.back()["service"] = service;
+    text += one.path + "\n  member " + one.head.member + (service.empty() ? "" : " of " + service) + ", started " + began + ": " +
+            as_size(one.tape_bytes) + " of recorded input, " + as_size(one.files_bytes()) + " of files" +
+            (one.head.has_placeholders ? ", values redacted" : "") + "\n  " + to_words(one.end) + "\n";
   }
   if (flags.has("json")) text = rows.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   std::fputs(text.c_str(), stdout);
@@ -44,19 +46,25 @@ base::Result<int> list_with(const runs::Flags& flags) {
 }
 
 base::Result<int> save_with(const runs::Flags& flags) {
-  const base::Result<flight::Recording> recording = recording_named(flags);
+  const base::Result<flight::Recording> recording = shell::recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
   if (const base::Status saved = save_recording(*recording, *to); !saved) return base::fail(saved.error());
-  std::printf("%s: saved. The copy is as sensitive as the data directory; use `lockstep flight export` to share it\n", to->c_str());
+  std::printf("%s: saved. The copy is as sensitive as the data directory%s\n", to->c_str(),
+              recording->head.service.empty() ? "; use `lockstep flight export` to share it" : "");
   return 0;
 }
 
 base::Result<int> export_with(const runs::Flags& flags) {
   using etcd::redaction::Scope;
-  const base::Result<flight::Recording> recording = recording_named(flags);
+  const base::Result<flight::Recording> recording = shell::recording_named(flags);
   const base::Result<std::string> to = output_flag(flags);
   if (!recording || !to) return base::fail(recording ? to.error() : recording.error());
+  if (!recording->head.service.empty()) {
+    return base::fail(base::Code::not_found,
+                      recording->path + " is a recording of the service " + recording->head.service +
+                          ", and lockstep cannot know which of its bytes are secret; `lockstep flight save` makes an unredacted copy");
+  }
   const bool keeps_values = flags.has("keep-values");
   const base::Result<Exported> exported = export_recording(*recording, *to, keeps_values ? Scope::secrets : Scope::secrets_and_values);
   if (!exported) return base::fail(exported.error());

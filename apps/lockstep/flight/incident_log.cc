@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "apps/lockstep/flight/replay_observer.h"
+#include "apps/lockstepd/program.h"
 #include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
@@ -121,7 +123,8 @@ base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight
       if (other.recording.head.began == recording.head.began) return base::fail(base::Code::invalid, recording.path + " is listed twice");
     }
     IncidentLogger incident_logger(began, incident);
-    base::Result<Played> played = play(recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
+    base::Result<shell::Played> played =
+        shell::play(lockstepd::program(), recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
     if (!played) return base::fail(played.error());
     const nlohmann::json found = nlohmann::json::from_cbor(std::exchange(played->findings, {}));
     all.push_back(

@@ -5,8 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/daemon/replay/player.h"
 #include "apps/flight/recording.h"
-#include "apps/lockstep/flight/player.h"
+#include "sim/report/story.h"
 
 namespace lockstep {
 
@@ -37,7 +38,7 @@ struct Note {
 
 struct IncidentLog {
   flight::Recording recording;
-  Played played;
+  shell::Played played;
   std::uint64_t self = 0;        // the member's id
   std::vector<Note> notes;       // by turn
   std::int64_t detail_from = 0;  // before this time, the notes cover only process state, leadership and votes

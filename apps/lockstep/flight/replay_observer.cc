@@ -85,6 +85,16 @@ bool ReplayObserver::on_turn(const sim::StoryMoment& turn) {
   return true;
 }
 
+void ReplayObserver::on_step(Step step, std::string_view text) {
+  switch (step) {
+    case Step::started: return on_process(sim::StoryKind::started, text);
+    case Step::ready: return on_process(sim::StoryKind::ready, text);
+    case Step::crashed: return on_process(sim::StoryKind::crashed, text);
+    case Step::probe_reached: return on_process(sim::StoryKind::rare_branch, text);
+    case Step::logged: return on_process(sim::StoryKind::log_line, text);
+  }
+}
+
 void ReplayObserver::on_opened(std::uint64_t stream, io::Redaction::Origin origin) {
   connections_[stream] = std::make_unique<Connection>(*this, stream, origin == io::Redaction::Origin::dialled);
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "apps/daemon/replay/replay_listener.h"
 #include "core/raft/message.h"
 #include "core/rpc/overheard.h"
 #include "io/recording/context.h"
@@ -14,18 +15,17 @@
 
 namespace lockstep {
 
-// An observer runs in the replay's child process. Only the result of findings() reaches the parent.
-class ReplayObserver : public io::recording::TrafficObserver {
+class ReplayObserver : public shell::ReplayListener {
  public:
   ReplayObserver();
-  virtual ~ReplayObserver();
+  ~ReplayObserver() override;
 
   // Return false to end the replay before this turn.
   virtual bool on_turn(const sim::StoryMoment& turn);
-  virtual void on_event(const io::Event& /*event*/) {}
   virtual void on_process(sim::StoryKind /*what*/, std::string_view /*text*/) {}  // also coverage probes and log lines
-  virtual std::string findings() { return {}; }
 
+  bool on_next_turn(std::uint64_t turn, base::Duration at) final { return on_turn({at, turn}); }
+  void on_step(Step step, std::string_view text) final;
   void on_opened(std::uint64_t stream, io::Redaction::Origin origin) final;
   void on_read(std::uint64_t stream, std::string_view bytes) final;
   void on_written(std::uint64_t stream, std::string_view bytes) final;

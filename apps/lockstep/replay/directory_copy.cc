@@ -14,9 +14,9 @@
 #include <thread>
 #include <utility>
 
+#include "apps/daemon/volume_names.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/replay/directory_kind.h"
-#include "apps/lockstepd/volume_names.h"
 #include "io/real/descriptor.h"
 #include "io/real/errors.h"
 
@@ -68,7 +68,7 @@ base::Status scan(const std::string& root, const std::string& path, Scan& out) {
   if (error) return not_read(whole, error.value());
   std::sort(names.begin(), names.end());
   for (const std::string& name : names) {
-    if (lockstepd::is_of_volume(name)) continue;
+    if (shell::is_of_volume(name)) continue;
     if (base::Status scanned = scan(root, std::string(path).append("/").append(name), out); !scanned) return scanned;
   }
   return {};

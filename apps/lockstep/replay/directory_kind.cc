@@ -6,9 +6,10 @@
 #include <system_error>
 #include <vector>
 
+#include "apps/daemon/markers.h"
+#include "apps/daemon/volume_names.h"
 #include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstepd/etcd_files.h"
-#include "apps/lockstepd/volume_names.h"
 #include "core/etcd/restore/restore.h"
 
 namespace lockstep {
@@ -33,7 +34,7 @@ base::Result<EntryNames> names_in(const fs::path& path) {
   std::error_code error;
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     std::string name = at->path().filename();
-    if (!lockstepd::is_of_volume(name) && !lockstepd::is_marker(at->path())) names.push_back(std::move(name));
+    if (!shell::is_of_volume(name) && !shell::is_marker(at->path())) names.push_back(std::move(name));
   }
   std::sort(names.begin(), names.end());
   if (!error) return names;
@@ -73,6 +74,13 @@ base::Status check_data_directory(const std::string& given) {
   }
   if (has(*names, etcd::kUnfinishedRestore)) {
     return is_not(name + " was left by an interrupted restore: delete the directory and restore again");
+  }
+  if (const std::string service = shell::service_of(path); !service.empty()) {
+    return base::fail(base::Code::not_found,
+                      name + " is a data directory of the service " + service +
+                          ", and this command runs only lockstepd's code; to replay its flight recording, run the service's "
+                          "own program with `replay " +
+                          shell_word(name) + "`");
   }
   const bool is_part =
       has_ending(*names, ".log") || has_ending(*names, ".spare") || (has(*names, "db") && path.filename().string().starts_with("store-"));

@@ -9,11 +9,11 @@
 #include <system_error>
 #include <vector>
 
+#include "apps/daemon/machine_memory.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"
 #include "apps/lockstep/replay/replay_text.h"
-#include "apps/lockstepd/machine_memory.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/up_to_crash.h"
 
@@ -97,7 +97,7 @@ int start_and_print(const ReplayOptions& options, const DirectoryCopy& copy, con
 }
 
 int replay_directory(const ReplayOptions& options) {
-  const std::uint64_t memory = lockstepd::machine_memory_bytes();
+  const std::uint64_t memory = shell::machine_memory_bytes();
   const base::Result<DirectoryCopy> copy = copy_directory(options.directory, memory == 0 ? UINT64_MAX : memory / 2);
   if (!copy) return refuse_replay(copy.error().detail);
   const ReplayFacts facts = examine(copy->files, options.end);

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "apps/lockstepd/host_names.h"
+#include "apps/daemon/host_names.h"
 #include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"
 
@@ -20,7 +20,7 @@ class NameSearch final : private etcd::AddressSearchListener {
     const io::real::DataDirectory nowhere = io::real::DataDirectory::none();
     io::real::RealWorld world(nowhere, {});
     {
-      lockstepd::SystemHostNames names(world.loop());
+      shell::SystemHostNames names(world.loop());
       etcd::AddressSearchListener& listener = *this;
       etcd::AddressSearch search(world.world(), names, addresses_, listener);
       etcd::PeerUrls urls = own_;

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "apps/daemon/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/backup_source.h"
 #include "apps/lockstep/snapshot/commands.h"
-#include "apps/lockstepd/values.h"
 #include "core/etcd/restore/file_hash.h"
 
 namespace lockstep {
@@ -36,7 +36,7 @@ int print_snapshot_hash(const runs::Flags& flags) {
   if (flags.words().size() != 1) return snapshot_error(kSnapshotBadArguments, "hashkv requires exactly one argument");
   const std::string form = flag_or_variable(flags, "write-out");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
-  const std::optional<std::int64_t> revision = lockstepd::parse_number(flags.text("rev"));
+  const std::optional<std::int64_t> revision = shell::parse_number(flags.text("rev"));
   if (!revision || *revision < 0) return snapshot_error(kSnapshotBadArguments, "--rev takes a revision, not `" + flags.text("rev") + "`");
   const base::Result<etcd::FileHash> hash = read_hash(flags.words()[0], *revision);
   if (!hash) return snapshot_error(kSnapshotFailed, hash.error().detail);

@@ -5,10 +5,10 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/lockstepd/etcd_files.h"
-#include "apps/lockstepd/log_directory.h"
-#include "apps/lockstepd/paths.h"
-#include "apps/lockstepd/volume_names.h"
+#include "apps/daemon/log_directory.h"
+#include "apps/daemon/markers.h"
+#include "apps/daemon/paths.h"
+#include "apps/daemon/volume_names.h"
 #include "core/etcd/restore/restore.h"
 
 namespace lockstep {
@@ -25,7 +25,7 @@ bool is_empty(const std::string& path) {
   fs::directory_iterator at(path, error);
   const auto counts = [](const fs::directory_entry& entry) {
     const std::string name = entry.path().filename();
-    return name != io::real::kLockFileName && !lockstepd::is_of_volume(name) && !lockstepd::is_marker(entry.path());
+    return name != io::real::kLockFileName && !shell::is_of_volume(name) && !shell::is_marker(entry.path());
   };
   return !error && std::none_of(fs::begin(at), fs::end(at), counts);
 }
@@ -49,11 +49,11 @@ base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path,
   if (is_there && !is_empty(path)) {
     return base::fail(base::Code::invalid, "data-dir \"" + path + "\" not empty or could not be read" + why_not_empty(path));
   }
-  const base::Result<std::string> log = lockstepd::log_link_target(path, log_path);
+  const base::Result<std::string> log = shell::log_link_target(path, log_path);
   if (!log) return base::fail(log.error());
   if (!log->empty() && fs::exists(fs::symlink_status(*log, error)))
     return base::fail(base::Code::invalid, "wal-dir \"" + log_path + "\" exists");
-  fs::create_directories(lockstepd::normal_path(path).parent_path(), error);
+  fs::create_directories(shell::normal_path(path).parent_path(), error);
   if (error) return not_possible("data-dir \"" + path + "\" cannot be created: " + error.message());
   base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
   if (!directory) return base::fail(directory.error());
@@ -70,11 +70,11 @@ base::Status NewDataDirectory::prepare(const std::string& log_path) {
   if (error) return not_possible("data-dir \"" + path.string() + "\" is not writable: " + error.message());
   if (!log_path.empty()) {
     log_path_ = log_path;
-    if (base::Status made = lockstepd::make_log_directory(log_path); !made) return made;
+    if (base::Status made = shell::make_log_directory(log_path); !made) return made;
     fs::create_directory_symlink(log_path, path / etcd::kUnfinishedLog, error);
     if (error) return not_possible("data-dir \"" + path.string() + "\" cannot hold a link to the WAL directory: " + error.message());
   }
-  return lockstepd::write_marker(directory_);
+  return shell::write_marker(directory_);
 }
 
 // restore_member() has already removed its own files.
@@ -86,12 +86,12 @@ NewDataDirectory::~NewDataDirectory() {
   fs::remove(path + "/" + std::string(etcd::kUnfinishedRestore), ignored);
   if (!log_path_.empty()) {
     // If the WAL directory is inside the data directory, its parents are new too.
-    const fs::path data = lockstepd::resolved_path(path);
-    fs::path log = lockstepd::resolved_path(log_path_);
-    while (fs::remove(log, ignored) && log.parent_path() != data && lockstepd::is_within(log, data)) log = log.parent_path();
+    const fs::path data = shell::resolved_path(path);
+    fs::path log = shell::resolved_path(log_path_);
+    while (fs::remove(log, ignored) && log.parent_path() != data && shell::is_within(log, data)) log = log.parent_path();
   }
-  for (const std::string_view name : {lockstepd::kEtcdDirectory, lockstepd::kSecondMarker}) {
-    if (const fs::path marker = fs::path(path) / name; lockstepd::is_marker(marker)) fs::remove(marker, ignored);
+  for (const std::string_view name : {shell::kEtcdDirectory, shell::kSecondMarker}) {
+    if (const fs::path marker = fs::path(path) / name; shell::is_marker(marker)) fs::remove(marker, ignored);
   }
   fs::remove(path + "/" + std::string(io::real::kLockFileName), ignored);
   if (is_made_here_) fs::remove(path, ignored);

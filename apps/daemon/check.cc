@@ -1,0 +1,89 @@
+#include "apps/daemon/check.h"
+
+#include <utility>
+#include <vector>
+
+#include "apps/daemon/data_directory_check.h"
+#include "apps/daemon/log_directory.h"
+#include "apps/daemon/paths.h"
+#include "io/address.h"
+#include "io/real/tls/credentials.h"
+
+namespace shell {
+namespace {
+
+std::string joined(const std::vector<std::string>& texts) {
+  std::string all;
+  for (const std::string& text : texts) all += (all.empty() ? "" : ",") + text;
+  return all;
+}
+
+std::string joined_urls(const std::vector<io::Address>& addresses) {
+  std::vector<std::string> urls;
+  urls.reserve(addresses.size());
+  for (const io::Address& address : addresses) urls.push_back(io::to_url(address));
+  return joined(urls);
+}
+
+std::string cluster_text(const node::Config& config) {
+  std::vector<std::string> members;
+  for (const node::InitialMember& member : config.initial_cluster) {
+    for (const std::string& url : member.peer_urls) members.push_back(member.name + "=" + url);
+  }
+  return joined(members);
+}
+
+base::Status look_at_certificates(const TlsOptions& tls) {
+  for (const auto* const side : {&tls.clients, &tls.members}) {
+    // Self-signed certificates are only generated at startup.
+    if (!*side || (!(*side)->verifies_dialled && !tls.self_signed.empty())) continue;
+    if (base::Status checked = io::real::tls::Credentials(**side).check(); !checked) return checked;
+  }
+  return {};
+}
+
+}  // namespace
+
+Parsed<std::string> check(const Settings& settings, const Member& member) {
+  const ProcessOptions& options = member.options;
+  base::Result<std::vector<std::string>> directory = look_at_data_directory(settings, member);
+  if (!directory) return refuse(ExitCode::failed, directory.error().detail);
+  if (const base::Status looked = look_at_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
+  if (const base::Status looked = look_at_log(options.log); !looked) return refuse(ExitCode::failed, looked.error().detail);
+
+  const base::Result<LogPlace> place = look_at_log_directory(*settings.program, options.data_directory, options.log_directory);
+  if (!place) return refuse(ExitCode::failed, place.error().detail);
+  for (const bool is_log : {false, true}) {
+    const base::Status usable =
+        is_log && !place->needs_link ? base::Status() : check_writable(is_log ? place->directory : options.data_directory);
+    if (usable) continue;
+    const std::string why = (is_log ? "--wal-dir: " : "data directory ") + usable.error().detail;
+    if (usable.error().code != base::Code::unavailable) return refuse(ExitCode::failed, why + "; choose another directory");
+    directory->push_back(why + "; run the member as a user that can write there");
+  }
+
+  const node::Config& config = member.config;
+  const bool has_log = place->has_log;
+  std::string text = "member: " + config.name + "\n";
+  text +=
+      "data directory: " + options.data_directory + (has_log ? " (has data, so the initial cluster settings are ignored)\n" : " (new)\n");
+  if (!options.log_directory.empty()) text += "WAL directory: " + place->directory + "\n";
+  text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " + joined(config.advertise_client_urls) + "\n";
+  if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";
+  if (!config.listen_metrics.empty()) text += "metrics URLs: " + joined_urls(config.listen_metrics) + "\n";
+  text += "peer URLs: listens on " + joined_urls(config.listen_peer) + ", advertises " + joined(config.initial_advertise_peer_urls) + "\n";
+  if (const std::string discovery = to_text(options.discovery); !has_log && !discovery.empty()) text += discovery + "\n";
+  else if (!has_log) text += (config.is_joining ? "joins the existing cluster: " : "starts a new cluster: ") + cluster_text(config) + "\n";
+  for (const auto& [name, value] : settings.values) {
+    if (name == "check" || is_default(*settings.program->find_flag(name), value)) continue;
+    const auto line = settings.lines.find(name);
+    text += "  --" + name + "=" + (name.ends_with("password") ? "…" : value) +
+            (line == settings.lines.end() ? "" : "  (" + settings.file + ":" + std::to_string(line->second) + ")") + "\n";
+  }
+  for (const std::vector<std::string>* const warnings : {&options.warnings, &std::as_const(*directory)}) {
+    for (const std::string& warning : *warnings) text += "warning: " + warning + "\n";
+  }
+  return text;
+}
+
+}  // namespace shell

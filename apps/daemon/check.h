@@ -1,0 +1,16 @@
+// apps/daemon/check.h: `--check`, which validates the configuration and describes the member without starting it.
+#pragma once
+
+#include <string>
+
+#include "apps/daemon/command_line.h"
+#include "apps/daemon/options.h"
+#include "apps/daemon/refusal.h"
+
+namespace shell {
+
+// Returns a report with one fact per line. Inspects the data directory and the certificate files, and changes nothing. Fails wherever a
+// real start would fail.
+Parsed<std::string> check(const Settings& settings, const Member& member);
+
+}  // namespace shell

@@ -1,0 +1,163 @@
+#include "apps/daemon/daemon.h"
+
+#include <csignal>
+
+#include "apps/daemon/allocator_messages.h"
+#include "apps/daemon/machine.h"
+#include "core/node/server/application.h"
+#include "io/real/tls/credentials.h"
+#include "io/real/tls/issue.h"
+
+namespace shell {
+
+namespace {
+
+constinit AllocatorMessages allocator_messages;
+
+}  // namespace
+
+// jemalloc calls this instead of writing to stderr.
+extern "C" {
+extern void (*malloc_message)(void*, const char*);
+void (*malloc_message)(void*, const char*) = [](void* /*opaque*/, const char* text) { allocator_messages.add(text); };
+}
+
+namespace {
+
+io::World world_on(const io::World& world, io::Disk& disk, io::Network& network) {
+  return {world.clock, world.loop, disk, network, world.random, world.workers, world.observer};
+}
+
+node::Config with_tools(node::Config config, std::shared_ptr<ProcessTools> tools) {
+  config.tools = std::move(tools);
+  return config;
+}
+
+// In etcd's words.
+std::string to_text(const io::real::tls::Settings& tls) {
+  const std::string demands = tls.demands_certificates ? "true" : "false";
+  return "cert = " + tls.own.certificate_file + ", key = " + tls.own.key_file + ", client-cert=" + tls.dialling.certificate_file +
+         ", client-key=" + tls.dialling.key_file + ", trusted-ca = " + tls.trusted_ca_file + ", client-cert-auth = " + demands +
+         ", crl-file = " + tls.revocation_file;
+}
+
+}  // namespace
+
+Daemon::Daemon(const Program& program, const io::real::DataDirectory& directory, const Member& member, const flight::Head& head)
+    : options_(member.options),
+      world_(directory, {.level = options_.log_level,
+                         .caller = program.name(),
+                         .descriptor = 2,
+                         .format = options_.log.format,
+                         .writer = options_.log.writer}),
+      tools_(std::make_shared<ProcessTools>(world_)),
+      network_(world_.world()),
+      disk_(world_.world().disk),
+      host_names_(world_.loop()),
+      discovery_(options_.discovery, world_),
+      supervisor_(world_.world().clock),
+      redaction_(program.make_redaction()),
+      recorder_({world_on(world_.world(), disk_, network_), with_tools(member.config, tools_), &host_names_, discovery_.finder()},
+                {options_.flight_bytes, options_.data_directory, options_.flight_directory, head, redaction_.get()}),
+      server_(recorder_.surroundings().world, member.make_application(recorder_.surroundings().world, recorder_.surroundings().config),
+              *this, recorder_.surroundings().names, recorder_.surroundings().finder) {
+  if (options_.shares_ports) world_.network().share_ports();
+  if (options_.skips_syncs) world_.disk().skip_syncs();
+  for (const std::string& warning : options_.warnings) world_.world().observer.log(io::Level::warn, warning);
+}
+
+base::Status Daemon::secure() {
+  const TlsOptions& tls = options_.tls;
+  for (const SelfSigned& wanted : tls.self_signed) {
+    if (base::Status made = io::real::tls::provide_self_signed(wanted.directory, wanted.hosts, wanted.years); !made) return made;
+  }
+  for (const bool is_for_members : {true, false}) {
+    const std::optional<io::real::tls::Settings>& settings = is_for_members ? tls.members : tls.clients;
+    if (!settings) continue;
+    const std::string text = to_text(*settings);
+    world_.world().observer.log(io::Level::info, is_for_members ? "starting with peer TLS" : "starting with client TLS",
+                                {{"tls-info", std::string_view(text)}});
+    auto credentials = std::make_shared<io::real::tls::Credentials>(*settings);
+    if (base::Status checked = credentials->check(); !checked) return checked;
+    if (is_for_members) network_.secure_members(std::move(credentials));
+    else network_.secure_clients(std::move(credentials));
+  }
+  if (tls.monitors) network_.secure_monitors(std::make_shared<io::real::tls::Credentials>(*tls.monitors));
+  return discovery_.secure();
+}
+
+base::Result<int> Daemon::run() {
+  if (const base::Status secured = secure(); !secured) {
+    recorder_.end({flight::EndKind::discarded, secured.error().detail});
+    return base::fail(secured.error());
+  }
+  {
+    // Behind the loop a signal ends the process at once again, whatever the helper threads are doing.
+    // Without files in the log SIGHUP ends the process, as it does etcd.
+    const int reopening = has_log_files(options_.log) ? SIGHUP : SIGUSR1;
+    const io::real::StopSignals signals(world_.loop(), *this, {SIGUSR1, SIGUSR2, reopening});
+    supervisor_.on_starting();
+    recorder_.mark(flight::Mark::start);
+    server_.start();
+    world_.run([this](base::Duration length) {
+      recorder_.on_turn_over(length);
+      const std::string text = allocator_messages.take();
+      if (!text.empty()) world_.world().observer.log(io::Level::warn, "the memory allocator reports a problem", {{"error", text}});
+    });
+  }
+  if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
+  else recorder_.end({flight::EndKind::stopped, ""});
+  const io::real::TurnLengths& turns = world_.loop().lengths();
+  const std::string lengths = turns.to_text();
+  world_.world().observer.log(
+      io::Level::info, "event loop turn durations",
+      {{"turns", lengths}, {"longest-us", std::chrono::duration_cast<std::chrono::microseconds>(turns.longest()).count()}});
+  // The log and the jobs go dead before the member that waits for them is destroyed.
+  world_.abandon();
+  if (failure_) return base::fail(*failure_);
+  return signal_;
+}
+
+void Daemon::on_ready() {
+  was_ready_ = true;
+  supervisor_.on_ready();
+}
+
+void Daemon::on_failed(const base::Error& error) {
+  failure_ = error;
+  world_.stop();
+}
+
+// Nothing went wrong (behaviour reference §7.5): the exit code is 0, and whoever supervises us need not start us again.
+void Daemon::on_removed(const base::Error& /*why*/) {
+  is_removed_ = true;
+  server_.stop(*this);
+}
+
+void Daemon::on_stop_signal(int signal) {
+  if (signal_ != 0 || is_removed_) {
+    constexpr base::Duration kMoment = std::chrono::milliseconds(200);
+    if (options_.log.writer != nullptr) static_cast<void>(options_.log.writer->flush(kMoment));
+    end_by_signal(signal);
+  }
+  signal_ = signal;
+  supervisor_.on_stopping();
+  world_.world().observer.log(io::Level::info, "received signal; shutting down",
+                              {{"signal", std::string_view(signal == SIGINT ? "interrupt" : "terminated")}});
+  recorder_.mark(flight::Mark::stop);
+  server_.stop(*this);
+}
+
+void Daemon::on_other_signal(int signal) {
+  if (signal == SIGHUP) return options_.log.writer->reopen();
+  tools_->set_log_level(signal == SIGUSR1 ? io::Level::debug : options_.log_level);
+  recorder_.mark(flight::Mark::log_level);
+}
+
+void Daemon::complete(base::Status status) {
+  // A member that could not close its files cleanly recovers at the next start; whoever stops it should know.
+  if (!status && !failure_) failure_ = status.error();
+  world_.stop();
+}
+
+}  // namespace shell

@@ -1,0 +1,61 @@
+// apps/daemon/daemon.h: one member on this machine, from start to stop.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "apps/daemon/discovery.h"
+#include "apps/daemon/host_names.h"
+#include "apps/daemon/options.h"
+#include "apps/daemon/process_tools.h"
+#include "apps/daemon/supervisor.h"
+#include "apps/daemon/volume_names.h"
+#include "apps/flight/recorder.h"
+#include "core/base/result.h"
+#include "core/node/server/server.h"
+#include "io/completion.h"
+#include "io/real/data_directory.h"
+#include "io/real/signals.h"
+#include "io/real/world.h"
+#include "io/tls/secure_network.h"
+
+namespace shell {
+
+class Daemon final : private node::ServerListener, private io::real::SignalHandler, private io::Completion {
+ public:
+  // The first three outlive the daemon; `head` is for its flight recording.
+  Daemon(const Program& program, const io::real::DataDirectory& directory, const Member& member, const flight::Head& head);
+
+  // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
+  base::Result<int> run();
+  bool was_ready() const { return was_ready_; }
+
+ private:
+  void on_ready() override;
+  void on_failed(const base::Error& error) override;
+  void on_removed(const base::Error& why) override;
+  // The first stops gracefully. A further one ends the process at once: what was acknowledged is durable, and the next start recovers.
+  void on_stop_signal(int signal) override;
+  void on_other_signal(int signal) override;
+  void complete(base::Status status) override;  // the member has stopped
+
+  base::Status secure();
+
+  const ProcessOptions& options_;
+  io::real::RealWorld world_;
+  std::shared_ptr<ProcessTools> tools_;
+  io::tls::SecureNetwork network_;
+  VolumeDisk disk_;
+  SystemHostNames host_names_;
+  Discovery discovery_;
+  Supervisor supervisor_;
+  const std::unique_ptr<io::Redaction> redaction_;
+  flight::Recorder recorder_;
+  node::Server server_;
+  int signal_ = 0;  // the first that came; 0: none
+  bool was_ready_ = false;
+  bool is_removed_ = false;
+  std::optional<base::Error> failure_;
+};
+
+}  // namespace shell

@@ -1,0 +1,133 @@
+#include "apps/daemon/run.h"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/daemon/check.h"
+#include "apps/daemon/command_line.h"
+#include "apps/daemon/config_file.h"
+#include "apps/daemon/daemon.h"
+#include "apps/daemon/data_directory_check.h"
+#include "apps/daemon/log_directory.h"
+#include "apps/daemon/machine.h"
+#include "apps/daemon/machine_memory.h"
+#include "apps/daemon/markers.h"
+#include "apps/daemon/memory_lock.h"
+#include "apps/daemon/options.h"
+#include "apps/daemon/process_files.h"
+#include "apps/daemon/recorded_flags.h"
+#include "apps/daemon/usage.h"
+#include "apps/daemon/values.h"
+#include "io/real/log_fatal.h"
+#include "io/real/log_target.h"
+
+namespace shell {
+namespace {
+
+// etcd logs this message for a failed start, whatever the cause.
+std::string_view start_failed(const Program& program) { return program.is_etcd() ? "discovery failed" : "the member cannot start"; }
+
+// One line, and the exit code.
+int report_refusal(const Program& program, const Refusal& why) {
+  io::real::write_to_stderr(program.name() + ": " + why.text +
+                            (why.exit_code == ExitCode::bad_syntax ? "; see " + program.name() + " --help\n" : "\n"));
+  return static_cast<int>(why.exit_code);
+}
+
+// Also a fatal line in the log, once that is open.
+int report_failure(const Program& program, const base::Error& error) {
+  io::real::log_fatal(start_failed(program), error.detail);
+  return report_refusal(program, {ExitCode::failed, error.detail});
+}
+
+// Also a fatal line in the log that `settings` describe, unless they ask for a check or that log cannot be opened.
+int refused_settings(const Refusal& why, const Settings& settings, bool is_check) {
+  if (const Parsed<LogOptions> log = read_log(settings); log && !is_check) {
+    if (const auto writer = open_log(*log))
+      io::real::FatalLog(*writer, log->format, log->program).write("failed to verify flags", why.text);
+  }
+  return report_refusal(*settings.program, why);
+}
+
+std::vector<std::string> environment() {
+  std::vector<std::string> lines;
+  for (char** line = environ; *line != nullptr; ++line) lines.emplace_back(*line);
+  return lines;
+}
+
+}  // namespace
+
+int run(const Program& program, const std::vector<std::string>& arguments) {
+  open_missing_descriptors();
+  Parsed<Settings> settings = parse_arguments(program, arguments);
+  if (!settings) return report_refusal(program, settings.error());
+  if (settings->is_set("help")) {
+    std::fputs(help_text(program).c_str(), stdout);
+    return static_cast<int>(ExitCode::success);
+  }
+  if (parse_boolean(settings->get("version")) == true) {
+    std::fputs(program.version_text().c_str(), stdout);
+    return static_cast<int>(ExitCode::success);
+  }
+  Parsed<Settings> extended = add_environment(*settings, environment());
+  if (!extended) return refused_settings(extended.error(), *settings, parse_boolean(settings->get("check")) == true);
+  const bool is_check = parse_boolean(extended->get("check")) == true;
+  settings = with_config_file(*extended);
+  if (!settings) return refused_settings(settings.error(), *extended, is_check);
+  const Host host{default_host(), machine_memory_bytes()};
+  Parsed<Member> member = program.make_member(*settings, host, false);
+  if (!member) return refused_settings(located(member.error(), *settings), *settings, is_check);
+  ProcessOptions& options = member->options;
+  if (is_check) {
+    const Parsed<std::string> text = check(*settings, *member);
+    if (!text) return report_refusal(program, text.error());
+    std::fputs(text->c_str(), stdout);
+    if (settings->has_unknown_keys)
+      return report_refusal(program,
+                            {ExitCode::failed, settings->file + " has unknown keys, which " + program.name() + " would ignore at startup"});
+    return static_cast<int>(ExitCode::success);
+  }
+  base::Result<std::shared_ptr<io::real::LogWriter>> log = open_log(options.log);
+  if (!log) return report_failure(program, log.error());
+  options.log.writer = std::move(*log);
+  std::optional<io::real::FatalLog> fatal_log(std::in_place, options.log.writer, options.log.format, program.name());
+  const base::Result<std::vector<std::string>> warnings = prepare_data_directory(*settings, *member);
+  if (!warnings) return report_failure(program, warnings.error());
+  options.warnings.insert(options.warnings.end(), warnings->begin(), warnings->end());
+  const base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(options.data_directory);
+  if (!directory)
+    return report_failure(program, {directory.error().code, directory.error().detail + "; choose another directory with --data-dir"});
+  if (!program.is_etcd()) {
+    if (const base::Status named = write_service_file(*directory, program.service()); !named) return report_failure(program, named.error());
+  }
+
+  const base::Result<io::real::Descriptor> log_directory = use_log_directory(program, options.data_directory, options.log_directory);
+  if (!log_directory) return report_failure(program, log_directory.error());
+  if (const base::Status marked = write_marker(*directory); !marked) return report_failure(program, marked.error());
+  if (options.locks_memory) {
+    if (const base::Status locked = lock_memory(); !locked) return report_failure(program, locked.error());
+  }
+
+  member->config.process = std::make_shared<ProcessFiles>("/proc/", options.data_directory);
+  base::Result<int> signal = 0;
+  bool was_ready = false;
+  {
+    Daemon daemon(program, *directory, *member, head_of(*settings, host));
+    signal = daemon.run();
+    was_ready = daemon.was_ready();
+  }
+  if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
+  fatal_log.reset();
+  options.log.writer.reset();  // all that it has is written first
+  if (!signal) return report_refusal(program, {ExitCode::failed, signal.error().detail});
+  if (*signal == 0) return static_cast<int>(ExitCode::success);
+  end_by_signal(*signal);
+}
+
+}  // namespace shell

@@ -1,0 +1,15 @@
+// apps/daemon/run.h: the main function of a daemon.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "apps/daemon/program.h"
+
+namespace shell {
+
+// Runs one member until it stops, or does what --help, --version or --check request. `arguments` is argv without the program. Returns the
+// exit code, unless a signal stopped the member: then the process ends by that signal.
+int run(const Program& program, const std::vector<std::string>& arguments);
+
+}  // namespace shell

@@ -1,0 +1,30 @@
+// core/base/report_text.h: times and log entries as the reports of simulated runs and of replays show them.
+#pragma once
+
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+
+namespace base {
+
+// `3.201 s`, `12 ms`
+inline std::string rounded_text(Duration time) {
+  const auto nanoseconds = static_cast<double>(time.count());
+  char text[40];
+  if (std::abs(time.count()) >= 1'000'000'000) std::snprintf(text, sizeof text, "%.3f s", nanoseconds / 1e9);
+  else if (std::abs(time.count()) >= 1'000'000) std::snprintf(text, sizeof text, "%.0f ms", nanoseconds / 1e6);
+  else std::snprintf(text, sizeof text, "%.0f µs", nanoseconds / 1e3);
+  return text;
+}
+
+inline std::string entry_id_text(EntryId id) {
+  if (id.index == LogIndex()) return "index 0";
+  return to_text(id.index) + " (term " + to_text(id.term) + ")";
+}
+
+inline std::string entry_label(EntryId id) { return id.index == LogIndex() ? "index 0" : "entry " + entry_id_text(id); }
+
+}  // namespace base
