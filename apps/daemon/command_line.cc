@@ -65,7 +65,7 @@ Parsed<Normalised> normalise(const Program& program, std::span<const std::string
       name = flag->name;
     }
     result.arguments.push_back("--" + name + (value ? "=" + *value : ""));
-    if (flag == nullptr) break;  // nobody knows whether the next argument is its value
+    if (flag == nullptr) break;  // the next argument may or may not be its value
   }
   return result;
 }

@@ -128,7 +128,7 @@ void Daemon::on_failed(const base::Error& error) {
   world_.stop();
 }
 
-// Nothing went wrong (behaviour reference §7.5): the exit code is 0, and whoever supervises us need not start us again.
+// Nothing went wrong (behaviour reference §7.5): the exit code is 0, and the supervisor need not restart the member.
 void Daemon::on_removed(const base::Error& /*why*/) {
   is_removed_ = true;
   server_.stop(*this);
@@ -155,7 +155,7 @@ void Daemon::on_other_signal(int signal) {
 }
 
 void Daemon::complete(base::Status status) {
-  // A member that could not close its files cleanly recovers at the next start; whoever stops it should know.
+  // A member that could not close its files cleanly recovers at the next start; the operator should know.
   if (!status && !failure_) failure_ = status.error();
   world_.stop();
 }

@@ -49,7 +49,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   SystemHostNames host_names_;
   Discovery discovery_;
   Supervisor supervisor_;
-  const std::unique_ptr<io::Redaction> redaction_;
+  const std::shared_ptr<io::Redaction> redaction_;
   flight::Recorder recorder_;
   node::Server server_;
   int signal_ = 0;  // the first that came; 0: none

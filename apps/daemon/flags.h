@@ -69,7 +69,7 @@ bool is_default(const Flag& flag, std::string_view value);
 std::string add_value(const Flag& flag, std::string earlier, std::string value);
 
 // Refuses a value that is not of the flag's kind, and any but the default of a refused one. An empty text, which is what templates make of
-// a setting that nobody gave, asks for no feature.
+// a setting that is unset, asks for no feature.
 // A size with a unit is returned as a number of bytes.
 Parsed<std::string> check_value(const Program& program, const Flag& flag, std::string value, Origin origin);
 

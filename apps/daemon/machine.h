@@ -16,7 +16,7 @@ void notify_supervisor(std::string_view state);
 // would get their numbers, and log lines would go into them.
 void open_missing_descriptors();
 
-// Ends the process by `signal` as it is, without waiting for any thread, so that whoever started it sees why; as process 1, where the kernel ignores that,
+// Ends the process by `signal` as it is, without waiting for any thread, so that its parent sees why; as process 1, where the kernel ignores that,
 // with exit code 0 (behaviour reference §11.6).
 [[noreturn]] void end_by_signal(int signal);
 

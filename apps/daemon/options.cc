@@ -16,7 +16,7 @@ namespace shell {
 namespace {
 
 constexpr std::uint64_t kRecommendedRequestBytes = 10U << 20U;
-constexpr std::uint64_t kMemoryLimitMin = 64U << 20U;  // whoever names less has meant megabytes
+constexpr std::uint64_t kMemoryLimitMin = 64U << 20U;  // a lower value was meant as megabytes
 
 tl::unexpected<Refusal> failed(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
@@ -100,7 +100,7 @@ std::vector<std::string> listened_urls(const Settings& settings, std::string_vie
   return texts;
 }
 
-// A member that listens everywhere and was not told what to advertise advertises this machine's address
+// A member that listens everywhere and has no flag for what to advertise advertises this machine's address
 // (behaviour reference §11.5).
 Parsed<std::vector<std::string>> advertised(const Settings& settings, std::string_view advertise_flag, std::string_view listen_flag,
                                             const std::vector<io::Address>& listen, const std::string& default_host) {

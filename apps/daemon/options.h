@@ -1,4 +1,4 @@
-// apps/daemon/options.h: what the daemon is told, as the types that it works with.
+// apps/daemon/options.h: the daemon's settings, as the types that it works with.
 #pragma once
 
 #include <cstdint>
@@ -60,7 +60,7 @@ Parsed<bool> read_process(const Settings& settings, ProcessOptions& options, nod
 // TLS and discovery.
 Parsed<bool> read_connections(const Settings& settings, ProcessOptions& options, const node::Config& config);
 
-// Without --memory-limit a member may use three quarters of these bytes, which the machine has. 0: nobody knows.
+// Without --memory-limit a member may use three quarters of these bytes, which the machine has. 0: unknown.
 void use_memory_of(std::uint64_t machine_bytes, ProcessOptions& options, node::Config& config);
 
 // Values in Settings have been checked, so these cannot fail. Requires: the flag is of that kind.

@@ -74,7 +74,7 @@ class Program {
   // A flag's value as a flight recording stores it.
   virtual std::string recorded_value(std::string_view /*flag*/, const std::string& value) const { return value; }
   // Keeps secrets out of flight recordings. Null: all input is recorded as it is.
-  virtual std::unique_ptr<io::Redaction> make_redaction() const { return nullptr; }
+  virtual std::shared_ptr<io::Redaction> make_redaction() const { return nullptr; }
 
  protected:
   // The program starts with shared_flags(). Its constructor may change them with the functions below.

@@ -70,8 +70,8 @@ class EtcdProgram final : public Program {
   std::string recorded_value(std::string_view flag, const std::string& value) const override {
     return flag == "auth-token" && !value.starts_with("simple") ? "" : value;
   }
-  std::unique_ptr<io::Redaction> make_redaction() const override {
-    return std::make_unique<etcd::redaction::Redaction>(etcd::redaction::Scope::secrets);
+  std::shared_ptr<io::Redaction> make_redaction() const override {
+    return std::make_shared<etcd::redaction::Redaction>(etcd::redaction::Scope::secrets);
   }
 
  private:
