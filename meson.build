@@ -112,6 +112,7 @@ subdir('sim')
 subdir('sim/etcd')
 if is_subproject
   subdir('apps/runs')
+  subdir('apps/client')
   # libyaml is optional, because programs that do not call lockstep::serve() build without it.
   service_daemon_deps = []
   if yaml_dep.found()
@@ -122,7 +123,7 @@ if is_subproject
     warning('lockstep::serve() needs libyaml; install libyaml-dev')
   endif
   # Under these names the installed package has them too (apps/packages/meson.build).
-  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep] + service_daemon_deps))
+  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep, client_dep] + service_daemon_deps))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else
