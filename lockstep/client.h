@@ -52,11 +52,13 @@ class Client {
 
   // Returns the response, or the handler's error unchanged, or an error of the client or the framework:
   //
-  //   invalid_argument     The options, the method's name or the types are wrong. Nothing was sent.
+  //   invalid_argument     The options, the method's name or the types are wrong, or the member rejected the request.
   //   deadline_exceeded    The timeout passed; the message has the last failure. A write may have taken effect, or may still take effect
   //                        before this client's next write.
   //   failed_precondition  The session expired during the call, after an attempt that may have taken effect.
   //   unimplemented        The member does not have the method, or not all members have it yet.
+  //
+  // An error that is not the handler's may follow an attempt with an unknown outcome, so it does not prove that a write had no effect.
   template <typename Response>
   Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout = std::nullopt) {
     static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
