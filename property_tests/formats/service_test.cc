@@ -1,0 +1,46 @@
+// The log entries and rows of a service (docs/formats/service.md).
+#include <doctest/doctest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <tuple>
+
+#include "core/service/command.h"
+#include "core/service/header.h"
+#include "lockstep/encoding.h"
+#include "property_tests/formats/golden.h"
+
+namespace formats {
+
+TEST_CASE("a service's commands, header and keys are those of version 1") {
+  using Key = std::tuple<std::string, std::int32_t, std::uint64_t, bool, std::chrono::seconds, std::string>;
+  const Key key(std::string("a\0b", 3), -2, 3, true, std::chrono::seconds(4), "last");
+  const service::Stamp stamp{base::Instant(base::Duration(0x0102)), {0x0304}};
+  Pieces pieces("docs/formats/service.md, version 1");
+  pieces.add("call", service::encode({service::CommandKind::call, 300, 2, "Put", "request", stamp}));
+  pieces.add("tick", service::encode({service::CommandKind::tick, 0, 64}));
+  pieces.add("open_session", service::encode({service::CommandKind::open_session, 300, 600'000}));
+  pieces.add("close_session", service::encode({service::CommandKind::close_session, 300}));
+  pieces.add("set_version", service::encode({service::CommandKind::set_version, 0, 2, "jobs.Queue"}));
+  pieces.add("header", service::encode(service::Header{"jobs.Queue", 2, 3, 4, 5, lockstep::Time(base::Duration(6)), stamp.monotonic}));
+  pieces.add("key", lockstep::detail::encode(key));
+  check_golden("service-v1.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-v1.txt"));
+  const auto call = service::decode(golden["call"]);
+  REQUIRE(call);
+  CHECK(std::tie(call->session, call->number, call->name, call->payload) == std::tuple(300U, 2U, "Put", "request"));
+  CHECK(call->stamp.monotonic == stamp.monotonic);
+  const auto header = service::decode_header(golden["header"]);
+  REQUIRE(header);
+  CHECK_EQ(service::encode(*header), golden["header"]);
+  Key decoded;
+  CHECK(lockstep::detail::decode(golden["key"], decoded));
+  CHECK(decoded == key);
+
+  golden["header"][0] = 2;
+  CHECK_FALSE(service::decode_header(golden["header"]));
+}
+
+}  // namespace formats
