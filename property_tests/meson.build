@@ -76,6 +76,7 @@ subdir('fuzz')
 
 # The flight recorder of real members.
 subdir('flight')
+subdir('service')
 
 # What the wire costs by itself; built on request.
 executable('rpc_bench', 'rpc_bench.cc', implicit_include_directories: false, build_by_default: false,
