@@ -10,10 +10,10 @@
 namespace lockstepd {
 namespace {
 
-Parsed<etcd::ServerConfig> insight(const std::vector<std::string>& arguments, io::Level level = io::Level::info) {
+Parsed<node::Config> insight(const std::vector<std::string>& arguments, io::Level level = io::Level::info) {
   const Parsed<Settings> settings = parse_arguments(program(), arguments);
   REQUIRE(settings.has_value());
-  etcd::ServerConfig config;
+  node::Config config;
   if (const Parsed<bool> filled = fill_insight(*settings, level, config); !filled) return tl::unexpected(filled.error());
   return config;
 }
