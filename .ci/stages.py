@@ -20,7 +20,7 @@ ALSO_QUICK = ('clients',)
 
 # The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here.
 ASAN_INNER_TESTS = {'base': 'core/base/base_test', 'tls': 'io/real/tls/tls_test', 'rpc': 'core/rpc/rpc_test', 'peer': 'core/peer/peer_test',
-                    'node': 'core/node/node_test', 'etcd': 'core/etcd/etcd_test',
+                    'node': 'core/node/node_test', 'service': 'core/service/service_test', 'etcd': 'core/etcd/etcd_test',
                     'redaction': 'core/etcd/redaction/redaction_test', 'wal': 'storage/wal/wal_test',
                     'sqlite_backend': 'storage/sqlite/sqlite_backend_test', 'mvcc': 'storage/mvcc/mvcc_test',
                     'bbolt': 'storage/bbolt/bbolt_test', 'replica': 'core/replica/replica_test', 'io_real': 'io/real/io_real_test'}

@@ -3,6 +3,7 @@ subdir('queue')
 subdir('kv')
 subdir('bank')
 subdir('seats')
+test('your_service_page', bank_python, suite: 'tree', args: [files('pages_test.py', '../../docs/your-service.md', 'queue/queue.h', 'queue/main.cc')])
 test('your_state_machine_page', bank_python, suite: 'tree',
   args: [files('pages_test.py', '../../docs/your-state-machine.md', 'seats/seats.h', 'seats/seatsd.cc', 'seats/seats_sim.cc')])
 test('your_token_provider_page', bank_python, suite: 'tree',
