@@ -113,17 +113,15 @@ subdir('sim/etcd')
 if is_subproject
   subdir('apps/runs')
   subdir('apps/client')
-  # libyaml is optional, because programs that do not call lockstep::serve() build without it.
-  service_daemon_deps = []
+  # Under these names the installed package has them too (apps/packages/meson.build).
   if yaml_dep.found()
     subdir('apps/flight')
     subdir('apps/daemon')
-    service_daemon_deps = [daemon_dep]
+    meson.override_dependency('lockstep-service', declare_dependency(dependencies: [daemon_dep, client_dep]))
   else
-    warning('lockstep::serve() needs libyaml; install libyaml-dev')
+    message('The dependency lockstep-service is not available. Install libyaml-dev to use it.')
   endif
-  # Under these names the installed package has them too (apps/packages/meson.build).
-  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep, client_dep] + service_daemon_deps))
+  meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep]))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else

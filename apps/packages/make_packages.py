@@ -41,7 +41,7 @@ PACKAGES = (
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',
             'Headers and a static library that provide Raft, a WAL, snapshots, transport and a simulator for your own state machine.',
             ['libabsl-dev', 'libcrypt-dev', 'libexpected-dev', 'libnghttp2-dev', 'libprotobuf-dev', 'libsqlite3-dev', 'libssl-dev',
-             'libxxhash-dev', 'libyaml-dev', 'zlib1g-dev']),
+             'libxxhash-dev', 'libyaml-dev', 'protobuf-compiler', 'zlib1g-dev']),
 )
 
 

@@ -53,8 +53,9 @@ import('pkgconfig').generate(
   subdirs: 'lockstep',
   libraries: ['-L${libdir}', '-llockstep', '-lresolv', '-pthread'],
   requires: ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree', 'absl_flat_hash_map'])
-# In a subproject these names select fewer libraries (see the top-level meson.build). Once installed, both are aliases of the full library.
-foreach name, what : {'lockstep-sim': 'the simulator of replicated state machines', 'lockstep-etcd': 'simulated clusters of etcd, and workloads on them'}
+# In a subproject these names select fewer libraries (see the top-level meson.build). Once installed, they are aliases of the full library.
+foreach name, what : {'lockstep-service': 'the daemon and the client of replicated services', 'lockstep-sim': 'the simulator of replicated state machines',
+    'lockstep-etcd': 'simulated clusters of etcd, and workloads on them'}
   import('pkgconfig').generate(name: name, description: what, version: version_text, requires: ['lockstep'])
 endforeach
 

@@ -24,6 +24,7 @@ sys.path[:0] = [str(HERE), str(ROOT / 'property_tests/interop')]
 from fresh_root import FreshRoot  # noqa: E402
 from member import free_port  # noqa: E402
 from mounts import enter_namespace  # noqa: E402
+from own_project import check_queue, copy_example  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]), sys.argv[2]
 PACKAGES = BUILD / 'packages'
@@ -126,19 +127,18 @@ class PackagesTest(unittest.TestCase):
         self.assertTrue((self.root.path / 'var/lib/lockstep/member').exists())
         self.root.run('id', 'lockstep')
 
-    def test_a_service_of_ones_own_is_built_on_the_framework(self) -> None:
+    def build_example(self, example: str, program: str) -> None:
         self.install(package('liblockstep-dev'))
-        folder = self.root.path / 'run/seats'
-        folder.mkdir()
-        for name in ('seats.h', 'seatsd.cc'):
-            text = (ROOT / 'apps/examples/seats' / name).read_text(encoding='utf-8')
-            (folder / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
-        page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
-        build = re.search(r"```meson\n(.*?)```", page, re.DOTALL)
-        assert build is not None
-        (folder / 'meson.build').write_text(build[1], encoding='utf-8')
-        self.root.run('meson', 'setup', '/run/seats/build', '/run/seats')
-        self.root.run('ninja', '-C', '/run/seats/build')
+        copy_example(example, self.root.path / 'run' / example)
+        self.root.run('meson', 'setup', f'/run/{example}/build', f'/run/{example}')
+        self.root.run('ninja', '-C', f'/run/{example}/build', program)
+
+    def test_the_job_queue_is_built_on_the_framework(self) -> None:
+        self.build_example('queue', 'queued')
+        check_queue(self, self.root.command('/run/queue/build/queued', '--data-dir=/run/queue/data'))
+
+    def test_a_service_of_ones_own_is_built_on_the_framework(self) -> None:
+        self.build_example('seats', 'seatsd')
         ports = [free_port() for _ in range(3)]
         members = ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports, 1))
         client_ports = [free_port() for _ in range(3)]

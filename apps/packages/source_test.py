@@ -16,6 +16,8 @@ from pathlib import Path
 
 import grpc
 
+from own_project import check_queue, code_blocks, copy_example
+
 ROOT = Path(sys.argv[1]).resolve()
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 import member  # noqa: E402
@@ -23,8 +25,7 @@ import member  # noqa: E402
 # The compiler cache may be empty.
 member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 1200
 TIMEOUT_SECONDS = 60
-COMPILATIONS_MAX = 20  # of the 45 that all libraries take
-SEATS = ROOT / 'apps/examples/seats'
+COMPILATIONS_MAX = 20  # the libraries of lockstepd are not among them
 
 
 def run(*command: str | Path, cwd: Path) -> str:
@@ -33,12 +34,6 @@ def run(*command: str | Path, cwd: Path) -> str:
     if done.returncode != 0:
         raise AssertionError(f'{command} in {cwd}: {done.returncode}\n{done.stdout[-5000:]}')
     return done.stdout
-
-
-def block(page: str, language: str, which: int = 0) -> str:
-    """Returns a code block in this language from a Markdown page."""
-    found: list[str] = re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL)
-    return found[which]
 
 
 class SourceTest(unittest.TestCase):
@@ -64,27 +59,28 @@ class SourceTest(unittest.TestCase):
                     said = json.load(answer)
             self.assertEqual(said['kvs'][0]['value'], 'YmFy')
 
-    def test_a_project_has_the_framework_as_a_subproject(self) -> None:
-        project = self.folder / 'seats'
-        (project / 'subprojects').mkdir(parents=True)
-        for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):
-            text = (SEATS / name).read_text(encoding='utf-8')
-            (project / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
-        page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
-        (project / 'meson.build').write_text(block(page, 'meson'), encoding='utf-8')
-        wrap = re.sub('^url = .*$', f'url = {self.url}', block(page, 'ini'), flags=re.MULTILINE)
+    def configure(self, example: str) -> Path:
+        project = self.folder / example
+        copy_example(example, project)
+        (project / 'subprojects').mkdir()
+        wrap = re.sub('^url = .*$', f'url = {self.url}', code_blocks('ini')[0], flags=re.MULTILINE)
         (project / 'subprojects/lockstep.wrap').write_text(wrap, encoding='utf-8')
         # An installed package would be taken first.
         run('meson', 'setup', 'build', '--wrap-mode=forcefallback', cwd=project)
-        self.assertLess(run('ninja', '-C', 'build', '-n', cwd=project).count('] Compiling'), COMPILATIONS_MAX)
+        return project
+
+    def test_a_project_has_the_framework_as_a_subproject(self) -> None:
+        project = self.configure('seats')
+        self.assertLess(run('ninja', '-C', 'build', '-n', 'seatsd', cwd=project).count('] Compiling'), COMPILATIONS_MAX)
         self.assertEqual(run('meson', 'introspect', 'build', '--tests', cwd=project).strip(), '[]')
         run('ninja', '-C', 'build', cwd=project)
         self.sit(project / 'build/seatsd')
-
-        with (project / 'meson.build').open('a', encoding='utf-8') as more:
-            more.write(block(page, 'meson', 1))
-        run('ninja', '-C', 'build', cwd=project)
         self.assertIn('5 runs of seats: 5 pass', run('build/seats_sim', 'sim', '--seeds', '1..5', cwd=project))
+
+    def test_a_service_has_the_framework_as_a_subproject(self) -> None:
+        project = self.configure('queue')
+        self.assertNotIn('core/etcd', run('ninja', '-C', 'build', cwd=project))
+        check_queue(self, [str(project / 'build/queued'), f'--data-dir={self.folder / "data"}'])
 
     def sit(self, program: Path) -> None:
         port = member.free_port()
