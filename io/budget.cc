@@ -16,15 +16,9 @@ std::string_view name_of(Work kind) {
     case Work::row_kept: return "row_kept";
     case Work::operation: return "operation";
     case Work::kilobyte: return "kilobyte";
-    case Work::lease_seen: return "lease_seen";
-    case Work::watcher_moved: return "watcher_moved";
-    case Work::watcher_seen: return "watcher_seen";
-    case Work::watcher_told: return "watcher_told";
-    case Work::stream_woken: return "stream_woken";
     case Work::row_copied: return "row_copied";
     case Work::call_begun: return "call_begun";
     case Work::piece_parsed: return "piece_parsed";
-    case Work::token_checked: return "token_checked";
     case Work::page_fetched: return "page_fetched";
     case Work::slice: return "slice";
   }
@@ -36,11 +30,14 @@ std::string_view name_of(Work kind) {
 
 std::string to_text(const Budget& budget) {
   std::string text;
+  const auto add = [&text](std::string_view name, std::uint64_t count) {
+    text.append(text.empty() ? "" : ", ").append(name).append(" ").append(std::to_string(count));
+  };
   for (std::size_t i = 0; i < kWorkCount; ++i) {
-    const Work kind = static_cast<Work>(i);
-    if (budget.count(kind) == 0) continue;
-    if (!text.empty()) text += ", ";
-    text.append(name_of(kind)).append(" ").append(std::to_string(budget.count(kind)));
+    if (budget.counts_[i] > 0) add(name_of(static_cast<Work>(i)), budget.counts_[i]);
+  }
+  for (const Budget::OwnCount& own : budget.own_) {
+    if (own.count > 0) add(own.name, own.count);
   }
   return text;
 }

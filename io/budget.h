@@ -18,23 +18,17 @@
 namespace io {
 
 enum class Work : std::uint8_t {
-  key_seen,       // a key visited in the key index
-  row_read,       // a row read from the store or its write buffer
-  row_added,      // a row added to the open entry and the index
-  row_kept,       // a row moved to the write buffer when its entry ends, and reported to watchers and leases
-  operation,      // an operation or comparison of a transaction, excluding its reads and writes
-  kilobyte,       // copied, encoded or decoded
-  lease_seen,     // a lease examined, queued or listed
-  watcher_moved,  // a watcher added to or removed from an index
-  watcher_seen,   // a watcher examined, or moved to another state
-  watcher_told,   // a watcher given the events of one or more revisions
-  stream_woken,   // an idle stream given output: one write on its connection, including the kernel's work
-  row_copied,     // a row copied into a response
-  call_begun,     // a client's call: reading its headers and request, and dispatching it
-  piece_parsed,   // a kilobyte, or one large part, of a request with very many parts
-  token_checked,  // a client's auth token checked
-  page_fetched,   // a page that was not in memory, read from the device while the loop waits
-  slice,          // the start of a slice of any task, including the response after the last slice
+  key_seen,      // a key visited in the key index
+  row_read,      // a row read from the store or its write buffer
+  row_added,     // a row added to the open entry and the index
+  row_kept,      // a row moved to the write buffer when its entry ends, and reported to the store's listeners
+  operation,     // one operation of a request, excluding its reads and writes
+  kilobyte,      // copied, encoded or decoded
+  row_copied,    // a row copied into a response
+  call_begun,    // a client's call: reading its headers and request, and dispatching it
+  piece_parsed,  // a kilobyte, or one large part, of a request with very many parts
+  page_fetched,  // a page that was not in memory, read from the device while the loop waits
+  slice,         // the start of a slice of any task, including the response after the last slice
 };
 inline constexpr std::size_t kWorkCount = static_cast<std::size_t>(Work::slice) + 1;  // the last one
 
@@ -47,20 +41,23 @@ constexpr std::int64_t price_of(Work kind) {
     case Work::row_kept: return 2'000;
     case Work::operation: return 1'000;
     case Work::kilobyte: return 200;
-    case Work::lease_seen: return 2'500;
-    case Work::watcher_moved: return 10'000;
-    case Work::watcher_seen: return 300;
-    case Work::watcher_told: return 1'000;
-    case Work::stream_woken: return 40'000;
     case Work::row_copied: return 500;
     case Work::call_begun: return 4'000;
     case Work::piece_parsed: return 12'000;
-    case Work::token_checked: return 200'000;
     case Work::page_fetched: return 500'000;
     case Work::slice: return 5'000;
   }
   return 0;
 }
+
+// A kind of work that an application defines.
+struct OwnWork {
+  static constexpr std::size_t kSlots = 8;
+  std::uint8_t slot = 0;  // unique within the application, and below kSlots
+  const char* name = nullptr;
+  std::int64_t price = 0;  // as price_of() gives it
+};
+constexpr std::int64_t price_of(const OwnWork& kind) { return kind.price; }
 
 // No turn may take longer.
 inline constexpr base::Duration kTurnMax = std::chrono::milliseconds(10);
@@ -73,6 +70,12 @@ class Budget {
     counts_[static_cast<std::size_t>(kind)] += count;
     if (kind != Work::kilobyte) steps_ += count;
     spent_ += base::Duration(static_cast<std::int64_t>(count) * price_of(kind));
+  }
+  void pay(const OwnWork& kind) {
+    own_[kind.slot].name = kind.name;
+    ++own_[kind.slot].count;
+    ++steps_;
+    spent_ += base::Duration(kind.price);
   }
 
   // Whether long work should yield.
@@ -88,9 +91,16 @@ class Budget {
   void begin_turn() { *this = Budget(); }
 
  private:
+  friend std::string to_text(const Budget& budget);
+  struct OwnCount {
+    const char* name = nullptr;
+    std::uint64_t count = 0;
+  };
+
   base::Duration spent_{};
   std::uint64_t steps_ = 0;
   std::array<std::uint64_t, kWorkCount> counts_{};
+  std::array<OwnCount, OwnWork::kSlots> own_{};
 };
 
 // For example "key_seen 12000, row_read 250". Empty if nothing was charged.

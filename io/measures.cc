@@ -10,27 +10,14 @@ using std::chrono::milliseconds;
 // The buckets of etcd, where it has the same metric (behaviour reference §12).
 Histogram::Bounds bounds_of(Timed what) {
   switch (what) {
-    case Timed::store_defragment: return {milliseconds(100), 13};
     case Timed::store_backup: return {milliseconds(10), 17};
-    case Timed::hash:
-    case Timed::hash_at_revision: return {milliseconds(10), 15};
-    case Timed::range:
-    case Timed::failed_range: return {microseconds(100), 20};
-    case Timed::index_compaction: return {microseconds(500), 14};
-    case Timed::compaction_pause: return {milliseconds(1), 13};
-    case Timed::compaction: return {milliseconds(100), 14};
     case Timed::snapshot_arrival: return {milliseconds(100), 10};
-    case Timed::lease_ttl: return {std::chrono::nanoseconds(1), 24};
     case Timed::turn: return {microseconds(100), 14};
     case Timed::log_write:
     case Timed::log_sync:
     case Timed::store_commit:
     case Timed::store_checkpoint:
-    case Timed::snapshot_sync:
-    case Timed::watch_events:
-    case Timed::watch_event:
-    case Timed::watch_control:
-    case Timed::watch_progress: break;
+    case Timed::snapshot_sync: break;
   }
   return {milliseconds(1), 14};
 }

@@ -21,55 +21,26 @@ namespace io {
 
 // Counters.
 enum class Count : std::uint8_t {
-  log_bytes,         // written to the WAL
-  failed_proposals,  // proposals that returned an error to the client after they were proposed
-  leases_granted,
-  leases_revoked,
-  leases_renewed,
-  leases_expired,       // revoked because this member found them expired
+  log_bytes,            // written to the WAL
+  failed_proposals,     // proposals that returned an error to the client after they were proposed
   late_heartbeats,      // sent late by this leader, counted once per follower
   failed_read_indexes,  // the leader changed before the response
   slow_read_indexes,    // retried or abandoned
   slow_applies,         // above the configured threshold
-  watch_events,         // sent
   healthy_answers,      // of /health
   unhealthy_answers,
   promotions,  // of learners, decided by this member
 };
 inline constexpr std::size_t kCountCount = static_cast<std::size_t>(Count::promotions) + 1;
 
-// Gauges.
-enum class Present : std::uint8_t {
-  watch_streams,
-  watchers,
-  synced_watchers,   // watchers that have received all events
-  untold_entries,    // log entries that some watcher has yet to receive
-  defragmentations,  // in progress
-  last_compaction,   // when it ended, in Unix seconds; 0: never
-};
-inline constexpr std::size_t kPresentCount = static_cast<std::size_t>(Present::last_compaction) + 1;
-
 enum class Timed : std::uint8_t {
   log_write,         // writing a batch to the WAL
   log_sync,          // syncing that batch
   store_commit,      // a batch of the store
   store_checkpoint,  // making the store's commits durable
-  store_defragment,  // at a client's request
   store_backup,      // a snapshot for a client, from the request to the last byte
-  hash,              // of the whole store
-  hash_at_revision,  // of its keys
-  range,             // a Range, excluding the wait before it may read
-  failed_range,
-  index_compaction,  // the turn that removes history from the index
-  compaction_pause,  // one slice of removing compacted rows
-  compaction,        // a whole compaction, including the pauses between slices
   snapshot_arrival,  // receiving a leader's snapshot, from its first byte until it is durable
   snapshot_sync,     // the final part of that, after the last byte
-  watch_events,      // one slice of delivering events to watchers
-  watch_event,       // the same, per event
-  watch_control,     // responding to a request that creates or cancels a watcher
-  watch_progress,    // one slice of progress notifications for a stream
-  lease_ttl,         // not a measured time: the granted TTL, with one nanosecond for each second
   turn,              // of the loop
 };
 inline constexpr std::size_t kTimedCount = static_cast<std::size_t>(Timed::turn) + 1;
@@ -80,13 +51,28 @@ enum class Tallied : std::uint8_t {
   health_checks,       // `livez` or `readyz`, the check, `success` or `error`
   health,              // the first two of those labels: whether the last check succeeded
   refused_promotions,  // the reason
-  stream_failures,     // `receive` or `send`, `watch` or `lease-keepalive`
 };
-inline constexpr std::size_t kTalliedCount = static_cast<std::size_t>(Tallied::stream_failures) + 1;
+inline constexpr std::size_t kTalliedCount = static_cast<std::size_t>(Tallied::refused_promotions) + 1;
 
 // Durations by a kind that the service defines, and by success or failure.
 enum class TimedByKind : std::uint8_t { request, apply };
 inline constexpr std::size_t kTimedByKindCount = 2;
+
+// Measures that an application defines. It gives those of each type distinct slots below kOwnSlots.
+inline constexpr std::size_t kOwnSlots = 16;
+struct OwnCount {
+  std::uint8_t slot = 0;
+};
+struct OwnGauge {
+  std::uint8_t slot = 0;
+};
+struct OwnTally {
+  std::uint8_t slot = 0;
+};
+struct OwnTimed {
+  std::uint8_t slot = 0;
+  Histogram::Bounds bounds;
+};
 
 // Snapshot transfers to or from one peer. One runs at a time.
 class Transfers {
@@ -132,9 +118,16 @@ class Measures {
     tallies_[static_cast<std::size_t>(what)].set(words, value);
   }
   void add(TimedByKind what, std::uint8_t kind, bool is_good, base::Duration duration);
-  void come(Present what) { ++present_[static_cast<std::size_t>(what)]; }
-  void go(Present what) { --present_[static_cast<std::size_t>(what)]; }
-  void set(Present what, std::int64_t value) { present_[static_cast<std::size_t>(what)] = value; }
+  void add(OwnCount what, std::uint64_t count = 1) { own_counts_[what.slot] += count; }
+  void add(OwnTally what, const LabelCounts::Words& words) { own_tallies_[what.slot].add(words); }
+  void add(const OwnTimed& what, base::Duration duration) {
+    std::optional<Histogram>& times = own_times_[what.slot];
+    if (!times) times.emplace(what.bounds);
+    times->add(duration);
+  }
+  void come(OwnGauge what) { ++own_gauges_[what.slot]; }
+  void go(OwnGauge what) { --own_gauges_[what.slot]; }
+  void set(OwnGauge what, std::int64_t value) { own_gauges_[what.slot] = value; }
   // Counts a slow apply if a log entry or a read took too long.
   void note_apply(base::Duration duration) {
     if (duration > slow_apply_) add(Count::slow_applies);
@@ -147,7 +140,10 @@ class Measures {
   const Histogram& of(Timed what) const { return times_[static_cast<std::size_t>(what)]; }
   const LabelCounts& of(Tallied what) const { return tallies_[static_cast<std::size_t>(what)]; }
   const ByKind& of(TimedByKind what) const { return by_kind_[static_cast<std::size_t>(what)]; }
-  std::int64_t of(Present what) const { return present_[static_cast<std::size_t>(what)]; }
+  std::uint64_t of(OwnCount what) const { return own_counts_[what.slot]; }
+  std::int64_t of(OwnGauge what) const { return own_gauges_[what.slot]; }
+  const LabelCounts& of(OwnTally what) const { return own_tallies_[what.slot]; }
+  Histogram of(const OwnTimed& what) const { return own_times_[what.slot].value_or(Histogram(what.bounds)); }
   const std::map<base::MemberId, PeerMeasures>& peers() const { return peers_; }
 
  private:
@@ -155,7 +151,10 @@ class Measures {
   std::array<Histogram, kTimedCount> times_;
   std::array<LabelCounts, kTalliedCount> tallies_;
   std::array<ByKind, kTimedByKindCount> by_kind_;
-  std::array<std::int64_t, kPresentCount> present_{};
+  std::array<std::uint64_t, kOwnSlots> own_counts_{};
+  std::array<std::int64_t, kOwnSlots> own_gauges_{};
+  std::array<LabelCounts, kOwnSlots> own_tallies_;
+  std::array<std::optional<Histogram>, kOwnSlots> own_times_;
   std::map<base::MemberId, PeerMeasures> peers_;
   base::Duration slow_apply_ = std::chrono::milliseconds(100);
 };

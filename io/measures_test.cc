@@ -74,4 +74,18 @@ TEST_CASE("each kind of request has times of its own") {
   CHECK_EQ(measures.of(Count::slow_applies), 1);
 }
 
+TEST_CASE("an application's measures are separate from the framework's, and keep their buckets") {
+  Measures measures;
+  constexpr OwnTimed kTimed{0, {5ms, 3}};
+  CHECK_EQ(measures.of(kTimed).bound_count(), 3);
+  measures.add(kTimed, 7ms);
+  measures.add(OwnCount{0}, 2);
+  measures.come(OwnGauge{0});
+  CHECK_EQ(measures.of(kTimed).between(1), 1);
+  CHECK_EQ(measures.of(OwnCount{0}), 2);
+  CHECK_EQ(measures.of(OwnGauge{0}), 1);
+  CHECK_EQ(measures.of(Count::log_bytes), 0);
+  CHECK_EQ(measures.of(Timed::log_write).count(), 0);
+}
+
 }  // namespace io

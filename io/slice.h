@@ -32,7 +32,8 @@ class Slice {
 
   bool is_over() const { return budget_.spent() >= end_ || steps() >= steps_max_; }
   // Charges one more step; the first always succeeds. Returns false if the slice is over, and the task must continue on a later turn.
-  bool take(Work kind) {
+  template <typename Kind>
+  bool take(const Kind& kind) {
     if (std::exchange(has_taken_, true) && is_over()) return false;
     budget_.pay(kind);
     return true;

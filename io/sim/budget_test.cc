@@ -26,6 +26,15 @@ struct Worker final : EndOfTurn {
 
 }  // namespace
 
+TEST_CASE("an application's kind of work is charged at its price and named") {
+  Budget budget;
+  budget.pay(Work::key_seen);
+  budget.pay(OwnWork{0, "job_seen", 900});
+  CHECK_EQ(budget.spent().count(), price_of(Work::key_seen) + 900);
+  CHECK_EQ(budget.steps(), 2);
+  CHECK_EQ(to_text(budget), "key_seen 1, job_seen 1");
+}
+
 TEST_CASE("a budget sums the charged work, and reports what is left") {
   Budget budget;
   CHECK_EQ(Slice::of_the_rest(budget).left(Work::row_added), 1250);

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
+#include "core/etcd/measures.h"
 #include "core/etcd/request/timed_reads.h"
 #include "storage/mvcc/overtaken.h"
 
@@ -149,7 +150,7 @@ bool RangeReading::refuse(ErrorId why) {
 void RangeReading::on_cancelled() { finish(); }
 
 void RangeReading::finish() {
-  context_.world.observer.measures().add(is_answered_ ? io::Timed::range : io::Timed::failed_range,
+  context_.world.observer.measures().add(is_answered_ ? measure::kRange : measure::kFailedRange,
                                          context_.world.clock.moment() - started_at_);
   note_read(context_, TimedRead::range, is_answered_, asked_at_);
   Sliced::unlink();

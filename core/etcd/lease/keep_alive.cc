@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/base/proto_wire.h"
+#include "core/etcd/measures.h"
 #include "core/etcd/request/callers.h"
 #include "core/node/parse.h"
 
@@ -84,7 +85,7 @@ void KeepAliveOperation::start(rpc::StreamCall& call, LedStreams& streams) {
 void KeepAliveOperation::on_message(std::string_view message) {
   etcdserverpb::LeaseKeepAliveRequest request;
   if (!parse(request, message)) {
-    context_.context.world.observer.measures().add(io::Tallied::stream_failures, {"receive", "lease-keepalive"});
+    context_.context.world.observer.measures().add(measure::kStreamFailures, {"receive", "lease-keepalive"});
     return finish(to_status(ErrorId::unmarshal_failed));
   }
   waiting_.push_back(request.id());

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
+#include "core/etcd/work.h"
 
 namespace etcd {
 
@@ -69,7 +70,7 @@ void LeaseList::collect(Due due) {
 void LeaseList::collect_some(io::Slice& slice) {
   const std::map<LeaseId, Lease>& all = context_.context.machine.leases().all();
   auto lease = all.lower_bound(*next_);
-  for (; lease != all.end() && slice.take(io::Work::lease_seen); ++lease) {
+  for (; lease != all.end() && slice.take(work::kLeaseSeen); ++lease) {
     if (newer_.count(lease->first) > 0) continue;
     if (asker_) refused_ = context_.context.callers.access_of(*asker_).reads_keys_of(lease->first);
     if (refused_) return;
@@ -79,7 +80,7 @@ void LeaseList::collect_some(io::Slice& slice) {
 }
 
 void LeaseList::encode_some(io::Slice& slice) {
-  while (!heap_.empty() && slice.take(io::Work::lease_seen)) {
+  while (!heap_.empty() && slice.take(work::kLeaseSeen)) {
     if (parts_.back().size() >= context_.context.config.tuning.range_part_bytes) parts_.emplace_back();
     std::string status;
     base::wire::append_int64(status, kListedLeaseId, static_cast<std::int64_t>(heap_.front().second));

@@ -9,6 +9,8 @@
 #include "core/base/mark.h"
 #include "core/etcd/author.h"
 #include "core/etcd/command.h"
+#include "core/etcd/measures.h"
+#include "core/etcd/work.h"
 
 namespace etcd {
 
@@ -24,7 +26,7 @@ base::Duration seconds(std::int64_t count) { return std::chrono::seconds(std::mi
 // Erasing 16 elements costs as much as checking one lease.
 template <typename Container>
 void erase_some_leases(Container& container, io::Budget& budget) {
-  budget.pay(io::Work::lease_seen);
+  budget.pay(work::kLeaseSeen);
   for (int i = 0; i < 16 && !container.empty(); ++i) container.erase(container.begin());
 }
 
@@ -92,7 +94,7 @@ void Lessor::queue_some() {
   io::Slice slice = io::Slice::beside_others(world_.loop.budget(), config_.tuning.walk_step_items);
   const std::map<LeaseId, Lease>& all = machine_.leases().all();
   auto lease = all.lower_bound(*queue_from_);
-  for (; lease != all.end() && slice.take(io::Work::lease_seen); ++lease) timing_of(lease->first, lease->second);
+  for (; lease != all.end() && slice.take(work::kLeaseSeen); ++lease) timing_of(lease->first, lease->second);
   if (lease != all.end()) {
     queue_from_ = lease->first;
     return;
@@ -150,8 +152,8 @@ void Lessor::go_on() {
 
 void Lessor::answer_some() {
   io::Slice slice = io::Slice::beside_others(world_.loop.budget(), config_.tuning.walk_step_items);
-  while (!refused_.is_empty() && slice.take(io::Work::lease_seen)) refused_.pop_front().on_renewal({Renewal::Kind::not_primary, 0});
-  while (!sure_.is_empty() && slice.take(io::Work::lease_seen)) {
+  while (!refused_.is_empty() && slice.take(work::kLeaseSeen)) refused_.pop_front().on_renewal({Renewal::Kind::not_primary, 0});
+  while (!sure_.is_empty() && slice.take(work::kLeaseSeen)) {
     RenewalWait& wait = sure_.pop_front();
     if (const std::optional<Renewal> renewal = decide(wait)) wait.on_renewal(*renewal);
   }
@@ -221,7 +223,7 @@ std::optional<Renewal> Lessor::decide(RenewalWait& wait) {
     return std::nullopt;
   }
   set_expiry(id, *lease, std::max(now, counts_from_) + seconds(ttl(*lease)));
-  world_.observer.measures().add(io::Count::leases_renewed);
+  world_.observer.measures().add(measure::kLeasesRenewed);
   return Renewal{Renewal::Kind::renewed, ttl(*lease)};
 }
 
@@ -254,8 +256,8 @@ base::Instant Lessor::due(LeaseId id, const Lease& lease) const {
 // --- time -------------------------------------------------------------------------------------------------
 
 void Lessor::on_lease_granted(LeaseId id, const Lease& lease) {
-  world_.observer.measures().add(io::Count::leases_granted);
-  world_.observer.measures().add(io::Timed::lease_ttl, base::Duration(ttl(lease)));
+  world_.observer.measures().add(measure::kLeasesGranted);
+  world_.observer.measures().add(measure::kLeaseTtl, base::Duration(ttl(lease)));
   if (is_primary()) set_expiry(id, lease, world_.clock.now() + seconds(ttl(lease)));
   followers_.visit([id = id](LeaseFollower& follower) { follower.on_lease_came(id); });
 }
@@ -266,7 +268,7 @@ void Lessor::on_lease_checkpointed(LeaseId id, const Lease& lease) {
 }
 
 void Lessor::on_lease_revoked(LeaseId id) {
-  world_.observer.measures().add(io::Count::leases_revoked);
+  world_.observer.measures().add(measure::kLeasesRevoked);
   const auto found = timings_.find(id);
   const base::Instant due = found == timings_.end() ? counts_from_ : found->second.expires_at;
   followers_.visit([&](LeaseFollower& follower) { follower.on_lease_went(id, is_primary() ? due : base::Instant()); });
@@ -399,7 +401,7 @@ void Lessor::on_command_over(Command& command, bool is_applied) {
   const LeaseId id = command.lease;
   const std::uint64_t number = command.number;
   commands_.give_back(command);
-  if (kind == Command::Kind::revoke && is_applied) world_.observer.measures().add(io::Count::leases_expired);
+  if (kind == Command::Kind::revoke && is_applied) world_.observer.measures().add(measure::kLeasesExpired);
   if (kind == Command::Kind::revoke && is_applied) return revoke_expired();  // else with the next scan: the replica may be at its end
   if (kind != Command::Kind::clear) return;
   is_applied ? on_cleared(id, number) : tell(clearing_, id, {Renewal::Kind::not_primary, 0});

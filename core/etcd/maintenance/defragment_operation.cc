@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
+#include "core/etcd/measures.h"
 #include "core/node/state/store_size.h"
 
 namespace etcd {
@@ -20,7 +21,7 @@ void DefragmentOperation::start(rpc::UnaryCall& call) {
   log("starting defragment");
   log("defragmenting");
   began_at_ = context_.world.clock.now();
-  context_.world.observer.measures().come(io::Present::defragmentations);
+  context_.world.observer.measures().come(measure::kDefragmentations);
   context_.world.clock.arm(*this, context_.world.clock.now() + kDefragmentTimeout);
   if (context_.machine.is_removing()) context_.machine.wait_for_removal(*this);
   else on_removed();
@@ -49,7 +50,7 @@ void DefragmentOperation::answer() {
                                {"current-db-size-in-use-bytes", store_size_in_use(backend)},
                                {"took", base::duration_text(took)}});
   log("finished defragment");
-  context_.world.observer.measures().add(io::Timed::store_defragment, took);
+  context_.world.observer.measures().add(measure::kStoreDefragment, took);
   finish().respond(etcdserverpb::DefragmentResponse().SerializeAsString());
 }
 
@@ -57,7 +58,7 @@ rpc::UnaryCall& DefragmentOperation::finish() {
   RemovalWait::unlink();
   ShrinkWait::unlink();
   context_.world.clock.disarm(*this);
-  context_.world.observer.measures().go(io::Present::defragmentations);
+  context_.world.observer.measures().go(measure::kDefragmentations);
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);
 }

@@ -1,5 +1,7 @@
 #include "core/etcd/maintenance/hash_run.h"
 
+#include "core/etcd/measures.h"
+
 namespace etcd {
 
 void HashRun::start(std::int64_t revision) {
@@ -38,7 +40,7 @@ void HashRun::run_slice() {
 void HashRun::end(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   const tl::expected<mvcc::KvHash, ErrorId> kept = hash;  // a copy, because `hash` may point into the scan
   scan_.reset();
-  if (kept) context_.world.observer.measures().add(io::Timed::hash_at_revision, context_.world.clock.moment() - began_at_);
+  if (kept) context_.world.observer.measures().add(measure::kHashAtRevision, context_.world.clock.moment() - began_at_);
   listener_.on_hash(kept);
 }
 

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
 #include "core/etcd/answer.h"
+#include "core/etcd/measures.h"
 
 namespace etcd {
 
@@ -40,7 +41,7 @@ void StoreHashOperation::on_worked() {
   std::string response;
   append_header(response, context_.machine.header());
   base::wire::append_int64(response, kStoreHash, static_cast<std::int64_t>(context_.world.random.replay_hook().number(hash_.value())));
-  context_.world.observer.measures().add(io::Timed::hash, context_.world.clock.moment() - began_at_);
+  context_.world.observer.measures().add(measure::kHash, context_.world.clock.moment() - began_at_);
   std::exchange(call_, nullptr)->respond(response);
   end_reading();
 }

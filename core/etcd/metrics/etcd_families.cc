@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "core/etcd/measures.h"
 #include "core/node/version.h"
 
 namespace etcd {
@@ -79,7 +80,7 @@ void add_etcd_families(MetricsText& text, const ServiceContext& context) {
   add_absent_families(text, context);
   const io::Measures& measures = context.world.observer.measures();
   for (const bool is_good : {false, true}) {
-    const io::Histogram& times = measures.of(is_good ? io::Timed::range : io::Timed::failed_range);
+    const io::Histogram& times = measures.of(is_good ? measure::kRange : measure::kFailedRange);
     if (times.count() == 0) continue;
     text.times("etcd_server_range_duration_seconds", "Time to read a key range, excluding the wait for the read index.", times,
                std::chrono::seconds(1), {{"success", is_good ? "true" : "false"}});

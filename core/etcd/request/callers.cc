@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mark.h"
+#include "core/etcd/work.h"
 
 namespace etcd {
 
@@ -74,7 +75,7 @@ std::optional<Credential> Callers::find_signed(std::string_view token) {
   const auto known = signed_.find(token);
   const bool is_known = known != signed_.end() && now < known->second.expires;
   io::ReplayHook& replay_hook = world_.random.replay_hook();
-  if (!replay_hook.verdict(is_known)) world_.loop.budget().pay(io::Work::token_checked);
+  if (!replay_hook.verdict(is_known)) world_.loop.budget().pay(work::kTokenChecked);
   std::optional<Credential> found = is_known ? known->second.credential : read_signed(token, now);
   if (!replay_hook.verdict(found.has_value())) return std::nullopt;
   if (!found) found.emplace();

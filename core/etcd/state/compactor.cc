@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
+#include "core/etcd/measures.h"
 #include "core/etcd/node.h"
 #include "core/node/state/store_size.h"
 
@@ -82,14 +83,14 @@ void Compactor::remove_some() {
   // After a restart, a pass looks for rows that a crash has brought back. If it finds none, it was no compaction.
   const bool has_hash = !hashes_.empty() && hashes_.back().revision == mvcc::to_signed(*hashed_);
   const bool is_compaction = has_hash || removed_count_ > 0;
-  if (is_compaction && was_collecting) measures.add(io::Timed::index_compaction, now - began);
+  if (is_compaction && was_collecting) measures.add(measure::kIndexCompaction, now - began);
   const bool has_discarded = store_.counts.compacted > compacted_before || store_.removed() == hashed_;
-  if (is_compaction && has_discarded) measures.add(io::Timed::compaction_pause, now - began);
+  if (is_compaction && has_discarded) measures.add(measure::kCompactionPause, now - began);
   if (store_.removed() != hashed_) return;
   const base::Duration took = now - *std::exchange(began_at_, std::nullopt);
   if (!is_compaction) return;
-  measures.add(io::Timed::compaction, took);
-  measures.set(io::Present::last_compaction, world_.clock.wall_now().nanoseconds / 1'000'000'000);
+  measures.add(measure::kCompaction, took);
+  measures.set(measure::kLastCompaction, world_.clock.wall_now().nanoseconds / 1'000'000'000);
   const std::int64_t size = store_size(backend_);
   const std::int64_t size_in_use = store_size_in_use(backend_);
   world_.observer.log(io::Level::info, "finished scheduled compaction",

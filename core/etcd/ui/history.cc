@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/etcd/measures.h"
 #include "core/node/state/store_size.h"
 
 namespace etcd {
@@ -95,8 +96,8 @@ void History::sample() {
   sample.leader_changes = all.leader_changes - before_.leader_changes;
   sample.store_bytes = static_cast<std::uint64_t>(store_size_in_use(context_.machine.backend()));
   sample.memory_bytes = process_.resident_bytes;
-  sample.watchers = measures.of(io::Present::watchers);
-  sample.slow_watchers = sample.watchers - measures.of(io::Present::synced_watchers);
+  sample.watchers = measures.of(measure::kWatchers);
+  sample.slow_watchers = sample.watchers - measures.of(measure::kSyncedWatchers);
   samples_.push_back(sample);
   if (samples_.size() > kSamplesMax) samples_.pop_front();
   last_ = now;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/etcd/measures.h"
 #include "core/etcd/tracing/key_groups.h"
 #include "core/etcd/ui/json_endpoint.h"
 #include "core/node/gateway/gateway_caller.h"
@@ -72,8 +73,8 @@ void LoadEndpoint::handle(rpc::HttpCall& call) {
   page["requests"] = requests_.groups().total().all;
   page["groups"] = busy_groups(requests_.groups(), *access);
   page["slowest"] = slowest_requests(requests_.slowest(), context_.world.clock.now(), is_root);
-  page["watchers"] = measures.of(io::Present::watchers);
-  page["watchers_behind"] = measures.of(io::Present::watchers) - measures.of(io::Present::synced_watchers);
+  page["watchers"] = measures.of(measure::kWatchers);
+  page["watchers_behind"] = measures.of(measure::kWatchers) - measures.of(measure::kSyncedWatchers);
   page["streams"] = is_root ? lagging_streams(watchers_.lagging(kStreamsShown)) : nlohmann::json::array();
   call.respond(json_page(page));
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/etcd/work.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {
@@ -18,7 +19,7 @@ void CatchUp::begin(base::IntrusiveList<WatchTurn>& watchers) {
 
 bool CatchUp::let_join(io::Slice& slice) {
   while (!joining_.is_empty()) {
-    if (!slice.take(io::Work::watcher_seen)) return false;
+    if (!slice.take(work::kWatcherSeen)) return false;
     auto& watcher = static_cast<Watcher&>(joining_.pop_front());
     ASSERT(watcher.state == Watcher::State::waiting);
     watcher.state = Watcher::State::catching_up;
@@ -51,7 +52,7 @@ bool CatchUp::drop_overtaken(io::Slice& slice) {
     if (!compacted_ && compacted <= position_) return true;
     if (!compacted_) compacted_ = compacted;
     while (!members_.is_empty()) {
-      if (!slice.take(io::Work::watcher_seen)) return false;
+      if (!slice.take(work::kWatcherSeen)) return false;
       auto& watcher = static_cast<Watcher&>(members_.front());
       if (wanted_by(watcher) >= *compacted_) {
         watcher.WatchTurn::unlink();
@@ -133,7 +134,7 @@ void CatchUp::fail(const base::Error& error) {
 
 // Releases some watchers, which are up to date. The remaining ones first receive the changes of this and later turns.
 void CatchUp::let_go(io::Slice& slice) {
-  while (!members_.is_empty() && slice.take(io::Work::watcher_seen)) {
+  while (!members_.is_empty() && slice.take(work::kWatcherSeen)) {
     auto& watcher = static_cast<Watcher&>(members_.front());
     leave(watcher);
     listener_.on_caught_up(watcher);
@@ -149,7 +150,7 @@ bool CatchUp::tell(io::Slice& slice) {
   if (!is_telling_) return true;
   const mvcc::Revision current = context_.machine.store().current();
   while (Watcher* const watcher = news_.next()) {
-    if (!slice.take(io::Work::watcher_told)) return false;
+    if (!slice.take(work::kWatcherTold)) return false;
     if (!watcher->sink.has_room()) {
       context_.world.observer.reached(base::Mark::watch_without_room);
       leave(*watcher);

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/etcd/watch/previous_value.h"
+#include "core/etcd/work.h"
 
 namespace etcd {
 
@@ -99,7 +100,7 @@ bool PendingEvents::clear(io::Slice& slice) {
   ASSERT(pending_watchers_.is_empty());
   stop();
   while (!changes_.empty()) {
-    if (!slice.take(io::Work::watcher_seen)) return false;
+    if (!slice.take(work::kWatcherSeen)) return false;
     changes_.pop_back();
   }
   size_ = 0;

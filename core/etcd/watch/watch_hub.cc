@@ -5,6 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/etcd/measures.h"
+#include "core/etcd/work.h"
 
 namespace etcd {
 
@@ -26,8 +28,8 @@ WatchHub::~WatchHub() {
 
 void WatchHub::add(Watcher& watcher) {
   ASSERT(watcher.state == Watcher::State::fresh);
-  context_.loop.budget().pay(io::Work::watcher_moved);
-  context_.world.observer.measures().come(io::Present::watchers);
+  context_.loop.budget().pay(work::kWatcherMoved);
+  context_.world.observer.measures().come(measure::kWatchers);
   index_.add(watcher);
   place(watcher);
 }
@@ -52,7 +54,7 @@ void WatchHub::remove(std::unique_ptr<Watcher> watcher) {
     case Watcher::State::catching_up: watcher->catch_up->leave(*watcher); break;
   }
   watcher->state = Watcher::State::dead;
-  context_.world.observer.measures().go(io::Present::watchers);
+  context_.world.observer.measures().go(measure::kWatchers);
   index_.remove(*watcher);
 }
 
@@ -74,7 +76,7 @@ bool WatchHub::are_up_to_date(const WatchSink& sink, std::size_t count, std::int
 
 void WatchHub::set_synced(Watcher& watcher) {
   watcher.state = Watcher::State::synced;
-  context_.world.observer.measures().come(io::Present::synced_watchers);
+  context_.world.observer.measures().come(measure::kSyncedWatchers);
   synced_.push_back(watcher);
   WatchIndex::listen(watcher, Listening::to_changes);
   ++watcher.sink.synced_count;
@@ -83,7 +85,7 @@ void WatchHub::set_synced(Watcher& watcher) {
 void WatchHub::leave_synced(Watcher& watcher) {
   ASSERT(watcher.sink.synced_count > 0);
   --watcher.sink.synced_count;
-  context_.world.observer.measures().go(io::Present::synced_watchers);
+  context_.world.observer.measures().go(measure::kSyncedWatchers);
   WatchIndex::ignore(watcher);
   PendingEvents::forget(watcher);
   watcher.WatchTurn::unlink();
@@ -122,19 +124,19 @@ void WatchHub::on_end_of_turn() {
     ++delivery_slices_;
   }
   io::Measures& measures = context_.world.observer.measures();
-  const std::uint64_t told_before = measures.of(io::Count::watch_events);
+  const std::uint64_t told_before = measures.of(measure::kWatchEvents);
   const base::Instant began = context_.world.clock.moment();
   deliver_some(*slice_, context_.config.tuning.limits.watch_told_at_once_bytes);
-  if (const std::uint64_t told = measures.of(io::Count::watch_events) - told_before; told > 0) {
+  if (const std::uint64_t told = measures.of(measure::kWatchEvents) - told_before; told > 0) {
     const base::Duration took = context_.world.clock.moment() - began;
-    measures.add(io::Timed::watch_events, took);
-    measures.add(io::Timed::watch_event, took / static_cast<std::int64_t>(told));
+    measures.add(measure::kWatchSlice, took);
+    measures.add(measure::kWatchSlicePerEvent, took / static_cast<std::int64_t>(told));
   }
   if (is_too_late()) {
     context_.world.observer.reached(base::Mark::watch_left_to_history);
     leave_to_history(entries_.front().revision, context_.machine.store().current().next());
   }
-  measures.set(io::Present::untold_entries, static_cast<std::int64_t>(entries_.size()));
+  measures.set(measure::kUntoldEntries, static_cast<std::int64_t>(entries_.size()));
   if (entries_.empty() || is_broken_) return;
   is_within_turn_ = !slice_->is_over();
   if (is_within_turn_) return ask();
@@ -167,7 +169,7 @@ void WatchHub::deliver_some(io::Slice& slice, std::size_t bytes_max) {
     if (!entry.news.find(index_, Listening::to_changes, slice, is_told)) return;
     while (Watcher* const watcher = entry.news.next()) {
       if (bytes >= bytes_max) return context_.world.observer.reached(base::Mark::watch_told_in_parts);
-      if (!slice.take(io::Work::watcher_told)) return;
+      if (!slice.take(work::kWatcherTold)) return;
       if (watcher->sink.has_room()) {
         using Outcome = PendingEvents::Previous::Outcome;
         const auto previous = entry.news.read_previous(context_.machine.store(), *watcher, slice, read_response_bytes_max(context_.config));
@@ -272,7 +274,7 @@ void WatchHub::leave_to_history(mvcc::Revision first, mvcc::Revision first_told)
 // A watcher whose start revision is in the future keeps it.
 void WatchHub::move_outdated() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
-  while (!outdated_.empty() && slice.take(io::Work::watcher_seen)) {
+  while (!outdated_.empty() && slice.take(work::kWatcherSeen)) {
     Outdated& oldest = outdated_.front();
     if (oldest.watchers.is_empty()) {  // all have been moved or removed
       outdated_.pop_front();

@@ -22,6 +22,7 @@
 
 #include "core/base/intrusive_list.h"
 #include "core/etcd/watch/watcher.h"
+#include "core/etcd/work.h"
 #include "io/slice.h"
 
 namespace etcd {
@@ -135,7 +136,7 @@ class WatchIndex {
   template <typename Visit>
   static bool visit_left(WatchSearch& search, io::Slice& slice, const Visit& visit) {
     while (!search.left_.is_empty()) {
-      if (!slice.take(io::Work::watcher_seen)) {
+      if (!slice.take(work::kWatcherSeen)) {
         search.note_range();
         return false;
       }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/etcd/work.h"
 #include "io/slice.h"
 
 namespace etcd {
@@ -24,7 +25,7 @@ std::vector<LaggingStream> WatchService::lagging(std::size_t streams_max) const 
   constexpr std::size_t kFoundMax = 100;
   std::vector<LaggingStream> found;
   io::Slice slice = io::Slice::of_the_rest(context_.loop.budget());
-  for (auto one = streams_.begin(); one != streams_.end() && found.size() < kFoundMax && slice.take(io::Work::watcher_seen); ++one) {
+  for (auto one = streams_.begin(); one != streams_.end() && found.size() < kFoundMax && slice.take(work::kWatcherSeen); ++one) {
     if (std::optional<LaggingStream> lag = one->second->lag(kWatchersSeenMax, slice)) found.push_back(std::move(*lag));
   }
   std::stable_sort(found.begin(), found.end(), [](const LaggingStream& a, const LaggingStream& b) { return a.revisions > b.revisions; });

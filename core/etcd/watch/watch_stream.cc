@@ -5,6 +5,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "core/etcd/measures.h"
+#include "core/etcd/work.h"
 #include "core/node/parse.h"
 #include "storage/mvcc/key_range.h"
 
@@ -34,11 +36,11 @@ WatchStream::WatchStream(ServiceContext& context, WatchHub& hub, LedStreams& led
                          WatchStreamOwner& owner)
     : context_(context), hub_(hub), call_(&call), number_(number), owner_(owner), token_wait_(context, *this) {
   if (call.metadata("hasleader") == "true") led.add(*this);
-  context_.world.observer.measures().come(io::Present::watch_streams);
+  context_.world.observer.measures().come(measure::kWatchStreams);
 }
 
 WatchStream::~WatchStream() {
-  context_.world.observer.measures().go(io::Present::watch_streams);
+  context_.world.observer.measures().go(measure::kWatchStreams);
   for (auto& watcher : watchers_) hub_.remove(std::move(watcher.second));
   context_.world.clock.disarm(*this);
 }
@@ -57,7 +59,7 @@ void WatchStream::on_message(std::string_view message) {
 
 void WatchStream::serve_some() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
-  while (!requests_.empty() && slice.take(io::Work::watcher_seen)) {
+  while (!requests_.empty() && slice.take(work::kWatcherSeen)) {
     const std::string message = std::move(requests_.front());
     requests_.pop_front();
     if (!serve(message)) return;
@@ -69,7 +71,7 @@ bool WatchStream::serve(std::string_view message) {
   io::Measures& measures = context_.world.observer.measures();
   const base::Instant began = context_.world.clock.moment();
   if (!parse(request_, message)) {
-    measures.add(io::Tallied::stream_failures, {"receive", "watch"});
+    measures.add(measure::kStreamFailures, {"receive", "watch"});
     finish(ErrorId::unmarshal_failed);
     return false;
   }
@@ -79,7 +81,7 @@ bool WatchStream::serve(std::string_view message) {
     case etcdserverpb::WatchRequest::kProgressRequest: tell_progress(); break;
     case etcdserverpb::WatchRequest::REQUEST_UNION_NOT_SET: break;  // perhaps a request type of a later version
   }
-  measures.add(io::Timed::watch_control, context_.world.clock.moment() - began);
+  measures.add(measure::kWatchControl, context_.world.clock.moment() - began);
   return true;
 }
 
@@ -187,7 +189,7 @@ void WatchStream::notify_some() {
   const base::Instant began = context_.world.clock.moment();
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
   auto one = watchers_.lower_bound(*notify_from_);
-  for (; one != watchers_.end() && slice.take(io::Work::watcher_seen); ++one) {
+  for (; one != watchers_.end() && slice.take(work::kWatcherSeen); ++one) {
     Watcher& watcher = *one->second;
     if (!watcher.wants_progress || watcher.state == Watcher::State::dead) continue;
     is_progress_wanted_ = true;
@@ -196,7 +198,7 @@ void WatchStream::notify_some() {
     words.watch_id = watcher.id;
     send(words);
   }
-  context_.world.observer.measures().add(io::Timed::watch_progress, context_.world.clock.moment() - began);
+  context_.world.observer.measures().add(measure::kWatchProgress, context_.world.clock.moment() - began);
   if (one != watchers_.end()) {
     notify_from_ = one->first;
     return want_slice();
@@ -236,9 +238,9 @@ void WatchStream::send_events(const Watcher& watcher, mvcc::Revision at, const E
   std::size_t fragment_bytes_max = SIZE_MAX;
   if (watcher.may_fragment) fragment_bytes_max = static_cast<std::size_t>(context_.config.max_request_bytes + kFragmentOverheadBytes);
   io::Budget& budget = context_.loop.budget();
-  if (call_->queued_bytes() == 0) budget.pay(io::Work::stream_woken);
+  if (call_->queued_bytes() == 0) budget.pay(work::kStreamWoken);
   budget.pay(io::Work::kilobyte, events.bytes().size() / 1024);
-  context_.world.observer.measures().add(io::Count::watch_events, events.count());
+  context_.world.observer.measures().add(measure::kWatchEvents, events.count());
   const std::string_view header = hub_.header_at(at);
   for (std::size_t first = 0; first < events.count();) {
     const std::size_t count = fitting_events(events, first, header.size(), fragment_bytes_max);
@@ -274,8 +276,7 @@ std::optional<LaggingStream> WatchStream::lag(std::size_t watchers_max, io::Slic
   if (call_ == nullptr || synced_count == watchers_.size()) return std::nullopt;
   const Watcher* slowest = nullptr;
   LaggingStream lag;
-  for (auto one = watchers_.begin(); one != watchers_.end() && watchers_max > 0 && slice.take(io::Work::watcher_seen);
-       ++one, --watchers_max) {
+  for (auto one = watchers_.begin(); one != watchers_.end() && watchers_max > 0 && slice.take(work::kWatcherSeen); ++one, --watchers_max) {
     const Watcher& watcher = *one->second;
     if (watcher.state != Watcher::State::waiting && watcher.state != Watcher::State::catching_up) continue;
     ++lag.behind;
@@ -314,7 +315,7 @@ void WatchStream::end() {
 
 void WatchStream::remove_some() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget(), context_.config.tuning.walk_step_items);
-  while (!watchers_.empty() && slice.take(io::Work::watcher_moved)) remove(watchers_.begin());
+  while (!watchers_.empty() && slice.take(work::kWatcherMoved)) remove(watchers_.begin());
   watchers_.empty() ? owner_.on_over(number_) : want_slice();
 }
 
