@@ -28,6 +28,7 @@ node_lib = static_library('lockstep_node',
   'state/state_hashes.cc', 'state/store.cc', 'state/store_switch.cc',
   'tracing/request_observer.cc', 'tracing/request_steps.cc', 'tracing/slowest_requests.cc', 'tracing/span_exporter.cc',
   'tracing/trace_parent.cc', 'tracing/tracer.cc',
+  'restore/checksum.cc', 'restore/restore.cc',
   kwargs: library_settings, dependencies: node_deps)
 node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
 

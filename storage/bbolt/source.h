@@ -1,43 +1,11 @@
-// storage/bbolt/source.h: the interface for reading the bytes of a bbolt file.
+// storage/bbolt/source.h: the interface for reading the bytes of a bbolt file, which may extend past its last page.
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <span>
-#include <string>
-#include <string_view>
-#include <utility>
-
-#include "core/base/result.h"
+#include "core/base/source.h"
 
 namespace bbolt {
 
-class Source {
- public:
-  // Fills `into` from `offset`. Returns the number of bytes read, which is smaller at the end of the file.
-  virtual base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) = 0;
-  // The file may extend past its last page.
-  virtual base::Result<std::uint64_t> size() = 0;
-
- protected:
-  ~Source() = default;
-};
-
-class MemorySource final : public Source {
- public:
-  explicit MemorySource(std::string bytes) : bytes_(std::move(bytes)) {}
-
-  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override {
-    if (offset >= bytes_.size()) return std::size_t{0};
-    const std::string_view rest = std::string_view(bytes_).substr(static_cast<std::size_t>(offset), into.size());
-    std::transform(rest.begin(), rest.end(), into.begin(), [](char byte) { return static_cast<std::byte>(byte); });
-    return rest.size();
-  }
-  base::Result<std::uint64_t> size() override { return std::uint64_t{bytes_.size()}; }
-
- private:
-  const std::string bytes_;
-};
+using base::MemorySource;
+using base::Source;
 
 }  // namespace bbolt

@@ -13,21 +13,14 @@
 #include <unordered_set>
 
 #include "core/base/result.h"
+#include "core/etcd/node.h"
+#include "core/node/restore/row_consumer.h"
 #include "storage/sqlite/backend.h"
 
 namespace etcd {
 
 // The highest revision, version or auth revision in a backup. It leaves the restored member 2^60 changes before a counter overflows.
 inline constexpr std::int64_t kCounterMax = std::int64_t{7} << 60U;
-
-class RowConsumer {
- public:
-  // The view lasts until this returns. An error ends the work.
-  virtual base::Status take(const sqlite::RowView& row) = 0;
-
- protected:
-  ~RowConsumer() = default;
-};
 
 class KeyRows {
  public:
