@@ -1,4 +1,4 @@
-// A backup of etcd's: whatever a file holds, it is read or refused, in time and memory that its size allows.
+// A backup of etcd or of a service: whatever a file holds, it is read or refused, in time and memory that its size allows.
 //
 // The input is the file itself, or a program that makes one and damages it: checksums of metas fit then, or nothing behind them would be reached.
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/etcd/restore/rows.h"
+#include "core/service/restore/backup_file.h"
 #include "property_tests/fuzz/input.h"
 #include "storage/bbolt/reader.h"
 #include "storage/bbolt/test_file.h"
@@ -88,6 +89,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   fuzz::Input in(data, size);
   const std::string bytes = in.below(4) == 0 ? std::string(in.rest()) : made_file(in);
   bbolt::MemorySource source(bytes);
+  if (service::looks_like_backup(source)) {
+    // Without the SHA-256, or nothing behind it would be reached.
+    const base::Result<service::BackupFile> backup = service::BackupFile::open(source, true);
+    Rows rows;
+    ASSERT(backup ? backup->visit(rows).has_value() : !backup.error().detail.empty());
+  }
   read_all(source, bytes.size());
   const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(source);
   if (!file) {

@@ -4,7 +4,7 @@
 #   property_tests/fuzz/run.py build-asan/property_tests/fuzz/wal_fuzz property_tests/fuzz/corpus/wal --seconds 300
 fuzzers = {
   # name: dependencies, how the short test runs
-  'backup': [[etcd_dep, bbolt_dep], ['--runs', '50000']],
+  'backup': [[etcd_dep, bbolt_dep, service_dep], ['--runs', '50000']],
   'redaction': [[redaction_dep], ['--runs', '200000']],
   'command': [[etcd_dep, replica_dep], ['--runs', '300000']],
   'grpc': [[rpc_dep, io_sim_dep], ['--runs', '3000']],
