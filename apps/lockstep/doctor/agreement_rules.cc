@@ -30,6 +30,24 @@ void judge_versions(const ClusterFacts& facts, Findings& findings) {
                       {command(facts, "endpoint status -w table", all_endpoints(facts))}});
 }
 
+void judge_service_versions(const ClusterFacts& facts, const ServiceFacts& service, Findings& findings) {
+  std::map<std::string, std::vector<std::string>> names;  // by version
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer || !member.answer->service || member.answer->service->name != service.name) continue;
+    names[member.answer->service->version].push_back(name_of(member.listed));
+  }
+  if (names.size() < 2) return;
+  std::vector<std::string> seen;
+  seen.reserve(names.size());
+  for (const auto& [version, members] : names) seen.push_back("version " + version + ": " + joined(members));
+  findings.push_back({Cause::versions_differ,
+                      "The members run different versions of " + service.name,
+                      {},
+                      joined(seen, "; "),
+                      "Finish the rolling upgrade, one member at a time. New methods are unavailable until all members are upgraded",
+                      {}});
+}
+
 void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
   for (const MemberFacts& member : facts.members) {
     if (!member.answer || member.answer->status.downgrade.empty()) continue;
@@ -75,14 +93,16 @@ void judge_clocks(const ClusterFacts& facts, Findings& findings) {
                       {ahead, behind},
                       format("offset from this machine's clock: %s %+.0f s, %s %+.0f s", ahead.c_str(), *latest->answer->clock_offset,
                              behind.c_str(), *earliest->answer->clock_offset),
-                      "Synchronize the clocks of their machines with NTP. Certificates, JWTs and log timestamps depend on the time",
+                      format("Synchronize the clocks of their machines with NTP. Certificates, %s and log timestamps depend on the time",
+                             service_of(facts) != nullptr ? "the wall time that handlers see" : "JWTs"),
                       {"timedatectl status", "systemctl enable --now systemd-timesyncd"}});
 }
 
 }  // namespace
 
 void judge_agreement(const ClusterFacts& facts, Findings& findings) {
-  judge_versions(facts, findings);
+  if (const ServiceFacts* const service = service_of(facts)) judge_service_versions(facts, *service, findings);
+  else judge_versions(facts, findings);
   judge_downgrade(facts, findings);
   judge_level(facts, findings);
   judge_clocks(facts, findings);

@@ -94,26 +94,27 @@ base::Result<int> run_doctor(const runs::Flags& flags) {
 }  // namespace
 
 runs::Command doctor_command() {
-  return {.name = "doctor",
-          .arguments = "ENDPOINT...",
-          .summary = "diagnose a cluster and suggest fixes",
-          .description =
-              "Examines a lockstepd or etcd cluster without changing it, and lists its problems, the most severe first, each with a "
-              "suggested fix. Name any member as HOST:PORT, https://HOST:PORT or unix:///PATH; the command finds the other members." +
-              std::string(kVariablesHelp),
-          .flags = with_client_flags({
-              {"endpoints", "HOST:PORT,...", "members to contact, in addition to the ENDPOINT arguments"},
-              {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
-              {"command-timeout", "TIME", "timeout for a member's responses", "5s"},
-              {"bundle", "FILE.tar.gz", "also save a support bundle, which contains no keys, values or passwords"},
-              runs::kJsonFlag,
-              {"write-out", "FORMAT", "`-w json` is the same as --json; other formats are ignored", "", 'w'},
-              {"auth-jwt-token", "TOKEN", "not supported; log in with --user"},
-          }),
-          .example = "doctor 127.0.0.1:2379",
-          .exit_codes =
-              "0 no problem was found, or only advice; 1 a problem was found, or the diagnosis is incomplete; 2 invalid command line.",
-          .run = run_doctor};
+  return {
+      .name = "doctor",
+      .arguments = "ENDPOINT...",
+      .summary = "diagnose a cluster and suggest fixes",
+      .description =
+          "Examines a cluster of lockstepd, etcd or your own service without changing it, and lists its problems, the most severe "
+          "first, each with a suggested fix. Name any member as HOST:PORT, https://HOST:PORT or unix:///PATH; the command finds the other members." +
+          std::string(kVariablesHelp),
+      .flags = with_client_flags({
+          {"endpoints", "HOST:PORT,...", "members to contact, in addition to the ENDPOINT arguments"},
+          {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
+          {"command-timeout", "TIME", "timeout for a member's responses", "5s"},
+          {"bundle", "FILE.tar.gz", "also save a support bundle, which contains no keys, values or passwords"},
+          runs::kJsonFlag,
+          {"write-out", "FORMAT", "`-w json` is the same as --json; other formats are ignored", "", 'w'},
+          {"auth-jwt-token", "TOKEN", "not supported; log in with --user"},
+      }),
+      .example = "doctor 127.0.0.1:2379",
+      .exit_codes =
+          "0 no problem was found, or only advice; 1 a problem was found, or the diagnosis is incomplete; 2 invalid command line.",
+      .run = run_doctor};
 }
 
 }  // namespace lockstep

@@ -101,6 +101,20 @@ std::optional<StatusFacts> status_in(const Metrics& metrics) {
   return status;
 }
 
+std::optional<ServiceFacts> service_in(const Metrics& metrics) {
+  const std::vector<Metrics::Sample>& info = metrics.all("lockstep_service_info");
+  if (info.empty()) return std::nullopt;
+  return ServiceFacts{std::string(info[0].label("service")), std::string(info[0].label("version"))};
+}
+
+const ServiceFacts* service_of(const ClusterFacts& facts) {
+  const ServiceFacts* found = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (member.answer && member.answer->service && (found == nullptr || found->name.empty())) found = &*member.answer->service;
+  }
+  return found;
+}
+
 std::string hex(std::uint64_t id) { return format("%llx", wide(id)); }
 
 std::string name_of(const ListedMember& member) { return member.name.empty() ? hex(member.id) : member.name; }

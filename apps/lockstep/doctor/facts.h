@@ -41,6 +41,12 @@ struct StatusFacts {
   std::vector<std::string> errors;
 };
 
+// What a member of a user's service runs (lockstep/service.h).
+struct ServiceFacts {
+  std::string name;  // both are empty if its metrics could not be read
+  std::string version;
+};
+
 // The results of probing one endpoint.
 struct ProbeResult {
   std::string url;
@@ -50,6 +56,7 @@ struct ProbeResult {
   bool is_taken = false;    // a server responds, but not with etcd's protocol
   bool wants_user = false;  // only the metrics are available without a login
   StatusFacts status;
+  std::optional<ServiceFacts> service;  // unset: it is lockstepd or etcd
   std::vector<ListedMember> members;
   std::optional<bool> has_auth;  // whether authentication is enabled
   std::string login_failure;     // why the login failed
@@ -90,6 +97,11 @@ std::vector<MemberFacts> members_without_list(const std::vector<ProbeResult>& an
 
 // Derives the fields of Status from a member's metrics, as far as they are available there.
 std::optional<StatusFacts> status_in(const Metrics& metrics);
+
+// The service that the metrics name, if any.
+std::optional<ServiceFacts> service_in(const Metrics& metrics);
+// The service of the cluster's members, or null for lockstepd and etcd.
+const ServiceFacts* service_of(const ClusterFacts& facts);
 
 // The member's name, or its id if it has no name.
 std::string name_of(const ListedMember& member);

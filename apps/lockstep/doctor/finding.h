@@ -22,6 +22,7 @@ enum class Cause : std::uint8_t {
   nobody_answers,
   no_quorum,
   no_leader,
+  two_services,
   two_clusters,
   corrupt,
   no_space,

@@ -66,7 +66,8 @@ void judge_failures(const ClusterFacts& facts, Findings& findings) {
 
 void judge_open(const ClusterFacts& facts, Findings& findings) {
   const auto is_off = [](const MemberFacts& member) { return member.answer && member.answer->has_auth == false; };
-  const bool has_no_users = std::any_of(facts.members.begin(), facts.members.end(), is_off);
+  const bool is_service = service_of(facts) != nullptr;
+  const bool has_no_users = is_service || std::any_of(facts.members.begin(), facts.members.end(), is_off);
   std::vector<std::string> open;
   std::vector<std::string> pages;
   for (const MemberFacts& member : facts.members) {
@@ -77,7 +78,15 @@ void judge_open(const ClusterFacts& facts, Findings& findings) {
     if (member.answer->has_profiles) pages.push_back(url + "/debug/pprof/");
     else if (is_plain && !has_no_users && !member.answer->metrics.is_empty()) pages.push_back(url + "/metrics");
   }
-  if (!open.empty()) {
+  if (!open.empty() && is_service) {
+    findings.push_back({Cause::open_to_all,
+                        "Anyone who can reach the members can call the service",
+                        {},
+                        "no client certificate is required at " + joined(open),
+                        "Restrict these ports to your clients, or serve them with TLS and start the members with --client-cert-auth and "
+                        "--trusted-ca-file",
+                        {}});
+  } else if (!open.empty()) {
     findings.push_back({Cause::open_to_all,
                         "Anyone who can reach the members can read and delete all keys",
                         {},

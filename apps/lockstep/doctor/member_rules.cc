@@ -15,12 +15,15 @@ constexpr std::uint64_t kBehindMax = 5000;
 constexpr std::string_view kMute =
     "The process is hung, stopped or starved of CPU. Check its state on its machine: "
     "T means stopped (resume it with `kill -CONT PID`), and D means blocked on disk I/O";
-constexpr std::string_view kShowProcesses = "ps -C lockstepd,etcd -o pid,stat,wchan";
 constexpr std::string_view kGone = "Start the member on its machine, and check its log for why it exited";
 
 std::vector<std::string> start_commands(const ClusterFacts& facts) {
-  const std::string service = service_of(facts);
+  const std::string service = unit_of(facts);
   return {"systemctl start " + service, "journalctl -u " + service + " -n 50"};
+}
+
+std::string show_processes(const ClusterFacts& facts) {
+  return "ps -C " + (service_of(facts) != nullptr ? unit_of(facts) : "lockstepd,etcd") + " -o pid,stat,wchan";
 }
 
 std::string why_silent(const MemberFacts& member) {
@@ -121,7 +124,7 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
     finding.todo =
         "Check that the members can reach each other's peer URLs, and that slow disks do not make elections time out. "
         "The members' logs show the vote requests";
-    finding.commands = {"journalctl -u " + service_of(facts) + " -n 50", command(facts, "member list -w table")};
+    finding.commands = {"journalctl -u " + unit_of(facts) + " -n 50", command(facts, "member list -w table")};
     return findings.push_back(std::move(finding));
   }
   if (!lost.empty()) {
@@ -176,7 +179,7 @@ void judge_silent(const ClusterFacts& facts, Findings& findings) {
                     why_silent(member),   std::string(kGone),         start_commands(facts)};
     if (is_mute(member)) {
       finding.todo = kMute;
-      finding.commands = {std::string(kShowProcesses)};
+      finding.commands = {show_processes(facts)};
     }
     findings.push_back(std::move(finding));
   }
@@ -246,12 +249,32 @@ void judge_no_response(const ClusterFacts& facts, Findings& findings) {
     finding.todo = std::string(kMute) +
                    ". If the member uses TLS, put https:// before the address. "
                    "A member that has just started does not respond until it reaches a quorum";
-    finding.commands = {std::string(kShowProcesses)};
+    finding.commands = {show_processes(facts)};
   } else {
     finding.todo = "Check that the address is correct, and start the member";
     finding.commands = start_commands(facts);
   }
   findings.push_back(std::move(finding));
+}
+
+// Returns whether the endpoints serve different services.
+bool judge_services(const ClusterFacts& facts, Findings& findings) {
+  std::map<std::string, std::vector<std::string>> urls;  // of each service
+  for (const ProbeResult& answer : facts.answers) {
+    const std::string name = answer.service ? answer.service->name : "etcd";
+    if (answer.failure.empty() && !name.empty()) urls[name].push_back(answer.url);
+  }
+  if (urls.size() < 2) return false;
+  std::vector<std::string> seen;
+  seen.reserve(urls.size());
+  for (const auto& [name, members] : urls) seen.push_back(name + " at " + joined(members));
+  findings.push_back({Cause::two_services,
+                      "The endpoints belong to different services",
+                      {},
+                      joined(seen, "; "),
+                      "Pass the endpoints of one service. If a member advertises one of these URLs, another program has taken its port",
+                      {}});
+  return true;
 }
 
 void judge_clusters(const ClusterFacts& facts, Findings& findings) {
@@ -277,7 +300,7 @@ void judge_clusters(const ClusterFacts& facts, Findings& findings) {
 
 void judge_members(const ClusterFacts& facts, Findings& findings) {
   if (facts.members.empty()) return judge_no_response(facts, findings);
-  judge_clusters(facts, findings);
+  if (!judge_services(facts, findings)) judge_clusters(facts, findings);
   judge_leader(facts, findings);
   judge_silent(facts, findings);
   judge_links(facts, findings);

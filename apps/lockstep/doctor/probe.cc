@@ -107,7 +107,7 @@ void Probe::on_asked() {
     take_status();
     take_members();
     stage_ = Stage::pages;
-    if (answer_.status.leader != 0 && answer_.is_given) ask_for_users();
+    if (answer_.status.leader != 0 && answer_.is_given && !answer_.service) ask_for_users();
     return;
   }
   if (!is_refused(*status_.status)) return finish();
@@ -126,6 +126,7 @@ void Probe::take_status() {
   status.cluster = response->header().cluster_id();
   status.member = response->header().member_id();
   status.revision = response->header().revision();
+  if (status.revision == 0) answer_.service.emplace();  // etcd's revisions begin at 1
   status.version = response->version();
   status.leader = response->leader();
   status.term = response->raftterm();
@@ -174,6 +175,7 @@ void Probe::take_pages() {
   if (answer_.pages_failure.empty()) {
     answer_.metrics_page = metrics_.page().body;
     answer_.metrics = Metrics(answer_.metrics_page);
+    answer_.service = service_in(answer_.metrics);
   }
   if (variables_.is_over() && variables_.failure().empty()) answer_.command_line = words_in(variables_.page().body);
   answer_.has_profiles = profiles_.is_over() && profiles_.failure().empty();

@@ -3,7 +3,7 @@
 //   asking (-> logging in -> asking) -> users -> pages -> over
 //
 // The probe sends Status and MemberList first, and fetches three HTTP endpoints concurrently. Only the login and AuthStatus need a quorum.
-// No request modifies the cluster.
+// A user's service has neither. No request modifies the cluster.
 #pragma once
 
 #include <memory>

@@ -24,14 +24,13 @@ void judge_descriptors(const ClusterFacts& facts, const MemberFacts& member, Fin
   const double limit = member.answer->metrics.value("process_max_fds").value_or(0);
   if (limit <= 0 || (used < kNearlyAll * limit && limit > kFewDescriptors)) return;
   const std::string name = name_of(member.listed);
-  findings.push_back(
-      {Cause::few_descriptors,
-       used < kNearlyAll * limit ? name + " has a low open-file limit, and each client connection needs one file descriptor"
-                                 : name + " is running out of file descriptors",
-       {name},
-       format("%.0f of %.0f are in use", used, limit),
-       "Raise the open-file limit of the service and restart it, or find out which client opens so many connections",
-       {"systemctl edit " + service_of(facts) + "    # [Service] LimitNOFILE=65536", "systemctl restart " + service_of(facts)}});
+  findings.push_back({Cause::few_descriptors,
+                      used < kNearlyAll * limit ? name + " has a low open-file limit, and each client connection needs one file descriptor"
+                                                : name + " is running out of file descriptors",
+                      {name},
+                      format("%.0f of %.0f are in use", used, limit),
+                      "Raise the open-file limit of the service and restart it, or find out which client opens so many connections",
+                      {"systemctl edit " + unit_of(facts) + "    # [Service] LimitNOFILE=65536", "systemctl restart " + unit_of(facts)}});
 }
 
 void judge_memory(const MemberFacts& member, Findings& findings) {
@@ -44,7 +43,8 @@ void judge_memory(const MemberFacts& member, Findings& findings) {
                       {name},
                       as_size(static_cast<std::uint64_t>(used)) + " of " + as_size(static_cast<std::uint64_t>(limit)) +
                           " for client requests and responses are in use",
-                      "Look for clients that request large ranges or read their responses slowly, or raise --memory-limit",
+                      format("Look for clients that %s or read their responses slowly, or raise --memory-limit",
+                             member.answer->service ? "send large requests" : "request large ranges"),
                       {}});
 }
 

@@ -86,12 +86,19 @@ std::string verdict(const ClusterFacts& facts, const Findings& findings, bool ha
     return coloured(text, colour_of(severity), has_colours) + "\n";
   }
   const std::size_t count = facts.members.size();
-  return printable(format("healthy: %zu member%s, the leader is %s", count, count == 1 ? "" : "s", leader_name(facts).c_str())) + "\n";
+  const ServiceFacts* const service = service_of(facts);
+  const std::string of = service == nullptr || service->name.empty() ? "" : " of " + service->name + " version " + service->version;
+  return printable(
+             format("healthy: %zu member%s%s, the leader is %s", count, count == 1 ? "" : "s", of.c_str(), leader_name(facts).c_str())) +
+         "\n";
 }
 
 // Lists the endpoints that were probed, and the checks that were skipped.
 std::string scope(const ClusterFacts& facts) {
   std::string out = "\nChecked " + std::string(kLookedAt) + ".\n";
+  if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) {
+    out += "The cluster runs the service " + printable(service->name) + ".\n";
+  }
   std::vector<std::string> given;
   std::vector<std::string> found;
   for (const ProbeResult& answer : facts.answers) (answer.is_given ? given : found).push_back(answer.url);
@@ -114,6 +121,10 @@ Json json_of(const ProbeResult& answer) {
   const StatusFacts& status = answer.status;
   out["cluster"] = hex(status.cluster);
   out["version"] = status.version;
+  if (answer.service && !answer.service->name.empty()) {
+    out["service"] = answer.service->name;
+    out["serviceVersion"] = answer.service->version;
+  }
   out["leader"] = hex(status.leader);
   out["term"] = status.term;
   out["revision"] = status.revision;
@@ -174,7 +185,9 @@ Json json_of(const ClusterFacts& facts) {
 
 std::string json_text(const ClusterFacts& facts, const Findings& findings) {
   const std::string_view verdict = is_healthy(findings) ? "healthy" : to_text(severity_of(findings[0].cause));
-  return dumped(Json{{"verdict", verdict}, {"findings", json_of(findings)}, {"members", json_of(facts)}});
+  Json out{{"verdict", verdict}, {"findings", json_of(findings)}, {"members", json_of(facts)}};
+  if (const ServiceFacts* const service = service_of(facts); service != nullptr && !service->name.empty()) out["service"] = service->name;
+  return dumped(out);
 }
 
 }  // namespace lockstep

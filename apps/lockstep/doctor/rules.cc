@@ -52,9 +52,17 @@ bool is_on_this_machine(std::string_view url) {
   return io::is_unix_socket(*address) || address->host == "localhost" || address->host == "::1" || address->host.starts_with("127.");
 }
 
-bool is_ours(const ProbeResult& answer) { return answer.metrics.value("lockstep_feature_level").has_value(); }
+bool is_ours(const ProbeResult& answer) { return answer.service || answer.metrics.value("lockstep_feature_level").has_value(); }
 
-std::string service_of(const ClusterFacts& facts) {
+std::string unit_of(const ClusterFacts& facts) {
+  if (service_of(facts) != nullptr) {
+    for (const MemberFacts& member : facts.members) {
+      if (!member.answer || member.answer->command_line.empty()) continue;
+      const std::string& path = member.answer->command_line[0];
+      return shell_word(path.substr(path.rfind('/') + 1));
+    }
+    return "PROGRAM";
+  }
   const auto is_etcd = [](const ProbeResult& answer) { return !answer.metrics.is_empty() && !is_ours(answer); };
   return std::any_of(facts.answers.begin(), facts.answers.end(), is_etcd) ? "etcd" : "lockstepd";
 }

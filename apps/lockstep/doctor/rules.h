@@ -33,10 +33,10 @@ std::string command(const ClusterFacts& facts, std::string_view words, std::stri
 std::string all_endpoints(const ClusterFacts& facts);  // of the members that respond
 std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
-// Whether the server is lockstepd rather than etcd.
+// Whether the server is lockstepd or a service, rather than etcd.
 bool is_ours(const ProbeResult& answer);
-// The name of the members' systemd service.
-std::string service_of(const ClusterFacts& facts);
+// The name of the members' program, which is taken to be that of their systemd unit too, as one shell word.
+std::string unit_of(const ClusterFacts& facts);
 // The highest commit index that any member reports.
 std::uint64_t newest_index(const ClusterFacts& facts);
 

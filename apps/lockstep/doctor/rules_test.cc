@@ -3,10 +3,12 @@
 #include <doctest/doctest.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "apps/lockstep/client/shell_word.h"
+#include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/test_facts.h"
 
 namespace lockstep {
@@ -230,6 +232,90 @@ TEST_CASE("the finding for quorum loss names the member to recover from") {
   CHECK_EQ(finding.what, "3 of 5 voters do not respond: the cluster has lost quorum and cannot accept writes");
   CHECK_EQ(finding.members, std::vector<std::string>{"m1", "m2", "m3"});
   CHECK_NE(finding.todo.find("start m5, which has applied the most entries, with --force-new-cluster"), std::string::npos);
+}
+
+TEST_CASE("the problems of a service get advice that applies to a service") {
+  struct Case {
+    std::string_view name;
+    std::function<void(ClusterFacts&)> change;
+    std::string_view causes;
+    std::string_view text;  // in the report
+  };
+  const auto fill = [](ClusterFacts& facts) { answer_of(facts, 0).status.quota_bytes = 1'100'000; };
+  const std::vector<Case> cases = {
+      {"nothing", [](ClusterFacts&) {}, "", "healthy: 3 members of jobs.Queue version 1, the leader is m1\n"},
+      {"one is dead", [](ClusterFacts& facts) { silence(facts, 2); }, "member-silent", "systemctl start queued\n"},
+      {"one is hung", [](ClusterFacts& facts) { silence(facts, 2, "timed out", true); }, "member-silent", "ps -C queued "},
+      {"the program is unknown",
+       [](ClusterFacts& facts) {
+         for (std::size_t i = 0; i < 2; ++i) answer_of(facts, i).command_line.clear();
+         silence(facts, 2);
+       },
+       "member-silent", "systemctl start PROGRAM\n"},
+      {"no leader",
+       [](ClusterFacts& facts) {
+         for (std::size_t i = 0; i < 3; ++i) answer_of(facts, i).status.leader = 0;
+       },
+       "no-leader", "journalctl -u queued"},
+      {"one is corrupt", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"memberID:2 alarm:CORRUPT"}; }, "corrupt",
+       "Read the leader's log first"},
+      {"all differ", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"alarm:CORRUPT"}; }, "corrupt",
+       "grep 'applied a log entry differently'"},
+      {"the quota is nearly reached", fill, "quota-nearly-full", "1.0 MB of 1.1 MB (91 %) used\n"},
+      {"the quota is reached",
+       [&fill](ClusterFacts& facts) {
+         fill(facts);
+         answer_of(facts, 0).status.errors = {"memberID:1 alarm:NOSPACE"};
+       },
+       "no-space", "Delete data through the service's own methods"},
+      {"an alarm without a quota", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"memberID:1 alarm:NOSPACE"}; },
+       "no-space", "no quota is set"},
+      {"a full disk", [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_disk_free_bytes 1000\n"); }, "disk-full",
+       "rejects writes that add rows"},
+      {"a rolling upgrade", [](ClusterFacts& facts) { answer_of(facts, 1).service->version = "2"; }, "versions-differ",
+       "version 1: m1, m3; version 2: m2"},
+      {"the metrics of one are unreadable", [](ClusterFacts& facts) { facts.answers[0].service = answer_of(facts, 0).service.emplace(); },
+       "", "3 members of jobs.Queue"},
+      {"another service",
+       [](ClusterFacts& facts) {
+         facts.answers[2].service->name = "kv.Store";
+         facts.answers[2].status.cluster = 78;
+       },
+       "two-services", "kv.Store at http://127.0.0.1:1003"},
+      {"etcd", [](ClusterFacts& facts) { facts.answers[2].service.reset(); }, "two-services", "etcd at http://127.0.0.1:1003"},
+      {"a certificate expires",
+       [](ClusterFacts& facts) {
+         io::real::tls::Validity& validity = answer_of(facts, 0).certificates.emplace_back();
+         validity.begins = kTestNow - 1'000'000;
+         validity.ends = kTestNow + 7200;
+       },
+       "certificate-ends", "expires in 2 hours"},
+      {"no client certificates", [](ClusterFacts& facts) { answer_of(facts, 0).url = "http://10.0.0.1:2379"; }, "open-to-all",
+       "can call the service"},
+  };
+  for (const Case& one : cases) {
+    CAPTURE(one.name);
+    ClusterFacts facts = healthy_cluster(3);
+    make_service(facts);
+    one.change(facts);
+    CHECK_EQ(causes_of(facts), one.causes);
+    const std::string report = text_of(facts, judge(facts), false);
+    CAPTURE(report);
+    CHECK_NE(report.find(one.text), std::string::npos);
+    for (const std::string_view word : {"lockstepd", "ompact", "defrag", "hashkv", "keys", "lease", "auth enable", "puts"}) {
+      CAPTURE(word);
+      CHECK_EQ(report.find(word), std::string::npos);
+    }
+    CHECK_EQ(Json::parse(json_text(facts, judge(facts)))["service"], "jobs.Queue");
+  }
+}
+
+TEST_CASE("a service is recognised by its metrics") {
+  const std::optional<ServiceFacts> service = service_in(Metrics("lockstep_service_info{service=\"jobs.Queue\",version=\"12\"} 1\n"));
+  REQUIRE(service);
+  CHECK_EQ(service->name, "jobs.Queue");
+  CHECK_EQ(service->version, "12");
+  CHECK_FALSE(service_in(Metrics("lockstep_feature_level 3\n")));
 }
 
 TEST_CASE("text from a server is quoted as one shell word") {

@@ -18,6 +18,8 @@ constexpr double kQuotaNearly = 0.8;
 // lockstepd rejects puts while its disk has less than about 32 MB free.
 constexpr double kRefusingBytes = 64e6;
 constexpr double kTightBytes = 512e6;
+constexpr std::string_view kShrinkService =
+    "Delete data through the service's own methods, or restart all members with a larger --quota-backend-bytes";
 
 struct Alarm {
   std::uint64_t member = 0;  // 0: unknown
@@ -87,6 +89,11 @@ std::uint64_t history_bytes(const ProbeResult& answer) {
 std::string size_text(double bytes) { return as_size(bytes <= 0 ? 0 : static_cast<std::uint64_t>(bytes)); }
 
 std::string use_text(const ProbeResult& answer) {
+  if (answer.service) {
+    const std::string used = as_size(counted_bytes(answer));
+    if (quota_of(answer) <= 0) return used + " used, and no quota is set";
+    return format("%s of %s (%.0f %%) used", used.c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer));
+  }
   const std::uint64_t free_pages = answer.status.store_bytes - std::min(answer.status.used_bytes, answer.status.store_bytes);
   return format("%s of %s (%.0f %%) used; compaction would free about %s, and defragmentation would release %s of free pages",
                 as_size(counted_bytes(answer)).c_str(), size_text(quota_of(answer)).c_str(), 100 * share_of_quota(answer),
@@ -97,10 +104,13 @@ std::vector<std::string> reclaim_commands(const ClusterFacts& facts, const Probe
   return {command(facts, "compact " + std::to_string(answer.status.revision)), command(facts, "defrag", all_endpoints(facts))};
 }
 
+// The requests that a full member rejects.
+std::string rejected_writes(const ProbeResult& answer) { return answer.service ? "writes that add rows" : "puts"; }
+
 void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr) return;
-  Finding finding{Cause::no_space, "The store is full: puts are rejected until the NOSPACE alarm is disarmed"};
+  Finding finding{Cause::no_space, "The store is full: " + rejected_writes(*answer) + " are rejected until the NOSPACE alarm is disarmed"};
   for (const Alarm& alarm : alarms_of(facts)) {
     const MemberFacts* const member = find_member(facts, alarm.member);
     if (alarm.kind == "NOSPACE" && member != nullptr) finding.members.push_back(name_of(member->listed));
@@ -108,6 +118,8 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   finding.seen = use_text(*answer);
   if (share_of_quota(*answer) < kQuotaNearly) {
     finding.todo = "The store is below its quota again. Disarm the alarm";
+  } else if (answer->service) {
+    finding.todo = std::string(kShrinkService) + ". Then disarm the alarm";
   } else {
     finding.todo =
         "Compact and defragment, then disarm the alarm. If most of the store is live data rather than history, delete "
@@ -122,7 +134,12 @@ void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& find
   Finding finding{Cause::corrupt};
   finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "an unidentified member" : hex(alarm.member));
   const MemberFacts* const member = find_member(facts, alarm.member);
-  if (member == nullptr) {
+  const bool is_service = service_of(facts) != nullptr;
+  if (member == nullptr && is_service) {
+    finding.what = "The members' data differs and no majority agrees: writes are rejected";
+    finding.todo = "Decide which member to trust. Remove the others and add them again. Then disarm the alarm";
+    finding.commands = {command(facts, "alarm disarm")};
+  } else if (member == nullptr) {
     finding.what = "The members' data differs and no majority agrees: writes are rejected";
     finding.todo =
         "Compare the members' hashes and decide which member to trust. Remove the others and add them again. "
@@ -145,6 +162,12 @@ void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& find
           command(facts, "alarm disarm")};
     }
   }
+  if (is_service && facts.members.size() > 1) {
+    finding.todo.insert(0,
+                        "Read the leader's log first. If a handler is not deterministic, the log names the entry, the method and the "
+                        "table that differ; fix that handler, or the alarm will return. ");
+    finding.commands.insert(finding.commands.begin(), "journalctl -u " + unit_of(facts) + " | grep 'applied a log entry differently'");
+  }
   findings.push_back(std::move(finding));
 }
 
@@ -162,15 +185,19 @@ void judge_alarms(const ClusterFacts& facts, Findings& findings) {
     if (member.answer && share_of_quota(*member.answer) >= kQuotaNearly) finding.members.push_back(name_of(member.listed));
   }
   finding.seen = use_text(*answer);
-  finding.todo =
-      "Compact and defragment before puts are rejected, and enable automatic compaction: "
-      "--auto-compaction-retention=1 keeps one hour of history. Or restart all members with a larger "
-      "--quota-backend-bytes";
-  finding.commands = reclaim_commands(facts, *answer);
+  if (answer->service) {
+    finding.todo = kShrinkService;
+  } else {
+    finding.todo =
+        "Compact and defragment before puts are rejected, and enable automatic compaction: "
+        "--auto-compaction-retention=1 keeps one hour of history. Or restart all members with a larger "
+        "--quota-backend-bytes";
+    finding.commands = reclaim_commands(facts, *answer);
+  }
   findings.push_back(std::move(finding));
 }
 
-// Only lockstepd reports free disk space.
+// etcd does not report free disk space.
 void judge_disk(const MemberFacts& member, Findings& findings) {
   const ProbeResult& answer = *member.answer;
   const std::optional<double> free_bytes = answer.metrics.value("lockstep_disk_free_bytes");
@@ -181,8 +208,12 @@ void judge_disk(const MemberFacts& member, Findings& findings) {
   const double may_grow = quota_of(answer) - static_cast<double>(answer.status.used_bytes);
   constexpr std::string_view kHelp = "Enlarge the disk, or remove unrelated files from it. Never delete anything in wal/ or store-*/";
   if (*free_bytes < kRefusingBytes) {
-    findings.push_back(
-        {Cause::disk_full, "The disk of " + name + " is full: the member rejects puts", {name}, seen, std::string(kHelp), {}});
+    findings.push_back({Cause::disk_full,
+                        "The disk of " + name + " is full: the member rejects " + rejected_writes(answer),
+                        {name},
+                        seen,
+                        std::string(kHelp),
+                        {}});
   } else if (*free_bytes < kTightBytes) {
     findings.push_back({Cause::disk_nearly_full, "The disk of " + name + " is nearly full", {name}, seen, std::string(kHelp), {}});
   } else if (quota_of(answer) > 0 && *free_bytes < may_grow) {

@@ -41,6 +41,19 @@ inline ClusterFacts healthy_cluster(std::size_t size) {
   return facts;
 }
 
+// Makes each member of a healthy cluster a member of the service `jobs.Queue`, without a quota.
+inline void make_service(ClusterFacts& facts) {
+  const auto change = [](ProbeResult& answer) {
+    answer.service = ServiceFacts{"jobs.Queue", "1"};
+    answer.status.revision = 0;
+    answer.status.quota_bytes = -1;
+    answer.has_auth.reset();
+    answer.command_line = {"/usr/local/bin/queued", "--name=m"};
+  };
+  for (ProbeResult& answer : facts.answers) change(answer);
+  for (MemberFacts& member : facts.members) change(*member.answer);
+}
+
 // Makes the member unresponsive.
 inline void silence(ClusterFacts& facts, std::size_t index, const std::string& failure = "connection refused", bool is_mute = false) {
   ProbeResult none;
