@@ -10,6 +10,7 @@
 #include "apps/lockstep/snapshot/backup_source.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "core/etcd/restore/file_hash.h"
+#include "core/service/restore/backup_file.h"
 
 namespace lockstep {
 
@@ -18,6 +19,10 @@ namespace {
 base::Result<etcd::FileHash> read_hash(const std::string& path, std::int64_t revision) {
   base::Result<BackupSource> source = BackupSource::open(path);
   if (!source) return base::fail(source.error());
+  if (service::looks_like_backup(*source)) {
+    return base::fail(base::Code::invalid,
+                      path + " is the backup of a service, which has no key-value hash; verify it with `lockstep snapshot status`");
+  }
   const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(*source);
   if (!file) return base::fail(file.error());
   return etcd::hash_kv_of(*file, revision);
@@ -49,7 +54,7 @@ int print_snapshot_hash(const runs::Flags& flags) {
 runs::Command snapshot_hashkv_command() {
   return {.name = "snapshot hashkv",
           .arguments = "FILE",
-          .summary = "print the key-value hash of a backup",
+          .summary = "print the key-value hash of an etcd backup",
           .description = "Prints the hash that `etcdctl endpoint hashkv` reports for a member with the same data. The file is only read.",
           .flags = with_global_flags({{"rev", "N", "hash the history up to this revision; 0 means the latest", "0"}, kWriteOutFlag}),
           .example = "snapshot hashkv backup.db --rev 1000",

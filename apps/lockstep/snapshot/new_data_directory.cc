@@ -9,7 +9,7 @@
 #include "apps/daemon/markers.h"
 #include "apps/daemon/paths.h"
 #include "apps/daemon/volume_names.h"
-#include "core/etcd/restore/restore.h"
+#include "core/node/restore/restore.h"
 
 namespace lockstep {
 
@@ -34,7 +34,7 @@ bool is_empty(const std::string& path) {
 std::string why_not_empty(const std::string& path) {
   std::error_code error;
   const std::string lock = path + "/" + std::string(io::real::kLockFileName);
-  if (fs::exists(path + "/" + std::string(etcd::kUnfinishedRestore), error))
+  if (fs::exists(path + "/" + std::string(node::kUnfinishedRestore), error))
     return ": an earlier restore into it was interrupted; delete the directory";
   if (!fs::exists(lock, error)) return "";
   const base::Result<io::real::DataDirectory> held = io::real::DataDirectory::open(path);
@@ -43,7 +43,7 @@ std::string why_not_empty(const std::string& path) {
 
 }  // namespace
 
-base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path, const std::string& log_path) {
+base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path, const std::string& log_path, const std::string& service) {
   std::error_code error;
   const bool is_there = fs::exists(fs::symlink_status(path, error));
   if (is_there && !is_empty(path)) {
@@ -58,32 +58,33 @@ base::Result<NewDataDirectory> NewDataDirectory::create(const std::string& path,
   base::Result<io::real::DataDirectory> directory = io::real::DataDirectory::open(path);
   if (!directory) return base::fail(directory.error());
   NewDataDirectory made(std::move(*directory), !is_there);
-  if (base::Status prepared = made.prepare(*log); !prepared) return base::fail(prepared.error());
+  if (base::Status prepared = made.prepare(*log, service); !prepared) return base::fail(prepared.error());
   return made;
 }
 
-// After this step, neither lockstepd nor etcd can start from the remains of a killed restore.
-base::Status NewDataDirectory::prepare(const std::string& log_path) {
+// After this step, no server can start from the remains of a killed restore. The file `service` is durable before any data is written.
+base::Status NewDataDirectory::prepare(const std::string& log_path, const std::string& service) {
   const fs::path path = directory_.path();
   std::error_code error;
-  fs::create_directory(path / etcd::kUnfinishedRestore, error);
+  fs::create_directory(path / node::kUnfinishedRestore, error);
   if (error) return not_possible("data-dir \"" + path.string() + "\" is not writable: " + error.message());
   if (!log_path.empty()) {
     log_path_ = log_path;
     if (base::Status made = shell::make_log_directory(log_path); !made) return made;
-    fs::create_directory_symlink(log_path, path / etcd::kUnfinishedLog, error);
+    fs::create_directory_symlink(log_path, path / node::kUnfinishedLog, error);
     if (error) return not_possible("data-dir \"" + path.string() + "\" cannot hold a link to the WAL directory: " + error.message());
   }
+  if (base::Status named = service.empty() ? base::Status() : shell::write_service_file(directory_, service); !named) return named;
   return shell::write_marker(directory_);
 }
 
-// restore_member() has already removed its own files.
+// restore_rows() has already removed its own files.
 NewDataDirectory::~NewDataDirectory() {
   if (is_kept_) return;
   const std::string& path = directory_.path();
   std::error_code ignored;
-  fs::remove(path + "/" + std::string(etcd::kUnfinishedLog), ignored);
-  fs::remove(path + "/" + std::string(etcd::kUnfinishedRestore), ignored);
+  fs::remove(path + "/" + std::string(node::kUnfinishedLog), ignored);
+  fs::remove(path + "/" + std::string(node::kUnfinishedRestore), ignored);
   if (!log_path_.empty()) {
     // If the WAL directory is inside the data directory, its parents are new too.
     const fs::path data = shell::resolved_path(path);
@@ -93,6 +94,8 @@ NewDataDirectory::~NewDataDirectory() {
   for (const std::string_view name : {shell::kEtcdDirectory, shell::kSecondMarker}) {
     if (const fs::path marker = fs::path(path) / name; shell::is_marker(marker)) fs::remove(marker, ignored);
   }
+  // write_service_file() writes it under a hidden name first.
+  for (const char* const prefix : {"/", "/."}) fs::remove(path + prefix + std::string(shell::kServiceFile), ignored);
   fs::remove(path + "/" + std::string(io::real::kLockFileName), ignored);
   if (is_made_here_) fs::remove(path, ignored);
 }

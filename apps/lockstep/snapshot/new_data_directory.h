@@ -12,7 +12,8 @@ namespace lockstep {
 class NewDataDirectory {
  public:
   // Fails with etcd's messages if `path` is not empty or `log_path` exists. With an empty `log_path`, the WAL is stored in `path`.
-  static base::Result<NewDataDirectory> create(const std::string& path, const std::string& log_path);
+  // `service` is the full name of the service that will own the directory, or empty for lockstepd.
+  static base::Result<NewDataDirectory> create(const std::string& path, const std::string& log_path, const std::string& service = "");
   NewDataDirectory(NewDataDirectory&& other) noexcept
       : directory_(std::move(other.directory_)),
         log_path_(std::exchange(other.log_path_, "")),
@@ -27,7 +28,7 @@ class NewDataDirectory {
 
  private:
   NewDataDirectory(io::real::DataDirectory directory, bool is_made_here) : directory_(std::move(directory)), is_made_here_(is_made_here) {}
-  base::Status prepare(const std::string& log_path);
+  base::Status prepare(const std::string& log_path, const std::string& service);
 
   io::real::DataDirectory directory_;
   std::string log_path_;  // a separate WAL directory that create() made

@@ -1,7 +1,9 @@
 // lockstep snapshot restore: creates the data directory of a new member from a backup.
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <ctime>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -15,6 +17,8 @@
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/server/options.h"
+#include "core/node/restore/restore.h"
+#include "core/service/restore/backup_file.h"
 #include "io/real/world.h"
 
 namespace lockstep {
@@ -60,43 +64,74 @@ void log_members(const etcd::InitialIds& ids) {
   }
 }
 
-base::Result<etcd::RestoredRows> restore(const RestoreOptions& options) {
+// Writes the member into `place` by calling `write`, and logs the steps. `write` returns the fields that describe the restored state.
+using WriteMember = std::function<base::Result<Fields>(const io::World&, const node::RestoreTarget&, node::RestoreTimeouts&)>;
+base::Status restore_into(NewDataDirectory& place, const RestoreOptions& options, const WriteMember& write) {
+  log_line("restoring snapshot", {{"path", options.file}, {"data-dir", options.data_directory}});
+  const node::RestoreTarget target{node::initial_ids(options.config), etcd::store_options(options.config.tuning),
+                                   etcd::log_options(options.config.tuning)};
+  UntilInterrupted timeouts;
+  io::real::RealWorld world(place.directory(), {});
+  log_line("Trimming membership information from the backend...", Fields::object());
+  const base::Result<Fields> state = write(world.world(), target, timeouts);
+  world.abandon();
+  timeouts.clear_line();
+  if (!state) return base::fail(state.error().code, "data-dir \"" + options.data_directory + "\": " + state.error().detail);
+  place.keep();
+  log_members(target.ids);
+  Fields fields{{"path", options.file},
+                {"data-dir", options.data_directory},
+                {"member-id", to_text(target.ids.self)},
+                {"cluster-id", to_text(target.ids.cluster)}};
+  fields.update(*state);
+  log_line("restored snapshot", fields);
+  return {};
+}
+
+base::Status restore_etcd(const RestoreOptions& options, base::Result<BackupSource>& source) {
   base::Result<NewDataDirectory> place = NewDataDirectory::create(options.data_directory, options.log_directory);
   if (!place) return base::fail(place.error());
-  base::Result<BackupSource> source = BackupSource::open(options.file);
   if (!source) return base::fail(source.error());
   // Check the file type first: for a file that is not a backup, "no checksum" would be a misleading error.
   const base::Result<etcd::BackupFile> file = etcd::BackupFile::open(*source);
   if (!file) return base::fail(base::Error{file.error().code, options.file + ": " + file.error().detail});
-  if (base::Status whole = options.skips_checksum ? base::Status() : etcd::check_checksum(*source); !whole)
-    return base::fail(whole.error());
+  if (base::Status whole = options.skips_checksum ? base::Status() : etcd::check_checksum(*source); !whole) return whole;
 
-  log_line("restoring snapshot", {{"path", options.file}, {"data-dir", options.data_directory}});
-  etcd::RestorePlan plan;
-  plan.ids = etcd::initial_ids(options.config);
-  plan.revision_bump = options.revision_bump;
-  plan.store = etcd::store_options(options.config.tuning);
-  plan.log = etcd::log_options(options.config.tuning);
-  UntilInterrupted timeouts;
-  io::real::RealWorld world(place->directory(), {});
-  log_line("Trimming membership information from the backend...", Fields::object());
-  base::Result<etcd::RestoredRows> restored = etcd::restore_member(world.world().disk, world.world().random, *file, plan, timeouts);
-  world.abandon();
-  timeouts.clear_line();
-  if (!restored) return base::fail(restored.error().code, "data-dir \"" + options.data_directory + "\": " + restored.error().detail);
-  place->keep();
-  log_members(plan.ids);
-  log_line("restored snapshot", {{"path", options.file},
-                                 {"data-dir", options.data_directory},
-                                 {"member-id", to_text(plan.ids.self)},
-                                 {"cluster-id", to_text(plan.ids.cluster)},
-                                 {"revision", restored->revision},
-                                 {"compact-revision", restored->compacted}});
-  if (restored->missing_lease_count > 0) {
+  std::uint64_t missing_lease_count = 0;
+  const auto write = [&](const io::World& world, const node::RestoreTarget& target,
+                         node::RestoreTimeouts& timeouts) -> base::Result<Fields> {
+    const etcd::RestorePlan plan{target.ids, options.revision_bump, target.store, target.log};
+    const base::Result<etcd::RestoredRows> restored = etcd::restore_member(world.disk, world.random, *file, plan, timeouts);
+    if (!restored) return base::fail(restored.error());
+    missing_lease_count = restored->missing_lease_count;
+    return Fields{{"revision", restored->revision}, {"compact-revision", restored->compacted}};
+  };
+  if (base::Status restored = restore_into(*place, options, write); !restored) return restored;
+  if (missing_lease_count > 0) {
     std::fprintf(stderr, "Warning: %llu leases are missing from the backup; their keys are attached to leases that never expire\n",
-                 static_cast<unsigned long long>(restored->missing_lease_count));
+                 static_cast<unsigned long long>(missing_lease_count));
   }
-  return restored;
+  return {};
+}
+
+// The file is verified before anything is created, because the defaults of the flags depend on the service that it names.
+base::Status restore_service(const runs::Flags& flags, BackupSource& source) {
+  const base::Result<service::BackupFile> file = service::BackupFile::open(source, flags.has("skip-hash-check"));
+  if (!file) return base::fail(file.error().code, flags.words()[0] + ": " + file.error().detail);
+  const service::BackupSummary& summary = file->summary();
+  const base::Result<RestoreOptions> options = restore_options(flags, summary.service);
+  if (!options) return base::fail(options.error());
+  base::Result<NewDataDirectory> place = NewDataDirectory::create(options->data_directory, options->log_directory, summary.service);
+  if (!place) return base::fail(place.error());
+
+  const auto write = [&](const io::World& world, const node::RestoreTarget& target,
+                         node::RestoreTimeouts& timeouts) -> base::Result<Fields> {
+    const auto rows = [&file](node::RowConsumer& consumer) { return file->visit(consumer); };
+    if (base::Status restored = node::restore_rows(world.disk, world.random, rows, target, timeouts); !restored)
+      return base::fail(restored.error());
+    return Fields{{"service", summary.service}, {"version", summary.version}, {"rows", summary.row_count}};
+  };
+  return restore_into(*place, *options, write);
 }
 
 int restore_snapshot(const runs::Flags& flags) {
@@ -104,7 +139,13 @@ int restore_snapshot(const runs::Flags& flags) {
   if (!options)
     return snapshot_error(options.error().code == base::Code::invalid ? kSnapshotBadArguments : kSnapshotFailed, options.error().detail);
   if (base::Status fits = check_advertised_urls(options->config); !fits) return snapshot_error(kSnapshotFailed, fits.error().detail);
-  const base::Result<etcd::RestoredRows> restored = restore(*options);
+  base::Result<BackupSource> source = BackupSource::open(options->file);
+  const bool is_service = source && service::looks_like_backup(*source);
+  if (is_service && options->revision_bump > 0) {
+    return snapshot_usage_error(options->file +
+                                " is the backup of a service, which has no revisions; remove --bump-revision and --mark-compacted");
+  }
+  const base::Status restored = is_service ? restore_service(flags, *source) : restore_etcd(*options, source);
   if (restored) return kSnapshotGood;
   return snapshot_error(is_interrupted != 0 ? kSnapshotInterrupted : kSnapshotFailed, restored.error().detail);
 }
@@ -112,18 +153,19 @@ int restore_snapshot(const runs::Flags& flags) {
 }  // namespace
 
 runs::Command snapshot_restore_command() {
-  return {.name = "snapshot restore",
-          .arguments = "FILE",
-          .summary = "create a data directory from a backup",
-          .description =
-              "Creates the data directory of a new member from a backup of Lockstep or of etcd 3.4 or later. To restore a cluster, "
-              "run the command once per member, with the same file and the same --initial-cluster. Then start each member with "
-              "--data-dir.",
-          .flags = restore_flags(),
-          .example = "snapshot restore backup.db --data-dir restored.etcd",
-          .exit_codes = "0 success; 1 the restore failed; 5 it was interrupted; 128 invalid command line.",
-          .run = restore_snapshot,
-          .print_error = snapshot_usage_error};
+  return {
+      .name = "snapshot restore",
+      .arguments = "FILE",
+      .summary = "create a data directory from a backup",
+      .description =
+          "Creates the data directory of a new member from a backup of lockstepd, of etcd 3.4 or later, or of your own service. To restore a cluster, "
+          "run the command once per member, with the same file and the same --initial-cluster. Then start each member with "
+          "--data-dir.",
+      .flags = restore_flags(),
+      .example = "snapshot restore backup.db --data-dir restored.etcd",
+      .exit_codes = "0 success; 1 the restore failed; 5 it was interrupted; 128 invalid command line.",
+      .run = restore_snapshot,
+      .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep

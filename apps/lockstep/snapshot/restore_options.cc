@@ -12,22 +12,23 @@ namespace lockstep {
 
 std::vector<runs::Flag> restore_flags() {
   return with_global_flags({
-      {"data-dir", "DIR", "data directory to create (default: NAME.etcd)"},
+      {"data-dir", "DIR", "data directory to create (default: NAME.etcd, or NAME.SERVICE for a service, such as default.jobs.Queue)"},
       {"wal-dir", "DIR", "separate directory for the WAL; the data directory gets a symbolic link to it"},
       {"name", "NAME", "name of the new member", "default"},
       {"initial-cluster", "NAME=URL,...", "names and peer URLs of all members of the new cluster", shell::kDefaultInitialCluster},
-      {"initial-cluster-token", "TEXT", "token of the new cluster; must be the same for all members", "etcd-cluster"},
+      {"initial-cluster-token", "TEXT",
+       "token of the new cluster; must be the same for all members. For a service, its full name is the default", "etcd-cluster"},
       {"initial-advertise-peer-urls", "URL,...", "peer URLs of the new member, as listed in --initial-cluster", "http://localhost:2380"},
       {"skip-hash-check", "", "do not verify the checksum; needed for a file that was copied from an etcd data directory"},
-      {"bump-revision", "N", "add N to the revision, so that clients never see it go backwards; requires --mark-compacted", "0"},
-      {"mark-compacted", "", "mark older revisions as compacted, so that watchers resynchronize; requires --bump-revision"},
+      {"bump-revision", "N", "add N to the revision, so that clients never see it go backwards; etcd only; requires --mark-compacted", "0"},
+      {"mark-compacted", "", "mark older revisions as compacted, so that watchers resynchronize; etcd only; requires --bump-revision"},
       {"initial-memory-map-size", "BYTES", ""},
   });
 }
 
 // The server's own parser reads the names and URLs, so they mean the same as in lockstepd. As in etcdutl, the default of --initial-cluster
 // does not follow --name. Otherwise an operator who forgot that flag would create a separate cluster for each member.
-base::Result<RestoreOptions> restore_options(const runs::Flags& flags) {
+base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std::string& service) {
   RestoreOptions out;
   if (flags.words().size() != 1) return runs::usage_error("snapshot restore requires exactly one argument");
   out.file = flags.words()[0];
@@ -56,6 +57,8 @@ base::Result<RestoreOptions> restore_options(const runs::Flags& flags) {
   if (!options) return base::fail(base::Code::not_found, options.error().text);
   out.data_directory = options->data_directory;
   out.config = std::move(options->config);
+  if (!service.empty() && flags.text("data-dir").empty()) out.data_directory = out.config.name + "." + service;
+  if (!service.empty() && !flags.is_given("initial-cluster-token")) out.config.initial_cluster_token = service;
   if (flags.text("initial-cluster") == cluster) out.config.initial_cluster.front().name = "default";
   if (base::Status fits = etcd::validate_bootstrap(out.config); !fits) return base::fail(base::Code::not_found, fits.error().detail);
   return out;

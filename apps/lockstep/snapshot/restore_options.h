@@ -23,7 +23,7 @@ struct RestoreOptions {
 std::vector<runs::Flag> restore_flags();
 
 // Validates the flags without reading any file. `invalid`: a malformed command line (exit code 128). `not_found`: the flags contradict each
-// other, as a server's flags can (exit code 1).
-base::Result<RestoreOptions> restore_options(const runs::Flags& flags);
+// other, as a server's flags can (exit code 1). With the full name of a `service`, the defaults are those of its daemon.
+base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std::string& service = "");
 
 }  // namespace lockstep

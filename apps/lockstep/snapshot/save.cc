@@ -81,8 +81,8 @@ runs::Command snapshot_save_command() {
       .arguments = "FILE",
       .summary = "save a backup from one member",
       .description =
-          "Downloads a backup that etcd's tools can read too. The data goes to FILE.part, which replaces FILE only when it is "
-          "complete and durable." +
+          "Downloads a backup from lockstepd, etcd or your own service. etcd's tools can read the backups of lockstepd too. The data goes "
+          "to FILE.part, which replaces FILE only when it is complete and durable." +
           std::string(kVariablesHelp),
       .flags = with_client_flags({
           {"endpoints", "HOST:PORT", "the one member to back up; also https://HOST:PORT, unix:///PATH or unixs:///PATH", "127.0.0.1:2379"},

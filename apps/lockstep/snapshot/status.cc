@@ -12,6 +12,7 @@
 #include "core/etcd/restore/checksum.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/etcd/restore/restore.h"
+#include "core/service/restore/backup_file.h"
 
 namespace lockstep {
 
@@ -35,14 +36,6 @@ base::Result<etcd::FileStatus> checked_status(const std::string& path, BackupSou
   return etcd::status_of(*file);
 }
 
-base::Result<etcd::FileStatus> read_status(const std::string& path, bool skips_checksum) {
-  base::Result<BackupSource> source = BackupSource::open(path);
-  if (!source) return base::fail(source.error());
-  base::Result<etcd::FileStatus> status = checked_status(path, *source, skips_checksum);
-  if (status || status.error().code != base::Code::damaged) return status;
-  return base::fail(base::Code::damaged, "snapshot file integrity check failed. 1 errors found.\n" + status.error().detail);
-}
-
 std::vector<NamedValue> status_values(const etcd::FileStatus& status) {
   const std::string revision = std::to_string(status.revision);
   const std::string keys = std::to_string(status.key_count);
@@ -53,30 +46,54 @@ std::vector<NamedValue> status_values(const etcd::FileStatus& status) {
           {"version", "Version", "VERSION", status.version, status.version, true}};
 }
 
+std::vector<NamedValue> status_values(const service::BackupSummary& summary) {
+  const std::string version = std::to_string(summary.version);
+  const std::string rows = std::to_string(summary.row_count);
+  return {{"service", "Service", "SERVICE", summary.service, summary.service, true},
+          {"serviceVersion", "Service version", "VERSION", version, version},
+          {"totalRows", "Rows", "TOTAL ROWS", rows, rows},
+          {"totalSize", "Size", "TOTAL SIZE", std::to_string(summary.file_bytes), as_size(summary.file_bytes)}};
+}
+
+base::Result<std::vector<NamedValue>> read_status(const std::string& path, bool skips_checksum) {
+  base::Result<BackupSource> source = BackupSource::open(path);
+  if (!source) return base::fail(source.error());
+  if (service::looks_like_backup(*source)) {
+    const base::Result<service::BackupFile> file = service::BackupFile::open(*source, skips_checksum);
+    if (!file) return base::fail(file.error().code, path + ": " + file.error().detail);
+    return status_values(file->summary());
+  }
+  const base::Result<etcd::FileStatus> status = checked_status(path, *source, skips_checksum);
+  if (status) return status_values(*status);
+  if (status.error().code != base::Code::damaged) return base::fail(status.error());
+  return base::fail(base::Code::damaged, "snapshot file integrity check failed. 1 errors found.\n" + status.error().detail);
+}
+
 int print_snapshot_status(const runs::Flags& flags) {
   if (flags.words().size() != 1) return snapshot_error(kSnapshotBadArguments, "snapshot status requires exactly one argument");
   const std::string form = flag_or_variable(flags, "write-out");
   if (!write_values(form, {})) return snapshot_error(kSnapshotNotSupported, unknown_form(form));
-  const base::Result<etcd::FileStatus> status = read_status(flags.words()[0], flags.has("skip-hash-check"));
+  const base::Result<std::vector<NamedValue>> status = read_status(flags.words()[0], flags.has("skip-hash-check"));
   if (!status) return snapshot_error(kSnapshotFailed, status.error().detail);
-  std::printf("%s", write_values(form, status_values(*status))->c_str());
+  std::printf("%s", write_values(form, *status)->c_str());
   return kSnapshotGood;
 }
 
 }  // namespace
 
 runs::Command snapshot_status_command() {
-  return {.name = "snapshot status",
-          .arguments = "FILE",
-          .summary = "verify a backup and print its statistics",
-          .description =
-              "Runs the same checks on a backup as a restore does, and prints its hash, latest revision, key count, size and "
-              "version. The file is only read.",
-          .flags = with_global_flags({kWriteOutFlag, {"skip-hash-check", "", "do not verify the checksum at the end of the file"}}),
-          .example = "snapshot status backup.db -w table",
-          .exit_codes = "0 success; 1 the file is damaged or unreadable; 4 unsupported output format; 128 invalid command line.",
-          .run = print_snapshot_status,
-          .print_error = snapshot_usage_error};
+  return {
+      .name = "snapshot status",
+      .arguments = "FILE",
+      .summary = "verify a backup and print its statistics",
+      .description =
+          "Runs the same checks on a backup as a restore does, and prints its hash, latest revision, key count, size and "
+          "version. For the backup of a service, it prints the service's name and version, the number of stored rows, and the size. The file is only read.",
+      .flags = with_global_flags({kWriteOutFlag, {"skip-hash-check", "", "do not verify the checksum at the end of the file"}}),
+      .example = "snapshot status backup.db -w table",
+      .exit_codes = "0 success; 1 the file is damaged or unreadable; 4 unsupported output format; 128 invalid command line.",
+      .run = print_snapshot_status,
+      .print_error = snapshot_usage_error};
 }
 
 }  // namespace lockstep
