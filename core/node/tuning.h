@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string_view>
 
 #include "core/base/time.h"
 #include "core/peer/options.h"
@@ -52,6 +53,10 @@ struct Tuning {
   std::uint64_t parked_calls = 1000;                  // rpc::ServerOptions
   std::uint64_t overdue_per_turn = 500;               // rpc::ServerOptions
   peer::Options peer;
+
+  // The application's wording, in the error of a member that has no memory for a request and in the log line about the quota.
+  std::string_view overload_text = "etcdserver: too many requests";
+  std::string_view how_to_free_space = "run etcdctl compact";
 };
 
 }  // namespace node

@@ -54,6 +54,8 @@ class ServiceApplication final : public node::Application {
 node::Tuning Options::default_tuning() {
   node::Tuning tuning;
   tuning.quota_bytes_default = -1;
+  tuning.overload_text = "lockstep: this member is overloaded";
+  tuning.how_to_free_space = "erase rows";
   return tuning;
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "core/node/errors.h"
-
 namespace node {
 
 namespace {
@@ -20,8 +18,8 @@ rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io
   options.http_memory = &http_memory;
   options.times_calls = config.times_calls;
   options.watch = watch;
-  options.no_memory_text = std::string(wire_error(ErrorId::request_too_many_requests).text) +
-                           ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
+  options.no_memory_text =
+      std::string(tuning.overload_text) + ": the memory limit for clients is reached; try again, or raise the server's --memory-limit";
   options.keepalive_min_time = config.grpc_keepalive_min_time;
   options.keepalive_interval = config.grpc_keepalive_interval;
   options.keepalive_timeout = config.grpc_keepalive_timeout;
