@@ -8,6 +8,7 @@
 #include "apps/daemon/markers.h"
 #include "apps/daemon/paths.h"
 #include "apps/daemon/volume_names.h"
+#include "core/node/restore/restore.h"
 
 namespace shell {
 namespace {
@@ -61,7 +62,7 @@ tl::unexpected<base::Error> holds_foreign(const Program& program, const fs::path
 // An entry of a directory that has no log yet.
 base::Status check_new_entry(const Program& program, const fs::path& entry, const std::string& path, const OwnPaths& own) {
   const std::string name = entry.filename();
-  if (name == kUnfinishedRestore) {
+  if (name == node::kUnfinishedRestore) {
     return holds_foreign(program, entry, path, " (a restore was interrupted: delete the directory and restore again)");
   }
   if (program.is_backup(entry))
@@ -88,7 +89,7 @@ base::Status check_owner(const Program& program, const std::string& path, const 
     return name == "wal" || name.starts_with("store-") || is_marker(fs::path(path) / name);
   });
   const auto has = [&names](std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); };
-  if (!has_data || (has(kUnfinishedRestore) && !has("wal"))) return {};  // check_new_entry() explains the second case
+  if (!has_data || (has(node::kUnfinishedRestore) && !has("wal"))) return {};  // check_new_entry() explains the second case
   return belongs_to(program, path, "lockstepd (it has no file \"service\" with a service's name)");
 }
 

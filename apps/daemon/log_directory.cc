@@ -17,6 +17,7 @@
 #include "apps/daemon/paths.h"
 #include "apps/daemon/volume_names.h"
 #include "apps/flight/recording_directory.h"
+#include "core/node/restore/restore.h"
 #include "core/peer/seen_peers.h"
 #include "io/real/data_directory.h"
 #include "io/real/errors.h"
@@ -147,7 +148,7 @@ base::Result<std::string> log_link_target(const std::string& data_directory, con
   const std::string advice = "; choose a dedicated directory, such as " + (normal_path(data_directory) / kLogName).string();
   if (is_within(data, log)) return refused("--wal-dir: " + given.string() + " contains the data directory" + advice);
   const std::string name = is_within(log, data) ? log.lexically_relative(data).begin()->string() : "";
-  if (is_made_by_member(name) || name == kSecondMarker || name == kUnfinishedRestore) {
+  if (is_made_by_member(name) || name == kSecondMarker || name == node::kUnfinishedRestore) {
     return refused("--wal-dir: the member needs the name " + (data / name).string() + " for another purpose" + advice);
   }
   return given.string();

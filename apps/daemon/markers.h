@@ -14,8 +14,6 @@ namespace shell {
 
 // Holds the service's full name and a newline. lockstepd's directories do not have it.
 inline constexpr std::string_view kServiceFile = "service";
-// Exists while `lockstep snapshot restore` fills the directory.
-inline constexpr std::string_view kUnfinishedRestore = "unfinished-restore";
 
 // Returns the name in the directory's file `service`, or an empty string if there is no valid one.
 std::string service_of(const std::filesystem::path& data_directory);
