@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "sim/disturbances.h"
 
 namespace sim {
 
@@ -24,13 +25,7 @@ PlainRequest request_of(std::uint32_t client, const Operation& line) {
 PlainClient::PlainClient(io::sim::Node& node, std::uint32_t number, PlainPart& part, PlainSurroundings around)
     : node_(node), number_(number), part_(part), around_(std::move(around)), server_(number % around_.servers.size()), alarms_(node.world().clock) {
   part_.asked.reset();  // its process was killed
-  for (const Disturbance& one : part_.disturbances) {
-    if (one.at < now() || one.at >= around_.plan.faults_until) continue;
-    alarms_.after(one.at - now(), [this, one] {
-      if (one.is_kill) around_.machines.kill_client(number_, one.lasting);
-      else around_.machines.pause_client(number_, one.lasting);
-    });
-  }
+  arm_disturbances(part_.disturbances, now(), around_.plan.faults_until, number_, around_.machines, alarms_);
   wait();
 }
 

@@ -5,7 +5,7 @@
 
 #include "io/sim/tls.h"
 #include "io/with_network.h"
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 
 namespace sim::etcd {
 

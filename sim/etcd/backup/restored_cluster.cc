@@ -10,8 +10,8 @@
 #include "core/etcd/server/options.h"
 #include "core/etcd/server/server.h"
 #include "io/sim/simulation.h"
-#include "sim/etcd/addresses.h"
-#include "sim/etcd/kv/left_store.h"
+#include "sim/addresses.h"
+#include "sim/oracles/left_store.h"
 #include "storage/bbolt/page.h"
 
 namespace sim::etcd {
@@ -61,7 +61,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
     server_.reset();
     node_.restart();
     LeftStoreListener& listener = *this;
-    store_ = std::make_unique<LeftStore>(node_.world(), listener);
+    store_ = std::make_unique<LeftStore>(node_.world(), rows_, listener);
   }
 
   bool is_ready() const { return is_ready_; }
@@ -71,7 +71,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
   std::string difference(const KvOracle& answers, base::LogIndex applied) const {
     if (!*read_) return read_->error().detail;
     // The member removes the backup's compacted rows in the background, so some may remain.
-    return answers.fault_in(store_->rows(), applied, StoredRows::Removal::under_way);
+    return answers.fault_in(rows_, applied, StoredRows::Removal::under_way);
   }
 
  private:
@@ -83,6 +83,7 @@ class RestoredMember final : private ::etcd::ServerListener, private io::Complet
   io::sim::Node& node_;
   const ::etcd::ServerConfig config_;
   std::unique_ptr<::etcd::Server> server_;
+  StoredRows rows_;
   std::unique_ptr<LeftStore> store_;
   bool is_ready_ = false;
   bool has_stopped_ = false;

@@ -5,7 +5,7 @@
 namespace sim::etcd {
 
 Inspection::Inspection(io::sim::Node& node, const KvOracle& oracle, StoredRows::Removal removal, Findings& findings, MemberHost& host)
-    : oracle_(oracle), removal_(removal), findings_(findings), host_(host), store_(node.world(), *this) {}
+    : oracle_(oracle), removal_(removal), findings_(findings), host_(host), store_(node.world(), rows_, *this) {}
 
 void Inspection::on_store_read(base::Status status) {
   if (status) judge();
@@ -18,7 +18,7 @@ void Inspection::judge() {
   if (!oracle_.position(applied)) {
     return findings_.safety(StoredRows::kName, "the store's applied index is " + base::to_text(applied) + ", which was never committed");
   }
-  const std::string wrong = oracle_.fault_in(store_.rows(), applied, removal_);
+  const std::string wrong = oracle_.fault_in(rows_, applied, removal_);
   if (!wrong.empty()) findings_.safety(StoredRows::kName, "at index " + base::to_text(applied) + " " + wrong);
 }
 

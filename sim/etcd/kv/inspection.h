@@ -3,7 +3,8 @@
 
 #include "io/sim/node.h"
 #include "sim/etcd/kv/kv_oracle.h"
-#include "sim/etcd/kv/left_store.h"
+#include "sim/etcd/kv/store_oracle.h"
+#include "sim/oracles/left_store.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
@@ -23,6 +24,7 @@ class Inspection final : public io::sim::Program, private LeftStoreListener {
   const StoredRows::Removal removal_;
   Findings& findings_;
   MemberHost& host_;
+  StoredRows rows_;
   LeftStore store_;
 };
 

@@ -8,7 +8,7 @@
 #include "core/node/cluster/cluster_service.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 
 namespace sim::etcd {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/group.h"
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 
 namespace sim::etcd {
 

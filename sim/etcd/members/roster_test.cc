@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 
 namespace sim::etcd {
 

@@ -9,7 +9,7 @@
 #include "core/etcd/server/server.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 #include "sim/etcd/application/application_run.h"
 #include "sim/etcd/auth/auth_clients.h"
 #include "sim/etcd/auth/signed_tokens.h"
@@ -26,7 +26,6 @@
 #include "sim/etcd/member_world.h"
 #include "sim/etcd/members/operators.h"
 #include "sim/etcd/members/roster.h"
-#include "sim/etcd/metrics/idle_stats.h"
 #include "sim/etcd/metrics/metrics_clients.h"
 #include "sim/etcd/quota/quota_operators.h"
 #include "sim/etcd/scenario/known_clients.h"
@@ -39,6 +38,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/span_clients.h"
 #include "sim/etcd/watch/watch_clients.h"
+#include "sim/oracles/idle_stats.h"
 
 namespace sim::etcd {
 

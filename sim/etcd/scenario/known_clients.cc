@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 #include "sim/etcd/text/line_words.h"
 
 namespace sim::etcd {

@@ -10,7 +10,7 @@
 #include "core/base/assert.h"
 #include "core/rpc/client.h"
 #include "core/rpc/server.h"
-#include "sim/etcd/addresses.h"
+#include "sim/addresses.h"
 #include "sim/etcd/client/server_choice.h"
 #include "sim/etcd/text/line_words.h"
 

@@ -1,4 +1,4 @@
-// sim/etcd/addresses.h: where the members of a run are to be found.
+// sim/addresses.h: where the members of a run are to be found.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include "io/network.h"
 #include "sim/plan/plan.h"
 
-namespace sim::etcd {
+namespace sim {
 
 inline constexpr std::uint16_t kClientPort = 2379;
 inline constexpr std::uint16_t kPeerPort = 2380;  // of the first place; a member may move to others on its machine, port by port
@@ -23,4 +23,4 @@ inline std::string peer_url(std::uint32_t member, std::uint32_t place = 0) {
   return "http://" + member_name(member) + ":" + std::to_string(kPeerPort + place);
 }
 
-}  // namespace sim::etcd
+}  // namespace sim

@@ -1,11 +1,11 @@
-#include "sim/etcd/metrics/idle_stats.h"
+#include "sim/oracles/idle_stats.h"
 
 #include <algorithm>
 #include <charconv>
 #include <iterator>
 #include <string>
 
-namespace sim::etcd {
+namespace sim {
 
 namespace {
 
@@ -40,6 +40,7 @@ constexpr std::string_view kHeld[] = {
     "lockstep_client_connections",
     "lockstep_client_memory_bytes",
     "lockstep_log_unsynced_entries",
+    "lockstep_service_waiting_calls",
 };
 
 constexpr std::string_view kStartedCalls = "grpc_server_started_total";
@@ -74,4 +75,4 @@ MemberStats idle_stats(std::string_view page) {
   return out;
 }
 
-}  // namespace sim::etcd
+}  // namespace sim

@@ -1,13 +1,12 @@
-// sim/etcd/kv/left_store.h: reads the rows of the store that a stopped member left on its disk.
+// sim/oracles/left_store.h: reads the rows of the store that a stopped member left on its disk.
 #pragma once
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
-#include "sim/etcd/kv/store_oracle.h"
 #include "sim/oracles/left_log.h"
 #include "storage/sqlite/backend.h"
 
-namespace sim::etcd {
+namespace sim {
 
 class LeftStoreListener {
  public:
@@ -20,9 +19,9 @@ class LeftStoreListener {
 // Opens the store as a restarting member would.
 class LeftStore final : private io::Completion, private sqlite::BackendListener, private LeftLogListener {
  public:
-  LeftStore(const io::World& world, LeftStoreListener& listener);
+  // `rows` receives every row before the listener is called.
+  LeftStore(const io::World& world, sqlite::RowVisitor& rows, LeftStoreListener& listener);
 
-  const StoredRows& rows() const { return rows_; }               // requires: the store was read
   base::LogIndex applied() const { return backend_.applied(); }  // requires: the store was read
 
  private:
@@ -33,9 +32,9 @@ class LeftStore final : private io::Completion, private sqlite::BackendListener,
   void on_failed(const base::Error&) override {}
 
   LeftStoreListener& listener_;
-  StoredRows rows_;
+  sqlite::RowVisitor& rows_;
   sqlite::Backend backend_;
   LeftLog log_;
 };
 
-}  // namespace sim::etcd
+}  // namespace sim

@@ -1,8 +1,8 @@
-#include "sim/etcd/metrics/idle_stats.h"
+#include "sim/oracles/idle_stats.h"
 
 #include <doctest/doctest.h>
 
-namespace sim::etcd {
+namespace sim {
 
 TEST_CASE("error counters and held resources are extracted from the metrics") {
   const MemberStats figures = idle_stats(
@@ -19,4 +19,4 @@ TEST_CASE("error counters and held resources are extracted from the metrics") {
                                                       {"open calls of grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\"", 1}});
 }
 
-}  // namespace sim::etcd
+}  // namespace sim

@@ -1,0 +1,13 @@
+#include "sim/oracles/left_store.h"
+
+namespace sim {
+
+LeftStore::LeftStore(const io::World& world, sqlite::RowVisitor& rows, LeftStoreListener& listener)
+    : listener_(listener), rows_(rows), backend_(world, sqlite::BackendOptions()), log_(world, *this) {}
+
+void LeftStore::on_log_read(base::Result<wal::State> state) {
+  if (!state) return complete(base::fail(state.error()));
+  backend_.open(state->store_mark, state->start.last_dropped.index.next(), rows_, *this, *this);
+}
+
+}  // namespace sim
