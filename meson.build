@@ -109,6 +109,7 @@ subdir('core/service')
 subdir('core/etcd')
 subdir('core/etcd/redaction')
 subdir('sim')
+subdir('sim/service')
 subdir('sim/etcd')
 if is_subproject
   subdir('apps/runs')

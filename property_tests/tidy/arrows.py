@@ -69,6 +69,7 @@ TABLE = {
     'core/etcd/testing': ['core/etcd/server', 'io/sim'],
     'sim': ['core/base', 'core/raft', 'core/replica', 'core/rpc', 'core/peer',
             'storage/wal', 'storage/sqlite', 'io', 'io/sim'],
+    'sim/service': ['sim', 'core/service'],
     'sim/etcd': ['sim', 'core/etcd/server', 'storage/mvcc'],
     'sim/etcd/model': ['sim/etcd'],
     'sim/etcd/kv': ['sim/etcd/model'],
@@ -90,7 +91,7 @@ TABLE = {
     'apps/daemon': ['apps/flight', 'apps/runs', 'core/service'],  # of apps/runs, only the command table and the child's stderr
     'apps': ['apps/daemon', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
-    'apps/examples': ['apps/runs', 'core/peer', 'sim', 'io/real'],  # other tenants than etcd
+    'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
 }
@@ -113,7 +114,7 @@ OUTSIDE = {
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'property_tests'],
+                         'sim/service', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
