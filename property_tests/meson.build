@@ -82,10 +82,11 @@ subdir('service')
 executable('rpc_bench', 'rpc_bench.cc', implicit_include_directories: false, build_by_default: false,
   dependencies: [rpc_dep, io_real_dep])
 
-# The page of a report in a headless browser, which ./test --all installs. A good build has no broken promise to show: the bank that
-# forgets what it has done brings one.
+# The page of a report in a headless browser, which ./test --all installs. A good build has no broken promise to show: a service
+# that executes retries again brings one.
 test('report_page', python, suite: 'long', timeout: 600,
-  args: [files('browser/report_test.py'), lockstep_exe, files('../traces/cluster/seed-39-hanging-leader.trace.json'), bank_mistake_exes['again']])
+  args: [files('browser/report_test.py'), lockstep_exe, files('../traces/cluster/seed-39-hanging-leader.trace.json'), planted_sim_exe],
+  env: {'LOCKSTEP_BUG': 'again'})
 
 test('ui_page', python, suite: 'long', timeout: 600, args: [files('browser/ui_test.py'), lockstepd_exe])
 

@@ -1,7 +1,11 @@
+example_build = '-DEXAMPLE_BUILD="' + build_text + '"'
+
 # Tenants of the framework that are not etcd's, and know nothing of it.
 subdir('queue')
 subdir('kv')
 subdir('bank')
+subdir('queue/sim')
+subdir('planted')
 subdir('seats')
 test('your_service_page', bank_python, suite: 'tree', args: [files('pages_test.py', '../../docs/your-service.md', 'queue/queue.h', 'queue/main.cc')])
 test('your_state_machine_page', bank_python, suite: 'tree',

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A planted mistake (plant.py) is found by whoever knows what was promised, its trace fails again, and the shrinker makes it smaller.
 
-usage: mistakes_test.py SIMULATOR_WITH_A_MISTAKE ORACLE
+usage: mistakes_test.py SIMULATOR_WITH_A_MISTAKE ORACLE [SCENARIO]
 """
 import json
 import os
@@ -10,6 +10,7 @@ import sys
 import tempfile
 
 PROGRAM, ORACLE = os.path.abspath(sys.argv[1]), sys.argv[2]
+SCENARIO = ['--scenario', sys.argv[3]] if len(sys.argv) > 3 else []
 
 
 def run(*arguments):
@@ -19,11 +20,11 @@ def run(*arguments):
 
 
 with tempfile.TemporaryDirectory() as folder:
-    summary = json.loads(run('sim', '--seeds', '1..100', '--jobs', '2', '--stop-at-failure', '--traces', folder, '--json').stdout)
-    assert summary['failures'], f'not found in {summary["runs"]} seeds'
-    found = summary['failures'][0]
+    summary = json.loads(run('sim', *SCENARIO, '--seeds', '1..100', '--jobs', '2', '--until-oracle', ORACLE, '--traces', folder, '--json').stdout)
+    found = next((failure for failure in summary['failures'] if failure['oracle'] == ORACLE), None)
+    assert found, f'not found in {summary["runs"]} seeds; other failures: {summary["failures"]}'
     print(f'seed {found["seed"]}, after {summary["runs"]} runs and {summary["cpu_seconds"]:.1f} CPU-s: {found["message"]}')
-    assert (found['verdict'], found['oracle']) == ('safety', ORACLE), found
+    assert found['verdict'] in ('safety', 'liveness'), found
     smaller = os.path.join(folder, 'smaller.json')
     print(run('shrink', found['trace'], '-o', smaller, '--runs', '20').stdout)
     again = run('replay', smaller)

@@ -13,7 +13,7 @@ peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.
   'network.cc', 'outgoing.cc', 'packet.cc', 'peer_question.cc', 'reachability.cc', 'reverse_dialer.cc', 'reverse_pool.cc', 'sealed.cc',
   'seen_peers.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc', 'transport.cc', 'tunnel.cc')
 peer_lib = static_library('lockstep_peer', peer_sources, kwargs: library_settings, dependencies: peer_deps + [peer_proto_dep])
-# By itself: the bank's mistakes (apps/examples/bank) put another plain_server.cc in the place of this one.
+# By itself: a planted bug (apps/examples/seats) puts another plain_server.cc in the place of this one.
 plain_server_lib = static_library('lockstep_plain_server', 'plain_server.cc', kwargs: library_settings, link_with: peer_lib, dependencies: peer_deps)
 peer_dep = declare_dependency(link_with: [plain_server_lib, peer_lib], include_directories: root_inc, dependencies: peer_deps)
 

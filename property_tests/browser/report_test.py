@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """The page of `lockstep report`, in a real browser: it works without a network, shows what broke, and follows the cursor.
 
-usage: report_test.py LOCKSTEP TRACE BANK_SIM_WITH_A_BUG
+usage: report_test.py LOCKSTEP TRACE SIMULATOR_WITH_A_BUG
 
 No run of a good build breaks a promise, so the trace is cut short: it ends before a client can have its last answer. A wrong answer
-comes from the bank's simulator with a planted mistake.
+comes from a service's simulator with a planted mistake.
 """
 import json
 import pathlib
@@ -195,10 +195,10 @@ class WrongAnswer(unittest.TestCase):
     def test_the_first_illegal_operation_is_marked(self):
         with tempfile.TemporaryDirectory() as name, chromium.Chromium() as browser:
             directory = pathlib.Path(name)
-            subprocess.run([BANK, 'sim', '--seeds', '1..100', '--stop-at-failure', '--traces', name], capture_output=True)
+            subprocess.run([BUGGY, 'sim', '--seeds', '1..100', '--stop-at-failure', '--traces', name], capture_output=True)
             trace = next(directory.glob('*.trace.json'))
             file = directory / 'page.html'
-            done, _ = report(BANK, trace, file)
+            done, _ = report(BUGGY, trace, file)
             self.assertEqual(done.returncode, 1, done.stderr)
             page = browser.open(file.as_uri())
             self.assertEqual(page.errors(), [])
@@ -215,10 +215,10 @@ class SmallFailure(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        subprocess.run([BANK, 'sim', '--seeds', '1..100', '--stop-at-failure', '--traces', directory], capture_output=True)
+        subprocess.run([BUGGY, 'sim', '--seeds', '1..100', '--stop-at-failure', '--traces', directory], capture_output=True)
         small, cls.file = directory / 'small.json', directory / 'page.html'
-        subprocess.run([BANK, 'shrink', next(directory.glob('*.trace.json')), '-o', small], capture_output=True)
-        report(BANK, small, cls.file)
+        subprocess.run([BUGGY, 'shrink', next(directory.glob('*.trace.json')), '-o', small], capture_output=True)
+        report(BUGGY, small, cls.file)
         cls.browser = cls.enterClassContext(chromium.Chromium())
 
     def setUp(self):
@@ -251,5 +251,5 @@ class SmallFailure(unittest.TestCase):
 
 if __name__ == '__main__':
     assert chromium.find(), 'there is no chromium (./test --all installs it)'
-    LOCKSTEP, TRACE, BANK = map(pathlib.Path, sys.argv[1:4])
+    LOCKSTEP, TRACE, BUGGY = map(pathlib.Path, sys.argv[1:4])
     unittest.main(argv=sys.argv[:1])

@@ -5,18 +5,22 @@ usage: bank_test.py BANKD BANK [ROUNDS [SEED]]
 
 Three members; tellers transfer between a few accounts as fast as they can, each in a session of its own, and ask other members when one
 does not answer. Meanwhile members die by `kill -9`, now and then two at once, and start again on their directories. Every
-transfer is asked for until it is answered, so the answers are the whole history: each log index once, and put in order they must lead
+transfer is asked for until it is answered, so the answers are the whole history: each booking number once, and put in order they must lead
 from balance to balance, up to those that are read at the end.
 """
+import concurrent.futures
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
+
+import grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from member import Member, free_port  # noqa: E402
@@ -28,19 +32,23 @@ ACCOUNTS = ['alice', 'bob', 'carol', 'dave']
 DEPOSIT = 100
 TELLERS = 6
 PATIENCE_SECONDS = 60
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..')
+
+with tempfile.TemporaryDirectory() as generated:
+    for proto_path, proto in ('apps/examples/bank', 'bank.proto'), ('lockstep', 'sessions.proto'):
+        subprocess.run(['protoc', '-I', os.path.join(ROOT, proto_path), '--python_out', generated, proto], check=True)
+    sys.path.insert(0, generated)
+    import bank_pb2
+    import sessions_pb2
 
 
 class BankMember(Member):
     """One bankd."""
 
     def __init__(self, number, ports, folder):
-        super().__init__(BANKD, os.path.join(folder, str(number)))
-        self.number, self.ports = number, ports
-
-    def command(self):
-        peers = ','.join(f'{n}=127.0.0.1:{port}' for n, port in enumerate(self.ports, 1))
-        return [BANKD, '--id', str(self.number), '--listen', f'127.0.0.1:{self.client_port}', '--peers', peers,
-                '--data-dir', self.data_directory]
+        cluster = ','.join(f'm{n}=http://127.0.0.1:{port}' for n, port in enumerate(ports, 1))
+        super().__init__(BANKD, os.path.join(folder, str(number)), ['--initial-cluster', cluster], name=f'm{number}')
+        self.number, self.ports, self.peer_port = number, ports, ports[number - 1]
 
 
 class Teller(threading.Thread):
@@ -49,16 +57,15 @@ class Teller(threading.Thread):
     def __init__(self, ports, seed, stop):
         super().__init__(daemon=True)
         self.ports, self.chance, self.stop = ports, random.Random(seed), stop
-        self.answers = []  # (request, answer)
+        self.answers = []  # ((source, target, amount) or None, 'ok NUMBER ACCOUNT BALANCE ...' or 'no: WHY')
         self.repeated = 0
 
-    def ask(self, channels, method, request):
-        import grpc  # noqa: PLC0415
+    def ask(self, channels, path, request, metadata=None):
         turn = self.chance.randrange(len(channels))
         deadline = time.monotonic() + PATIENCE_SECONDS
         while True:
             try:
-                return channels[turn % len(channels)].unary_unary(f'/bank.Bank/{method}')(request.encode(), timeout=2).decode()
+                return channels[turn % len(channels)].unary_unary(path)(request, timeout=2, metadata=metadata)
             except grpc.RpcError as error:
                 if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED) or time.monotonic() > deadline:
                     raise
@@ -66,34 +73,58 @@ class Teller(threading.Thread):
             self.repeated += 1
             time.sleep(0.02)
 
+    def open_session(self, channels):
+        return sessions_pb2.OpenSessionResponse.FromString(self.ask(channels, '/lockstep.Sessions/Open', b'')).id
+
+    def statement(self, channels, method, request, metadata=None):
+        statement = bank_pb2.Statement.FromString(self.ask(channels, f'/bank.Bank/{method}', request.SerializeToString(), metadata))
+        return f'ok {statement.bookings} ' + ' '.join(f'{line.account} {line.balance}' for line in statement.lines)
+
+    def transfer(self, channels, session, number, source, target, amount):
+        request = bank_pb2.TransferRequest(source=source, target=target, amount=amount)
+        try:
+            return self.statement(channels, 'Transfer', request, [('lockstep-session', session), ('lockstep-sequence', str(number))])
+        except grpc.RpcError as error:
+            return f'no: {error.details()}'
+
+    def read(self, channels):
+        return self.statement(channels, 'Balance', bank_pb2.BalanceRequest())
+
     def run(self):
-        import grpc  # noqa: PLC0415
         options = [('grpc.use_local_subchannel_pool', 1), ('grpc.initial_reconnect_backoff_ms', 100),
                    ('grpc.min_reconnect_backoff_ms', 100), ('grpc.max_reconnect_backoff_ms', 100)]
         channels = [grpc.insecure_channel(f'127.0.0.1:{port}', options) for port in self.ports]
-        session = self.ask(channels, 'Write', 'session').split()[1]
+        session = self.open_session(channels)
         number = 0
         while not self.stop.is_set():
             number += 1
-            source, target = self.chance.sample(ACCOUNTS, 2)
-            request = f'{session} {number} transfer {source} {target} {self.chance.randint(1, DEPOSIT)}'
-            self.answers.append((request, self.ask(channels, 'Write', request)))
+            request = (*self.chance.sample(ACCOUNTS, 2), self.chance.randint(1, DEPOSIT))
+            self.answers.append((request, self.transfer(channels, session, number, *request)))
             if number % 10 == 0:
-                words = self.ask(channels, 'Read', '').split()
-                self.answers.append(('', f'ok {words[1]} ' + ' '.join(words[2:])))
+                self.answers.append((None, self.read(channels)))
         for channel in channels:
             channel.close()
 
 
 class Bank(unittest.TestCase):
+    # ../released/plain_bank_test.py replaces these.
+    member_type, teller_type = BankMember, Teller
+    stopped_code = -signal.SIGTERM
+    overdrawn = 'bank: alice has 70, which is less than 71\n'
+    unknown_command = (2, 'usage: bank HOST:PORT[,HOST:PORT...] open ACCOUNT')
+
     def setUp(self):
         folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, folder, True)
         ports = [free_port() for _ in range(3)]
-        self.members = [BankMember(number, ports, folder) for number in (1, 2, 3)]
-        for member in self.members:
-            member.start()
-            self.addCleanup(member.kill)
+        self.members = [self.member_type(number, ports, folder) for number in (1, 2, 3)]
+        self.addCleanup(lambda: [member.kill() for member in self.members if member.process])
+        self.start_all()
+
+    def start_all(self):
+        """A member is ready only once it has a quorum."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(Member.start, self.members))
 
     def bank(self, *arguments):
         """The program for humans: its exit code, and what it says."""
@@ -109,23 +140,26 @@ class Bank(unittest.TestCase):
     def test_a_human_is_answered(self):
         self.begin()
         self.assertEqual(self.bank('transfer', 'alice', 'bob', '30'), (0, 'alice 70\nbob 130\n'))
-        self.assertEqual(self.bank('transfer', 'alice', 'bob', '71'), (1, 'bank: no: alice has 70, which is less than 71\n'))
+        self.assertEqual(self.bank('transfer', 'alice', 'bob', '71'), (1, self.overdrawn))
         self.assertEqual(self.bank('balance', 'bob'), (0, 'bob 130\n'))
         self.assertEqual(self.bank('balance', 'eve'), (1, 'bank: no account is called eve\n'))
-        self.assertEqual(self.bank('steal', 'alice', '5'), (1, 'bank: no request is like this\n'))
+        self.assertEqual(self.bank('transfer', 'alice', 'eve', '1'), (1, 'bank: no account is called eve\n'))
+        for words in ('steal', 'alice', '5'), ('deposit', 'alice', 'much'):
+            code, text = self.bank(*words)
+            self.assertEqual((code, text.splitlines()[0]), self.unknown_command)
+        self.assertEqual(self.bank('deposit', 'alice', str(2**64 - 400))[0], 1)
         code, text = self.bank('open', 'x' * 300)
         self.assertEqual(code, 1, text)
         self.assertEqual(subprocess.run([BANK, 'nowhere'], capture_output=True, check=False).returncode, 2)
-        self.assertEqual([member.stop() for member in self.members], [0, 0, 0])
-        for member in self.members:
-            member.start()
+        self.assertEqual([member.stop() for member in self.members], [self.stopped_code] * 3)
+        self.start_all()
         self.assertEqual(self.bank('balance'), (0, 'alice 70\nbob 130\ncarol 100\ndave 100\n'))
 
     def test_money_is_neither_made_nor_lost(self):
         print(f'{ROUNDS} rounds, seed {SEED}', file=sys.stderr)
         self.begin()
         chance, stop = random.Random(SEED), threading.Event()
-        tellers = [Teller([member.client_port for member in self.members], SEED + n, stop) for n in range(TELLERS)]
+        tellers = [self.teller_type([member.client_port for member in self.members], SEED + n, stop) for n in range(TELLERS)]
         for teller in tellers:
             teller.start()
         for number in range(ROUNDS):
@@ -160,7 +194,7 @@ class Bank(unittest.TestCase):
             words = answer.split()
             index, after = int(words[1]), dict(zip(words[2::2], map(int, words[3::2])))
             if request:
-                self.assertNotIn(index, transfers, 'two transfers took effect at one log index')
+                self.assertNotIn(index, transfers, 'two transfers have the same number')
                 transfers[index] = (request, after)
             else:
                 self.assertEqual(sum(after.values()), DEPOSIT * len(ACCOUNTS), f'a read at index {index}')
@@ -170,9 +204,9 @@ class Bank(unittest.TestCase):
             while reads and reads[0][0] < index:
                 self.assertEqual(reads.pop(0)[1], balances)
             request, after = transfers[index]
-            source, target, amount = request.split()[3:]
-            balances[source] -= int(amount)
-            balances[target] += int(amount)
+            source, target, amount = request
+            balances[source] -= amount
+            balances[target] += amount
             self.assertEqual(after, {source: balances[source], target: balances[target]}, f'{request}, at index {index}')
         for _, read in reads:
             self.assertEqual(read, balances)

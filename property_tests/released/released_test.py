@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 NINJA, BUILD, *PROGRAMS = sys.argv[1:]
-BANK_TEST = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'interop', 'bank_test.py')
+BANK_TEST = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'plain_bank_test.py')
 
 
 def named(ending: str) -> list[str]:

@@ -1,12 +1,17 @@
-// bank: the bank's counter, for humans.
-#include <cstdio>
+// bank: the bank's command-line client. Exit codes: 0 done, 1 rejected, 2 bad arguments or no response.
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+#include <iostream>
+#include <optional>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "apps/examples/bank/client.h"
-#include "io/address.h"
-#include "io/real/world.h"
+#include <lockstep/client.h>
+
+#include "bank.pb.h"
 
 namespace bank {
 namespace {
@@ -16,64 +21,62 @@ constexpr const char* kUsage =
     "                                     deposit ACCOUNT AMOUNT\n"
     "                                     transfer FROM TO AMOUNT\n"
     "                                     balance [ACCOUNT]\n";
-constexpr base::Duration kPatience = std::chrono::seconds(30);
 
-// One question.
-class Teller final : private ClientListener, private io::Timer {
- public:
-  Teller(io::real::RealWorld& world, std::vector<io::Address> servers)
-      : world_(world), client_(world.world(), {.servers = std::move(servers)}, *this) {}
-  ~Teller() { world_.world().clock.disarm(*this); }
+std::optional<std::uint64_t> parse_amount(const std::string& text) {
+  std::uint64_t amount = 0;
+  const char* const end = text.data() + text.size();
+  const std::from_chars_result parsed = std::from_chars(text.data(), end, amount);
+  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(amount) : std::nullopt;
+}
 
-  // The exit code.
-  int ask(const std::string& verb, const std::string& rest) {
-    if (verb == "balance") client_.read(rest);
-    else client_.write(verb + " " + rest);
-    world_.world().clock.arm(*this, world_.world().clock.now() + kPatience);
-    world_.run();
-    return exit_code_;
+// nullopt: the words are not a command.
+std::optional<lockstep::Result<Statement>> call(lockstep::Client& client, const std::vector<std::string>& words) {
+  const std::optional<std::uint64_t> amount = parse_amount(words.back());
+  if (words[0] == "open" && words.size() == 2) {
+    OpenRequest request;
+    request.set_account(words[1]);
+    return client.call<Statement>("Open", request);
   }
+  if (words[0] == "deposit" && words.size() == 3 && amount) {
+    DepositRequest request;
+    request.set_account(words[1]);
+    request.set_amount(*amount);
+    return client.call<Statement>("Deposit", request);
+  }
+  if (words[0] == "transfer" && words.size() == 4 && amount) {
+    TransferRequest request;
+    request.set_source(words[1]);
+    request.set_target(words[2]);
+    request.set_amount(*amount);
+    return client.call<Statement>("Transfer", request);
+  }
+  if (words[0] != "balance" || words.size() > 2) return std::nullopt;
+  BalanceRequest request;
+  if (words.size() == 2) request.set_account(words[1]);
+  return client.call<Statement>("Balance", request);
+}
 
- private:
-  void on_answer(std::string_view answer) override {
-    world_.stop();
-    std::istringstream words{std::string(answer)};
-    std::string verdict, index, account, balance;
-    words >> verdict >> index;
-    exit_code_ = verdict == "ok" ? 0 : 1;
-    if (exit_code_ != 0) std::fprintf(stderr, "bank: %s\n", std::string(answer).c_str());
-    while (exit_code_ == 0 && words >> account >> balance) std::printf("%s %s\n", account.c_str(), balance.c_str());
-  }
-  void on_timer() override {
-    std::fprintf(stderr, "bank: no member responded; the request may still take effect\n");
-    world_.stop();
-  }
+int usage() {
+  std::cerr << kUsage;
+  return 2;
+}
 
-  io::real::RealWorld& world_;
-  Client client_;
-  int exit_code_ = 2;
-};
-
-int run(int count, char** arguments) {
-  std::vector<io::Address> servers;
-  std::istringstream list(count > 2 ? arguments[1] : "");
-  for (std::string text; std::getline(list, text, ',');) {
-    const base::Result<io::Address> address = io::parse_address(text);
-    if (address) servers.push_back(*address);
-    else std::fprintf(stderr, "bank: %s\n", address.error().detail.c_str());
+int run(const std::string& endpoints, const std::vector<std::string>& words) {
+  lockstep::Client::Options options{.timeout = std::chrono::seconds(30)};
+  std::istringstream list(endpoints);
+  for (std::string endpoint; std::getline(list, endpoint, ',');) options.endpoints.push_back(endpoint);
+  lockstep::Client client("bank.Bank", std::move(options));
+  const std::optional<lockstep::Result<Statement>> result = call(client, words);
+  if (!result) return usage();
+  if (!*result) {
+    std::cerr << "bank: " << result->error().message << '\n';
+    return result->error().message.starts_with("lockstep: ") ? 2 : 1;  // only the bank's own errors lack this prefix
   }
-  if (servers.empty()) {
-    std::fprintf(stderr, "%s", kUsage);
-    return 2;
-  }
-  std::string rest;
-  for (int i = 3; i < count; ++i) rest += std::string(rest.empty() ? "" : " ") + arguments[i];
-  const io::real::DataDirectory nowhere = io::real::DataDirectory::none();
-  io::real::RealWorld world(nowhere, {});
-  return Teller(world, std::move(servers)).ask(arguments[2], rest);
+  for (const Statement::Line& line : (*result)->lines()) std::cout << line.account() << ' ' << line.balance() << '\n';
+  return 0;
 }
 
 }  // namespace
 }  // namespace bank
 
-int main(int count, char** arguments) { return bank::run(count, arguments); }
+int main(int argc, char** argv) { return argc < 3 ? bank::usage() : bank::run(argv[1], {argv + 2, argv + argc}); }

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""The bank is a tenant in less than 200 lines, and nothing of etcd's is linked into it.
+"""The bank is a service in less than 100 lines, and nothing of etcd's is linked into it.
 
 usage: size_test.py FOLDER PROGRAM...
 
-Counted are lines that are neither blank nor a comment alone, of the state machine and the daemon's main().
+Counted are lines that are neither blank nor a comment alone, of the service's class and the daemon's main().
 """
 import os
 import re
@@ -11,8 +11,8 @@ import subprocess
 import sys
 
 TENANT = ['bank.h', 'bank.cc', 'main.cc']
-LINES_MAX = 199
-FOREIGN = re.compile(r'\b(?:etcd|mvcc|etcdserverpb|mvccpb|membershippb)::')
+LINES_MAX = 99
+FOREIGN = re.compile(r'\b(?:etcd|mvcc)::')  # every node has etcd's messages, for its admin services
 
 folder, programs = sys.argv[1], sys.argv[2:]
 counts = {}
