@@ -33,6 +33,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
     node::RequestSummary describe(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) const override;
     bool describe_operation(std::string_view path, std::string_view bytes, lockstep::records::Span& span) const override;
     bool waits_for_others(std::string_view path) const override;
+    bool logs_waiting_calls() const override { return false; }
     const Schema& schema_;
   };
 

@@ -7,12 +7,16 @@ namespace service {
 
 namespace {
 
-constexpr std::uint64_t kTimersPerTick = 64;  // all fire in one turn
+// All fire in one turn, and each may have to read rows from the disk.
+constexpr std::uint64_t kTimersPerTick = 4;
 
 }  // namespace
 
 void Ticker::on_leader(base::MemberId leader) {
   if (std::exchange(is_proposed_, false)) context_.replica.abandon(*this);
+  for (ExtraTick& extra : extra_ticks_) {
+    if (std::exchange(extra.is_proposed, false)) context_.replica.abandon(extra);
+  }
   context_.world.clock.disarm(*this);
   term_.reset();
   if (!is_stopped_ && leader == context_.machine.member()) term_ = context_.replica.status().term;
@@ -51,11 +55,19 @@ void Ticker::on_timer() {
   const base::Instant now = context_.world.clock.now();
   if (!at) return;
   if (*at > now) return arm(*at);
-  is_proposed_ = context_.replica.propose(encode({CommandKind::tick, 0, kTimersPerTick}), {}, 0, *this).has_value();
+  const std::string tick = encode({CommandKind::tick, 0, kTimersPerTick});
+  if (std::exchange(is_behind_, false)) {
+    for (ExtraTick& extra : extra_ticks_) {
+      if (!extra.is_proposed) extra.is_proposed = context_.replica.propose(tick, {}, 0, extra).has_value();
+    }
+  }
+  is_proposed_ = context_.replica.propose(tick, {}, 0, *this).has_value();
   if (!is_proposed_) arm(now + context_.config.heartbeat_interval / 10);
 }
 
 void Ticker::on_applied(std::string /*response*/) {
+  const std::optional<lockstep::Time> deadline = context_.machine.next_deadline();
+  is_behind_ = deadline && *deadline <= context_.machine.header().now;
   is_proposed_ = false;
   look();
 }

@@ -4,6 +4,7 @@
 // tenth of the time that remains, but at most once a second. A change of leader then delays a timer by that much, plus the election.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 
@@ -22,6 +23,13 @@ class Ticker final : private io::Timer, private replica::Proposal {
   void stop();
 
  private:
+  // A tick that goes ahead of the ticker's own while many timers are due.
+  struct ExtraTick final : replica::Proposal {
+    void on_applied(std::string /*response*/) override { is_proposed = false; }
+    void on_refused(const base::Error& /*error*/) override { is_proposed = false; }
+    bool is_proposed = false;
+  };
+
   void on_timer() override;
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
@@ -32,6 +40,8 @@ class Ticker final : private io::Timer, private replica::Proposal {
   std::optional<base::Term> term_;  // that this member leads
   bool is_stopped_ = false;
   bool is_proposed_ = false;
+  bool is_behind_ = false;  // the last tick left timers that were due
+  std::array<ExtraTick, 15> extra_ticks_;
   base::Instant armed_for_;
 };
 

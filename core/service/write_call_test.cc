@@ -89,6 +89,8 @@ TEST_CASE("waiting calls cost no entries, and one notification costs one") {
   }
   CHECK_EQ(cluster.status(0).raftindex(), index + 60);
   CHECK(cluster.has_metric(0, "lockstep_service_waiting_calls 0"));
+  CHECK_FALSE(cluster[0].has_logged("took too long"));
+  CHECK_FALSE(cluster[0].has_logged("request stats"));
 }
 
 TEST_CASE("a waiting call has no effect after its deadline, or after its client has left") {

@@ -36,7 +36,9 @@ RequestObserver::RequestObserver(Context& context) : context_(context) {
 void RequestObserver::on_ended(const rpc::EndedCall& call) {
   if ((call.interest & kTraced) != 0) tracer_->on_ended(call);
   const base::Duration took = call.ended - call.began;
-  if (!waits_for_others(call.path) && slowest_.wants(call.ended, took)) keep(call);
+  const bool may_wait = waits_for_others(call.path);
+  if (!may_wait && slowest_.wants(call.ended, took)) keep(call);
+  if (may_wait && !logs_waiting_calls()) return;
   if ((call.interest & kLogged) != 0 || took > slow_) log(call);
 }
 

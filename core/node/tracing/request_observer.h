@@ -38,6 +38,8 @@ class RequestObserver : public rpc::CallObserver, protected RequestDescriber {
  protected:
   static constexpr unsigned kOfApplication = 4;  // a bit of interest() that a subclass may use
   ~RequestObserver() = default;
+  // Whether a call that waits for other clients is logged as a slow request, as in etcd.
+  virtual bool logs_waiting_calls() const { return true; }
 
  private:
   static constexpr unsigned kTraced = 1;
