@@ -1,8 +1,7 @@
 // core/service/tables.h: the rows of a service's tables: an index of their keys in memory, and one open transaction.
 //
 // Each put appends a row to the store, and never rewrites one. The row that it supersedes becomes garbage, which later writes delete in the
-// order of the row IDs. So a page of SQLite's is read and written once for several deletions, and a write to a random key costs about the
-// same whether or not the store fits in memory.
+// order of the row IDs. So a page of SQLite's is read and written once for several deletions, not once for each write to a random key.
 //
 // A key has at most one garbage row. Erasing the key deletes both of its rows, so no tombstones are needed, and of two rows with the same key
 // the later one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
