@@ -8,10 +8,14 @@ import concurrent.futures
 import hashlib
 import json
 import os
+import re
 import shlex
 import subprocess
 
 from source import INCLUDE, Finding, bare_code
+
+# A service's messages are generated for each program that uses them, so a header that includes them compiles only as part of one.
+PROGRAM_MESSAGES = re.compile(r'^#include "\w+\.pb\.h"', re.MULTILINE)
 
 
 class Compiler:
@@ -105,7 +109,7 @@ class Compiler:
 
 def check(sources, root, build):
     compiler = Compiler(root, build)
-    headers = [s.path for s in sources if s.is_header and not compiler.is_built_alone(s.path)]
+    headers = [s.path for s in sources if s.is_header and not PROGRAM_MESSAGES.search(s.text) and not compiler.is_built_alone(s.path)]
     with concurrent.futures.ThreadPoolExecutor(max_workers=os.cpu_count() or 2) as pool:
         results = list(pool.map(compiler.compile, headers))
     compiler.save()
