@@ -210,7 +210,7 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
   add_renamed(ours, settings);
   ours.erase("ETCD_UNSUPPORTED_ARCH");  // there is no architecture that we refuse
   for (const auto& [variable, value] : ours) {
-    settings.warnings.push_back("unrecognized environment variable " + variable + "=" + value);
+    settings.warnings.push_back(("unrecognized environment variable " + variable + "=").append(value));
   }
   return settings;
 }

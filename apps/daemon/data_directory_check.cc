@@ -112,7 +112,8 @@ void warn_of_volume(const Program& program, const std::string& path, const std::
                     std::vector<std::string>& warnings) {
   for (const std::string& name : names) {
     if (is_of_volume(name))
-      warnings.push_back("data directory " + path + " contains \"" + name + "\", which " + program.name() + " did not create and ignores");
+      warnings.push_back(("data directory " + path + " contains \"").append(name) + "\", which " + program.name() +
+                         " did not create and ignores");
   }
 }
 

@@ -31,6 +31,7 @@ std::vector<base::Url> urls_of(const Settings& settings, std::string_view flag) 
 
 std::vector<std::string> texts_of(const std::vector<base::Url>& urls) {
   std::vector<std::string> texts;
+  texts.reserve(urls.size());
   for (const base::Url& url : urls) texts.push_back(url.text);
   return texts;
 }

@@ -11,8 +11,10 @@ service_lib = static_library('lockstep_service',
   'restore/backup_file.cc',
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
-subdir('client')
 
 test('service', executable('service_test', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
   'restore/backup_file_test.cc',
   proto_code.process('script.proto'), implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)
+
+# After the test, so that clang-tidy reads testing/ with the flags of that test.
+subdir('client')
