@@ -36,8 +36,8 @@ base::Result<int> list_with(const runs::Flags& flags) {
                     {"message", to_words(one.end)}});
     const std::string& service = one.head.service;
     if (!service.empty()) rows.back()["service"] = service;
-    text += one.path + "\n  member " + one.head.member + (service.empty() ? "" : " of " + service) + ", started " + began + ": " +
-            as_size(one.tape_bytes) + " of recorded input, " + as_size(one.files_bytes()) + " of files" +
+    text += one.path + "\n  member " + one.head.member + (service.empty() ? "" : " of " + service);
+    text += ", started " + began + ": " + as_size(one.tape_bytes) + " of recorded input, " + as_size(one.files_bytes()) + " of files" +
             (one.head.has_placeholders ? ", values redacted" : "") + "\n  " + to_words(one.end) + "\n";
   }
   if (flags.has("json")) text = rows.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";

@@ -9,6 +9,7 @@
 
 #include "core/etcd/testing/test_auth.h"
 #include "core/etcd/testing/test_server.h"
+#include "core/node/backup/sha256.h"
 #include "storage/bbolt/test_walk.h"
 
 namespace etcd {

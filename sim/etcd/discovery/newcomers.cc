@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/etcd/config.h"
 #include "core/node/discovery/register_client.h"
 #include "core/node/ids.h"
 #include "sim/etcd/application/kv.h"
