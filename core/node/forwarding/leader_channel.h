@@ -1,4 +1,4 @@
-// core/node/forwarding/leader_channel.h: one connection to whoever leads, over the peer listener, for questions that may be asked again.
+// core/node/forwarding/leader_channel.h: one connection to the leader's peer listener, for requests that are safe to retry.
 //
 // Unlike that of a LeaderQuestion it is shared and stays open: a follower's clients renew their leases all the time.
 #pragma once

@@ -1,4 +1,4 @@
-// core/node/request/leadership.h: who leads, since when, and who waits for somebody else to do so.
+// core/node/request/leadership.h: the current leader, when it was elected, and the requests that wait for a new leader.
 #pragma once
 
 #include "core/base/ids.h"

@@ -31,7 +31,7 @@ class ServerListener {
   virtual void on_ready() = 0;
   // The member cannot go on and no longer serves: stop() it, or end the process. The text is for the operator.
   virtual void on_failed(const base::Error& error) = 0;
-  // The same, because the cluster goes on without this member, for ever: no failure of anybody's.
+  // The member no longer serves, because it was removed from the cluster. This is not a failure.
   virtual void on_removed(const base::Error& why) { on_failed(why); }
 
  protected:
@@ -50,7 +50,7 @@ class Server {
   void start();
 
   // Graceful: takes no new connection, lets requests in flight end within the request timeout, closes the
-  // files. `done` is told once, on a later turn, without an error; then destroy the server. At any stage, also
+  // files. The server completes `done` once, on a later turn, without an error; then destroy the server. At any stage, also
   // after on_failed(); once. The listener hears nothing afterwards.
   void stop(io::Completion& done);
 
