@@ -6,7 +6,8 @@ usage: generate.py PROTOC SOURCE_ROOT BUILD_ROOT FILE.proto   (FILE relative to 
 The pragma keeps our warnings out of code that is not ours, wherever it is included from; an include
 directory of its own could not, because source and build root are searched for our headers too.
 
-Every generated source gives two of its tables the same names; here they get names of their own.
+Every generated source gives two of its tables the same names; here they get names of their own. The source also turns off the
+warnings that protoc's code causes, because a program compiles it with its own flags.
 """
 import os
 import re
@@ -25,4 +26,8 @@ with open(generated + ".cc", encoding="utf-8") as file:
     text = file.read()
 own = re.sub(r"\W", "_", os.path.splitext(proto)[0])
 with open(generated + ".cc", "w", encoding="utf-8") as file:
+    file.write("#pragma GCC diagnostic push\n")
+    for warning in ("conversion", "sign-conversion", "shadow"):
+        file.write(f'#pragma GCC diagnostic ignored "-W{warning}"\n')
     file.write(re.sub(r"\b(schemas|file_default_instances)\b", r"\1_" + own, text))
+    file.write("#pragma GCC diagnostic pop\n")
