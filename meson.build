@@ -109,6 +109,7 @@ subdir('core/service')
 subdir('core/etcd')
 subdir('core/etcd/redaction')
 subdir('sim')
+subdir('sim/node')
 subdir('sim/service')
 subdir('sim/etcd')
 if is_subproject

@@ -37,7 +37,7 @@ install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep'
 # --- the framework ------------------------------------------------------------------------------------
 framework_lib = static_library('lockstep',
   link_whole: [base_lib, api_lib, io_lib, io_tls_lib, io_real_lib, tls_lib, io_sim_lib, io_recording_lib, redaction_lib, raft_lib, wal_lib, sqlite_backend_lib, mvcc_lib, bbolt_lib, replica_lib,
-    rpc_lib, peer_proto_lib, peer_lib, plain_server_lib, node_lib, etcd_lib, sim_lib, sim_etcd_lib, cli_lib, runs_lib,
+    rpc_lib, peer_proto_lib, peer_lib, plain_server_lib, node_lib, etcd_lib, sim_lib, sim_node_lib, sim_etcd_lib, cli_lib, runs_lib,
     sessions_lib, public_lib, service_lib, flight_files_lib, flight_lib, settings_lib, shell_lib, playback_lib, serve_lib,
     service_protocol_lib, reflection_messages_lib, reflection_lib, service_client_lib, endpoint_lib, client_lib, sim_service_lib],
   install: true)

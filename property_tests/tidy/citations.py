@@ -18,7 +18,7 @@ FOLDER = 'docs/etcd/'
 BEHAVIOUR = 'behaviour reference'
 # Pages with numbers of their own. The others of the folder share theirs: they are the behaviour reference.
 OWN_NUMBERS = {FOLDER + 'tls.md': 'tls reference', FOLDER + 'backup.md': 'backup reference', FOLDER + 'discovery.md': 'discovery reference'}
-ROOMS = ('core/node/', 'core/etcd/', 'sim/etcd/')
+ROOMS = ('core/node/', 'core/etcd/', 'sim/node/', 'sim/etcd/')
 OTHERS = r'Raft|thesis|RFC\s+\d+|SQLite\s+file\s+format'
 # Their samples cite what does not exist.
 SAMPLES = 'property_tests/tidy/'

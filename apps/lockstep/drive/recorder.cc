@@ -94,7 +94,7 @@ void DriveRecorder::on_error(HistoryOperation operation, std::string_view kind, 
   operation.end = HistoryEnd::failed;
   operation.code = status.code;
   operation.answer = arena().add(status.message);
-  const bool is_unknown = sim::etcd::meaning_of(status) == sim::etcd::ErrorMeaning::unknown;
+  const bool is_unknown = sim::meaning_of(status) == sim::ErrorMeaning::unknown;
   ++(is_unknown ? counts(kind).unknown : counts(kind).refused);
   ++errors_[to_text(status)];
   add(operation);

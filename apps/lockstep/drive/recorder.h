@@ -11,8 +11,8 @@
 
 #include "apps/lockstep/drive/history_file.h"
 #include "core/rpc/status.h"
-#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/history/history.h"
+#include "sim/node/client/outcome.h"
 
 namespace lockstep {
 

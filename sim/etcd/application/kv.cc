@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
-#include "sim/etcd/client/outcome.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

@@ -11,9 +11,9 @@
 #include "core/base/assert.h"
 #include "core/node/parse.h"
 #include "sim/etcd/auth/signed_tokens.h"
-#include "sim/etcd/client/outcome.h"
-#include "sim/etcd/text/line_words.h"
 #include "sim/etcd/text/message_bytes.h"
+#include "sim/node/client/line_words.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

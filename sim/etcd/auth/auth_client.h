@@ -17,10 +17,10 @@
 #include "io/world.h"
 #include "sim/etcd/auth/auth_oracle.h"
 #include "sim/etcd/auth/auth_plan.h"
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
-#include "sim/etcd/lease/caller.h"
 #include "sim/etcd/lease/lease_oracle.h"
+#include "sim/node/client/caller.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd {
 

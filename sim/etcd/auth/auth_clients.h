@@ -9,8 +9,8 @@
 #include "core/etcd/config.h"
 #include "sim/etcd/auth/auth_client.h"
 #include "sim/etcd/auth/auth_oracle.h"
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/lease/lease_oracle.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd {
 

@@ -13,7 +13,7 @@
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/auth/signed_tokens.h"
-#include "sim/etcd/client/outcome.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

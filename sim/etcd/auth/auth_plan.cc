@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 

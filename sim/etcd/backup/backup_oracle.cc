@@ -12,7 +12,7 @@
 #include "core/etcd/restore/revision_key.h"
 #include "core/node/backup/sha256.h"
 #include "core/node/parse.h"
-#include "sim/etcd/backup/restored_cluster.h"
+#include "sim/etcd/backup/restored_etcd.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/user_records.h"

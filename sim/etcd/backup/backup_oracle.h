@@ -3,7 +3,7 @@
 // That state consists of the keys with their uncompacted history, leases, users, roles, alarms and members. The oracle reads the file as
 // etcd's tools do, and also checks what `lockstep snapshot status` and `hashkv` report for it. Compacted rows may remain only if the file
 // marks the compaction as unfinished. Members that are restored from the last backup must serve, and hold the same state
-// (restored_cluster.h).
+// (restored_etcd.h).
 #pragma once
 
 #include <cstdint>
@@ -16,25 +16,24 @@
 #include "core/etcd/restore/backup_file.h"
 #include "sim/etcd/backup/backup_log.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/node/backup/saver.h"
 #include "sim/verdict.h"
 
 namespace sim::etcd {
 
-class BackupOracle {
+class BackupOracle final : public BackupChecker {
  public:
-  static constexpr std::string_view kName = "backups";
   // `stale`: whether a member may lack a write that another has acknowledged. `answers` must replay each entry before this oracle sees it.
   BackupOracle(const KvOracle& answers, StaleReads stale, Findings& findings) : answers_(answers), stale_(stale), findings_(findings) {}
 
-  void on_committed(const base::Entry& entry) { log_.on_committed(entry, answers_.newest_refusal().has_value()); }
+  void on_committed(const base::Entry& entry) override { log_.on_committed(entry, answers_.newest_refusal().has_value()); }
 
   // The lowest revision that a backup requested now may have. The client passes it to on_saved().
-  std::int64_t floor() const { return stale_ == StaleReads::nothing ? answers_.revealed_revision() : 0; }
-  // Checks the bytes of a Snapshot call that ended with OK.
-  void on_saved(std::string bytes, std::int64_t floor, Subject subject);
-  void at_end();
+  std::int64_t floor() const override { return stale_ == StaleReads::nothing ? answers_.revealed_revision() : 0; }
+  void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
+  void at_end() override;
 
-  std::uint64_t count() const { return count_; }
+  std::uint64_t count() const override { return count_; }
 
  private:
   struct Restorable {

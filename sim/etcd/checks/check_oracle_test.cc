@@ -7,7 +7,6 @@
 #include "core/api/membership.pb.h"
 #include "core/node/errors.h"
 #include "core/replica/command.h"
-#include "sim/etcd/sizes/check_sizes.h"
 
 namespace sim::etcd {
 namespace {
@@ -36,7 +35,7 @@ struct CheckedRun {
     rot.member = 1;
     rot.at = std::chrono::seconds(10);
     plan.actions.push_back(rot);
-    oracle.use(machines);
+    corruption.use(machines);
     for (std::uint32_t machine = 0; machine < 3; ++machine) roster.on_identified(machine, base::MemberId(kFirstId + machine));
   }
   void commit(::etcd::CommandKind kind, const google::protobuf::MessageLite& message, base::Duration now = {}) {
@@ -44,7 +43,8 @@ struct CheckedRun {
     entry.id = {base::Term(1), oracle.committed().next()};
     entry.kind = base::EntryKind::command;
     entry.data = std::make_shared<const std::string>(replica::encode_command({}, ::etcd::encode_command(kind, message)));
-    oracle.on_committed(entry, now);
+    oracle.on_committed(entry);
+    corruption.on_committed(entry, now);
   }
   void accuse(std::uint64_t member, base::Duration now) {
     etcdserverpb::AlarmRequest alarm;
@@ -69,7 +69,8 @@ struct CheckedRun {
   Roster roster{3, 3};
   Findings findings;
   CheckedMachines machines;
-  CheckOracle oracle{plan, roster, findings};
+  CheckOracle oracle{findings};
+  CorruptionOracle corruption{plan, roster, findings};
 };
 
 TEST_CASE("only a corrupt member may be reported as corrupt") {
@@ -92,18 +93,18 @@ TEST_CASE("only a corrupt member may be reported as corrupt") {
     CheckedRun run;
     run.accuse(c.member, c.at);
     CHECK_EQ(run.findings.is_clean(), c.is_right);
-    run.oracle.at_end(std::chrono::seconds(60));
+    run.corruption.at_end(std::chrono::seconds(60));
     CHECK_EQ(run.findings.is_clean(), c.is_right);
   }
 }
 
 TEST_CASE("bit rot must be detected, unless the data was overwritten") {
   CheckedRun unnoticed;
-  unnoticed.oracle.at_end(std::chrono::seconds(60));
+  unnoticed.corruption.at_end(std::chrono::seconds(60));
   CHECK_FALSE(unnoticed.findings.is_clean());
   CheckedRun mended;
   mended.machines.rotten = 99;
-  mended.oracle.at_end(std::chrono::seconds(60));
+  mended.corruption.at_end(std::chrono::seconds(60));
   CHECK(mended.findings.is_clean());
 }
 

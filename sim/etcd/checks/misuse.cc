@@ -12,11 +12,11 @@
 #include "core/base/text.h"
 #include "core/node/errors.h"
 #include "core/rpc/client.h"
-#include "sim/etcd/client/http_response.h"
-#include "sim/etcd/client/outcome.h"
-#include "sim/etcd/client/server_choice.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/http_response.h"
+#include "sim/node/client/line_words.h"
+#include "sim/node/client/outcome.h"
+#include "sim/node/client/server_choice.h"
 
 namespace sim::etcd {
 

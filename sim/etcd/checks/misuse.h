@@ -14,7 +14,7 @@
 
 #include "io/sim/decisions.h"
 #include "sim/etcd/checks/misuse_table.h"
-#include "sim/etcd/client/client_kind.h"
+#include "sim/node/client/client_kind.h"
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 

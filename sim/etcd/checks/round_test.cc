@@ -1,4 +1,4 @@
-#include "sim/etcd/checks/round.h"
+#include "sim/node/checks/round.h"
 
 #include <doctest/doctest.h>
 

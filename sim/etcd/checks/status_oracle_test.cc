@@ -1,5 +1,5 @@
 // Tests the status oracle with responses that match the log, and responses that do not.
-#include "sim/etcd/checks/status_oracle.h"
+#include "sim/node/checks/status_oracle.h"
 
 #include <doctest/doctest.h>
 
@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/replica/command.h"
+#include "sim/etcd/kv/kv_oracle.h"
 
 namespace sim::etcd {
 
@@ -48,7 +49,7 @@ struct JudgedStatus {
   Findings findings;
   KvOracle log{findings, StaleReads::anything};
   Roster roster{1, 1};
-  StatusOracle oracle{log, roster, findings};
+  StatusOracle oracle{log.alarms(), [this](base::LogIndex index) { return log.position(index)->revision; }, roster, findings};
   std::uint64_t last = 0;
 };
 

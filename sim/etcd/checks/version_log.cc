@@ -2,7 +2,7 @@
 
 #include "core/api/membership.pb.h"
 #include "core/node/parse.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 

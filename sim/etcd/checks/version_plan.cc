@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/client_kind.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 
@@ -14,13 +15,6 @@ namespace {
 constexpr std::string_view kVersionWord = "version";
 constexpr std::array<std::string_view, 4> kVersionVerbs = {"validate", "enable", "cancel", "look"};  // in the order of VersionVerb
 constexpr bool names_a_version(VersionVerb verb) { return verb == VersionVerb::validate || verb == VersionVerb::enable; }
-
-void add_version_client(std::vector<Operation> lines, Plan& plan) {
-  std::sort(lines.begin(), lines.end(),
-            [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
-  plan.operations.insert(plan.operations.end(), lines.begin(), lines.end());
-  ++plan.clients;
-}
 
 }  // namespace
 
@@ -59,21 +53,7 @@ void draw_version_client(io::sim::Decisions& decisions, Plan& plan) {
     const base::Duration at = decisions.between("plan-version-at", {i}, std::chrono::seconds(1), plan.faults_until);
     lines.push_back({plan.clients, static_cast<std::uint32_t>(i), at, to_text(line)});
   }
-  add_version_client(std::move(lines), plan);
-}
-
-void draw_looks(io::sim::Decisions& decisions, Plan& plan) {
-  constexpr std::uint32_t kHalfOfThem = 500'000;
-  constexpr std::uint64_t kLooksMin = 20;
-  constexpr std::uint64_t kLooksMore = 60;
-  if (!decisions.happens("plan-looks", {}, kHalfOfThem)) return;
-  std::vector<Operation> lines;
-  const std::uint64_t count = kLooksMin + decisions.below("plan-looks-count", {}, kLooksMore);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    const base::Duration at = decisions.between("plan-looks-at", {i}, std::chrono::milliseconds(500), plan.faults_until);
-    lines.push_back({plan.clients, static_cast<std::uint32_t>(i), at, to_text(VersionLine())});
-  }
-  add_version_client(std::move(lines), plan);
+  append_client(std::move(lines), plan);
 }
 
 }  // namespace sim::etcd

@@ -29,7 +29,5 @@ base::Result<std::optional<VersionLine>> parse_version_line(const std::string& t
 
 // Appends such a client to the plan.
 void draw_version_client(io::sim::Decisions& decisions, Plan& plan);
-// In half of the seeds, appends a client that only sends `version look`.
-void draw_looks(io::sim::Decisions& decisions, Plan& plan);
 
 }  // namespace sim::etcd

@@ -12,7 +12,7 @@
 #include "core/node/ids.h"
 #include "sim/etcd/application/kv.h"
 #include "sim/etcd/application/requests.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 

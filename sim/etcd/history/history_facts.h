@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/history/history.h"
 #include "sim/etcd/history/value_index.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

@@ -6,8 +6,8 @@
 
 #include "core/base/assert.h"
 #include "io/random.h"
-#include "sim/etcd/client/stock_network.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
+#include "sim/node/client/stock_network.h"
 
 namespace sim::etcd {
 

@@ -19,8 +19,8 @@
 #include "core/base/result.h"
 #include "core/rpc/client.h"
 #include "io/sim/decisions.h"
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/node/client/client_kind.h"
 #include "sim/plan/plan.h"
 
 namespace sim::etcd {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "sim/etcd/client/outcome.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

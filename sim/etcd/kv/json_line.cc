@@ -13,9 +13,9 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "sim/etcd/client/http_response.h"
 #include "sim/etcd/kv/request_line.h"
 #include "sim/etcd/text/json_text.h"
+#include "sim/node/client/http_response.h"
 
 namespace sim::etcd {
 

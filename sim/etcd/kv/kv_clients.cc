@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/etcd/client/stock_network.h"
 #include "sim/etcd/sizes/sizes.h"
+#include "sim/node/client/stock_network.h"
 
 namespace sim::etcd {
 

@@ -1,9 +1,9 @@
 // sim/etcd/kv/kv_clients.h: a run's clients that send KV requests (operation.h), and their pending requests.
 #pragma once
 
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/client.h"
 #include "sim/etcd/kv/kv_oracle.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd {
 

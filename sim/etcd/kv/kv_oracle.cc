@@ -10,11 +10,12 @@
 #include "core/node/errors.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
-#include "sim/etcd/client/outcome.h"
+#include "sim/etcd/model/alarm_rules.h"
 #include "sim/etcd/model/difference.h"
 #include "sim/etcd/model/hash_model.h"
 #include "sim/etcd/model/txn_model.h"
 #include "sim/etcd/text/answer_text.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 
@@ -75,7 +76,8 @@ void KvOracle::on_command(const base::Entry& entry) {
     return findings_.safety(kName, "a committed command has a field that no member knows");
   }
   bool is_read = true;
-  const ModelNo alarmed = alarms_.replay(*command, entry.id.index, is_read);
+  if (command->kind == ::etcd::CommandKind::alarm) is_read = alarms_.replay(command->message, entry.id.index);
+  const ModelNo alarmed = refused_by(alarms_, *command, is_read);
   newest_refusal_ = users_.replay({command->kind, command->message, ::etcd::author_of(record->requester)}, entry.id.index, model_, is_read);
   if (!is_read) return findings_.safety(kName, "a committed command cannot be parsed");
   if (alarmed) newest_refusal_ = alarmed;  // they come first (behaviour reference §2.1, gate 7)

@@ -15,7 +15,7 @@
 //     likewise for a key whose value or lease it keeps;
 //   - a request that is not in order is refused in the right words, and never stands in the log (model/validation_model.h);
 //   - what somebody may not do has no effect, by users and roles as the log has them (model/user_log.h);
-//   - nor has what an active alarm forbids (model/alarm_log.h);
+//   - nor has what an active alarm forbids (model/alarm_rules.h);
 //   - nothing was ever written that no client asked for, and nothing twice.
 // A request without an answer may have taken effect or not: the log tells.
 //
@@ -34,18 +34,18 @@
 
 #include "core/etcd/command.h"
 #include "core/rpc/status.h"
-#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/kv/foreign_request.h"
 #include "sim/etcd/kv/foreign_writes.h"
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/kv/stream_response.h"
 #include "sim/etcd/kv/wire_request.h"
-#include "sim/etcd/model/alarm_log.h"
 #include "sim/etcd/model/lease_log.h"
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/txn_model.h"
 #include "sim/etcd/model/user_log.h"
+#include "sim/node/client/outcome.h"
+#include "sim/node/quota/alarm_log.h"
 #include "sim/oracles/committed_log.h"
 #include "sim/report/teller.h"
 #include "sim/verdict.h"

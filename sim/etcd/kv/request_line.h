@@ -7,8 +7,8 @@
 #include "core/base/time.h"
 #include "core/rpc/client.h"
 #include "io/world.h"
-#include "sim/etcd/client/stock_library.h"
 #include "sim/etcd/kv/wire_request.h"
+#include "sim/node/client/stock_library.h"
 
 namespace sim::etcd {
 

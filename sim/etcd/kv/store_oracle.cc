@@ -83,7 +83,7 @@ void StoredRows::on_alarm_row(const sqlite::RowView& row) {
 
 std::string StoredRows::difference(const ModelAlarms& alarms) const {
   if (!malformed_.empty()) return malformed_;
-  return alarms_ == alarms ? std::string() : "the store holds the alarms " + to_text(alarms_) + " instead of " + to_text(alarms);
+  return alarms_ == alarms ? std::string() : "the store holds the alarms " + alarms_text(alarms_) + " instead of " + alarms_text(alarms);
 }
 
 std::string StoredRows::difference(const Model& model, ModelPosition position, Removal removal) const {

@@ -15,10 +15,10 @@
 #include <utility>
 
 #include "core/base/ids.h"
-#include "sim/etcd/model/alarm_log.h"
 #include "sim/etcd/model/lease_log.h"
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/user_records.h"
+#include "sim/node/quota/alarm_log.h"
 #include "storage/sqlite/backend.h"
 
 namespace sim::etcd {

@@ -1,4 +1,4 @@
-#include "sim/etcd/kv/unfinished.h"
+#include "sim/node/client/unfinished.h"
 
 #include <doctest/doctest.h>
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/etcd/client/stock_network.h"
 #include "sim/etcd/kv/kv_clients.h"
+#include "sim/node/client/stock_network.h"
 #include "sim/oracles/progress.h"
 
 namespace sim::etcd {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "core/etcd/config.h"
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/lease/lessee.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd {
 

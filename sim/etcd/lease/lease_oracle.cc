@@ -5,7 +5,7 @@
 #include <set>
 
 #include "core/base/assert.h"
-#include "sim/etcd/client/outcome.h"
+#include "sim/node/client/outcome.h"
 #include "sim/report/words.h"
 
 namespace sim::etcd {

@@ -10,7 +10,7 @@
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 #include "sim/tenant.h"
 
 namespace sim::etcd {

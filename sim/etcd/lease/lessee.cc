@@ -7,8 +7,8 @@
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
 #include "core/node/parse.h"
-#include "sim/etcd/client/outcome.h"
 #include "sim/etcd/text/answer_text.h"
+#include "sim/node/client/outcome.h"
 
 namespace sim::etcd {
 

@@ -16,11 +16,11 @@
 
 #include "io/world.h"
 #include "sim/etcd/kv/kv_oracle.h"
-#include "sim/etcd/lease/caller.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/lease/lock_attempt.h"
 #include "sim/etcd/lease/renewer.h"
+#include "sim/node/client/caller.h"
 
 namespace sim::etcd {
 

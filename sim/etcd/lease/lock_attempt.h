@@ -16,11 +16,11 @@
 #include "core/api/kv.pb.h"
 #include "io/world.h"
 #include "sim/etcd/kv/operation.h"
-#include "sim/etcd/lease/caller.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/lease/lock_oracle.h"
 #include "sim/etcd/lease/queue_oracle.h"
+#include "sim/node/client/caller.h"
 
 namespace sim::etcd {
 

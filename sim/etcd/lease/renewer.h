@@ -13,9 +13,9 @@
 
 #include "core/rpc/client.h"
 #include "io/world.h"
-#include "sim/etcd/client/server_choice.h"
-#include "sim/etcd/client/stock_library.h"
 #include "sim/etcd/lease/lease_oracle.h"
+#include "sim/node/client/server_choice.h"
+#include "sim/node/client/stock_library.h"
 
 namespace sim::etcd {
 

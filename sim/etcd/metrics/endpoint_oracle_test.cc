@@ -1,5 +1,5 @@
 // Tests the endpoint oracle with valid and impossible responses.
-#include "sim/etcd/metrics/endpoint_oracle.h"
+#include "sim/node/metrics/endpoint_oracle.h"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/log_entry.h"
+#include "sim/etcd/metrics/etcd_pages.h"
 
 namespace sim::etcd {
 
@@ -27,7 +28,8 @@ struct PageJury {
   Findings findings;
   KvOracle log{findings, StaleReads::anything, Writers::workload};
   Roster roster{1, 1};
-  EndpointOracle oracle{log, roster, findings};
+  EtcdPages pages{log};
+  EndpointOracle oracle{log.alarms(), pages, roster, findings};
 };
 
 struct ShownPage {

@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 

@@ -1,5 +1,5 @@
 // Tests the metrics oracle with valid and impossible metrics.
-#include "sim/etcd/metrics/metrics_oracle.h"
+#include "sim/node/metrics/metrics_oracle.h"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +8,7 @@
 
 #include "core/base/log_entry.h"
 #include "sim/etcd/metrics/etcd_families.h"
+#include "sim/etcd/metrics/etcd_pages.h"
 
 namespace sim::etcd {
 
@@ -31,7 +32,8 @@ std::string page_of(std::string_view puts, std::string_view committed = "0", std
 struct Judge {
   Findings findings;
   KvOracle log{findings, StaleReads::anything, Writers::workload};
-  MetricsOracle oracle{log, findings};
+  EtcdPages pages{log};
+  MetricsOracle oracle{pages, findings};
   std::string say(const std::string& page, std::uint64_t life = 1) {
     oracle.on_page(0, life, page, {});
     return findings.verdict().message;

@@ -1,5 +1,5 @@
 // Tests the alarm oracle, and the KV oracle's handling of alarms, with correct and incorrect histories.
-#include "sim/etcd/quota/alarm_oracle.h"
+#include "sim/node/quota/alarm_oracle.h"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +8,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/replica/command.h"
+#include "sim/etcd/quota/etcd_space.h"
 
 namespace sim::etcd {
 
@@ -23,7 +24,7 @@ struct AlarmFixture {
     last = last.next();
     const base::Entry entry{{base::Term(1), last}, base::EntryKind::command, std::make_shared<const std::string>(record)};
     log.on_committed(entry);
-    oracle.on_committed(entry);
+    oracle.on_committed(last, space.growth_of(entry));
   }
   void alarm(bool is_active, std::uint64_t member) {
     etcdserverpb::AlarmRequest request;
@@ -62,7 +63,8 @@ struct AlarmFixture {
   std::uint32_t number = 0;
   Findings findings;
   KvOracle log{findings, StaleReads::anything};
-  AlarmOracle oracle{log, kQuotaOfTest, findings};
+  EtcdSpace space{log};
+  AlarmOracle oracle{log.alarms(), kQuotaOfTest, findings};
 };
 
 }  // namespace

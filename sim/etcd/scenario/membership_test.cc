@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "sim/etcd/members/change.h"
-#include "sim/etcd/members/operator.h"
+#include "sim/node/members/change.h"
+#include "sim/node/members/operator.h"
 #include "sim/run.h"
 
 namespace sim::etcd {

@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "core/etcd/server/server.h"
+#include "core/node/server/server.h"
 #include "sim/etcd/kv/removals.h"
 
 namespace sim::etcd {
@@ -13,14 +13,14 @@ namespace sim::etcd {
 class RunningServers final : public Removals {
  public:
   // `server` must stay alive until end().
-  void begin(std::uint32_t machine, const ::etcd::Server& server) { machines_[machine] = {&server, ++lives_}; }
+  void begin(std::uint32_t machine, const node::Server& server) { machines_[machine] = {&server, ++lives_}; }
   void end(std::uint32_t machine) { machines_.erase(machine); }
 
   std::optional<State> removal_on(std::uint32_t machine) const override;
 
  private:
   struct Running {
-    const ::etcd::Server* server = nullptr;
+    const node::Server* server = nullptr;
     std::uint64_t life = 0;
   };
   std::map<std::uint32_t, Running> machines_;

@@ -2,20 +2,15 @@
 
 #include "sim/etcd/application/application.h"
 #include "sim/etcd/auth/auth_oracle.h"
-#include "sim/etcd/backup/backup_oracle.h"
-#include "sim/etcd/checks/check_oracle.h"
 #include "sim/etcd/checks/misuse.h"
-#include "sim/etcd/checks/status_oracle.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/etcd/lease/lock_oracle.h"
 #include "sim/etcd/lease/queue_oracle.h"
-#include "sim/etcd/metrics/metrics_oracle.h"
-#include "sim/etcd/quota/alarm_oracle.h"
-#include "sim/etcd/scenario/recorded_process.h"
 #include "sim/etcd/text/answer_text.h"
 #include "sim/etcd/text/command_text.h"
 #include "sim/etcd/watch/watch_oracle.h"
+#include "sim/node/scenario/node_run.h"
 
 namespace sim::etcd {
 
@@ -54,18 +49,10 @@ std::string_view EtcdTeller::promise(std::string_view oracle) const {
   if (oracle == AuthOracle::kName) {
     return "a request is allowed exactly when its user has permission, and each denial gives the correct reason";
   }
-  if (oracle == BackupOracle::kName) return "a backup is complete and matches the state at the log index that it records";
-  if (oracle == CheckOracle::kName) {
-    return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
-  }
-  if (oracle == AlarmOracle::kName) return "every member reports the alarms that the log records, and no alarm is raised without a cause";
-  if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
-  if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
   if (oracle == MisuseClients::kName) return "a request that violates gRPC, HTTP or JSON rules gets the error that those rules specify";
-  if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
   if (oracle == StoredRows::kName) return "the store on a member's disk contains exactly the rows that the log produced";
   if (application_ != nullptr && oracle == application_->name) return application_->promise;
-  return {};
+  return node_promise(oracle);
 }
 
 }  // namespace sim::etcd

@@ -1,7 +1,4 @@
-// sim/etcd/sizes/check_sizes.h: the sizes that set how often members compare their states, and how fast they scrub their stores.
-//
-// If a plan has none of these sizes, members compare their states but do not scrub. A member that runs into damage then stops without an
-// alarm.
+// sim/etcd/sizes/check_sizes.h: the sizes that set how often etcd members compare the hashes of their keys, and check a downgrade.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +10,9 @@
 
 namespace sim::etcd {
 
-// Fills plan.sizes.
-void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan);
+// Adds to plan.sizes.
+void draw_etcd_check_sizes(io::sim::Decisions& decisions, Plan& plan);
 // Returns false if `name` is not one of these sizes.
-bool use_check_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
-
-// Whether the members scrub their whole stores repeatedly.
-bool looks_for_rot(const Plan& plan);
+bool use_etcd_check_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config);
 
 }  // namespace sim::etcd

@@ -1,4 +1,4 @@
-#include "sim/etcd/sizes/extreme_sizes.h"
+#include "sim/node/sizes/extreme_sizes.h"
 
 #include <doctest/doctest.h>
 

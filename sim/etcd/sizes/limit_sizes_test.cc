@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sim/etcd/sizes/sizes.h"
+#include "sim/node/sizes/limit_sizes.h"
 
 namespace sim::etcd {
 
@@ -16,6 +17,7 @@ std::map<std::string, std::uint64_t> limits_of(std::uint64_t seed) {
   io::sim::Decisions decisions(seed);
   Plan plan;
   draw_limit_sizes(decisions, plan);
+  draw_etcd_limits(decisions, plan);
   return plan.sizes;
 }
 

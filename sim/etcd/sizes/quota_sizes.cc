@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "sim/node/sizes/sizes.h"
+
 namespace sim::etcd {
 
 namespace {
@@ -9,20 +11,17 @@ namespace {
 using io::sim::Decisions;
 using Mode = ::etcd::AutoCompaction::Mode;
 
-constexpr std::string_view kQuota = "quota_backend_bytes";
 constexpr std::uint64_t kQuotaMin = 400'000;  // above the final live data, so that a compaction frees enough space
 constexpr std::uint64_t kQuotaMax = 800'000;
 constexpr std::string_view kAutoPeriod = "auto_compaction_period_ns";
 constexpr std::string_view kAutoRevisions = "auto_compaction_revisions";
 constexpr std::string_view kAutoInterval = "auto_compaction_interval_ns";
 
-base::Duration nanoseconds_of(std::uint64_t value) { return base::Duration(static_cast<std::int64_t>(value)); }
-
 }  // namespace
 
 // Compacted rows must be removed quickly, or no space would become free.
 void draw_quota(Decisions& decisions, Plan& plan) {
-  plan.sizes[std::string(kQuota)] = kQuotaMin + decisions.below("plan-quota", {}, kQuotaMax - kQuotaMin);
+  plan.sizes[std::string(kQuotaSize)] = kQuotaMin + decisions.below("plan-quota", {}, kQuotaMax - kQuotaMin);
   plan.sizes.erase("compaction_batch_limit");
   plan.sizes.erase("compaction_sleep_interval_ns");
 }
@@ -43,16 +42,14 @@ bool compacts_by_itself(const Plan& plan) {
 }
 
 bool use_quota_size(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& config) {
-  if (name == kQuota) {
-    config.quota_backend_bytes = static_cast<std::int64_t>(value);
-  } else if (name == kAutoPeriod) {
+  if (name == kAutoPeriod) {
     config.auto_compaction.mode = Mode::periodic;
-    config.auto_compaction.period = nanoseconds_of(value);
+    config.auto_compaction.period = duration_of(value);
   } else if (name == kAutoRevisions) {
     config.auto_compaction.mode = Mode::revision;
     config.auto_compaction.revisions = static_cast<std::int64_t>(value);
   } else if (name == kAutoInterval) {
-    config.tuning.auto_compaction_interval = nanoseconds_of(value);
+    config.tuning.auto_compaction_interval = duration_of(value);
   } else {
     return false;
   }

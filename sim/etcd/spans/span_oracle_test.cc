@@ -1,4 +1,4 @@
-#include "sim/etcd/spans/span_oracle.h"
+#include "sim/node/spans/span_oracle.h"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +8,7 @@
 #include "core/etcd/node.h"
 #include "core/node/tracing/trace_parent.h"
 #include "sim/etcd/scenario/single.h"
+#include "sim/etcd/spans/etcd_spans.h"
 #include "sim/run.h"
 
 namespace sim::etcd {
@@ -66,7 +67,7 @@ struct SpanJudge {
   }
 
   Findings findings;
-  SpanOracle oracle{findings};
+  SpanOracle oracle{traced_operations(), findings};
   std::uint64_t call;
 };
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/world.h"
-#include "sim/etcd/client/http_response.h"
+#include "sim/node/client/http_response.h"
 
 namespace sim::etcd {
 

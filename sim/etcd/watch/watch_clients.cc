@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "sim/etcd/client/stock_network.h"
 #include "sim/etcd/sizes/sizes.h"
+#include "sim/node/client/stock_network.h"
 #include "sim/oracles/progress.h"
 
 namespace sim::etcd {

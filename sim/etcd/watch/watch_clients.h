@@ -1,10 +1,10 @@
 // sim/etcd/watch/watch_clients.h: a run's clients that watch (watch_plan.h), and the oracle for their watch responses.
 #pragma once
 
-#include "sim/etcd/client/client_kind.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watcher.h"
+#include "sim/node/client/client_kind.h"
 
 namespace sim::etcd {
 

@@ -6,7 +6,7 @@
 
 #include "core/base/assert.h"
 #include "sim/etcd/sizes/sizes.h"
-#include "sim/etcd/text/line_words.h"
+#include "sim/node/client/line_words.h"
 
 namespace sim::etcd {
 

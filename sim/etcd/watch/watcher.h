@@ -18,14 +18,14 @@
 #include "core/api/watch.pb.h"
 #include "core/rpc/client.h"
 #include "io/world.h"
-#include "sim/etcd/client/server_choice.h"
-#include "sim/etcd/client/stock_library.h"
 #include "sim/etcd/kv/kv_oracle.h"
 #include "sim/etcd/watch/gateway_stream.h"
 #include "sim/etcd/watch/side_read.h"
 #include "sim/etcd/watch/watch_oracle.h"
 #include "sim/etcd/watch/watch_plan.h"
 #include "sim/etcd/watch/watch_stream.h"
+#include "sim/node/client/server_choice.h"
+#include "sim/node/client/stock_library.h"
 
 namespace sim::etcd {
 

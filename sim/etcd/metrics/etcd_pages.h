@@ -1,0 +1,33 @@
+// sim/etcd/metrics/etcd_pages.h: checks etcd's part of a member's HTTP endpoints.
+//
+//   /metrics        the revisions match the log at the applied index, and the key count includes all keys at that index
+//   /version        the cluster version is not newer than the members' version
+//   /ui/…           all values are present and consistent, and a slow request is described correctly
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "io/sim/decisions.h"
+#include "sim/etcd/kv/kv_oracle.h"
+#include "sim/node/metrics/application_pages.h"
+#include "sim/plan/plan.h"
+
+namespace sim::etcd {
+
+class EtcdPages final : public ApplicationPages {
+ public:
+  explicit EtcdPages(const KvOracle& log) : log_(log) {}
+
+  std::string fault_in_metrics(const MetricSamples& samples, base::LogIndex applied) const override;
+  std::string_view missing_family(std::string_view text) const override;
+  std::string fault_in_page(const EndpointResponse& answer) const override;
+
+ private:
+  const KvOracle& log_;
+};
+
+// As draw_metrics(), with etcd's endpoints too.
+void draw_etcd_metrics(io::sim::Decisions& decisions, Plan& plan);
+
+}  // namespace sim::etcd

@@ -1,0 +1,31 @@
+// sim/node/backup/backup_clients.h: a run's clients that save backups (backup_plan.h).
+#pragma once
+
+#include "sim/node/backup/backup_plan.h"
+#include "sim/node/backup/saver.h"
+#include "sim/node/client/client_kind.h"
+
+namespace sim {
+
+class BackupClients final : public ClientKind {
+ public:
+  // All references must outlive this object.
+  BackupClients(const Plan& plan, BackupChecker& oracle) : plan_(plan), oracle_(oracle), lines_(plan.clients) {}
+
+  base::Result<bool> take(const Operation& line) override;
+  bool has(std::uint32_t client) const override { return lines_.has(client); }
+  std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
+  void on_committed(const base::Entry& entry, base::Duration /*now*/) override {
+    if (lines_.has_any()) oracle_.on_committed(entry);
+  }
+  void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
+  std::optional<Tenant::Waiting> unanswered() const override;
+  void add_counts(std::map<std::string, std::uint64_t>& counts) const override;
+
+ private:
+  const Plan& plan_;
+  BackupChecker& oracle_;
+  ClientLines<SaveLine> lines_;
+};
+
+}  // namespace sim

@@ -1,0 +1,31 @@
+// sim/node/backup/backup_plan.h: the plan lines of clients that save backups.
+//
+//   save 20     saves a backup from some member, and pauses for 20 milliseconds after each chunk
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "io/sim/decisions.h"
+#include "sim/plan/plan.h"
+
+namespace sim {
+
+struct SaveLine {
+  std::uint32_t number = 0;  // the line's number
+  base::Duration at{};
+  base::Duration rest{};
+};
+
+std::string to_text(const SaveLine& line);
+// Returns nullopt for a line of another kind, and Code::invalid for a malformed line of this kind.
+base::Result<std::optional<SaveLine>> parse_save_line(const Operation& line);
+
+// Appends such a client in half of the seeds that have the additional faults (draw_more_faults()). It requests its last backup at
+// `calm_at`.
+void draw_backups(io::sim::Decisions& decisions, base::Duration calm_at, Plan& plan);
+
+}  // namespace sim

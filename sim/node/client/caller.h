@@ -1,0 +1,62 @@
+// sim/node/client/caller.h: the requests of a client that has several under way, with one member at a time.
+//
+// Who gets no answer goes to another member. Whatever else waits then is over without an answer, too.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/rpc/client.h"
+#include "io/world.h"
+#include "sim/node/client/server_choice.h"
+
+namespace sim {
+
+class Caller {
+ public:
+  // With the answer if the status is good. (A function and no interface, as in kv.h.)
+  using Then = std::function<void(const rpc::Status& status, std::string_view answer)>;
+
+  enum class Patience : bool {
+    usual,   // who lets it wait for so long is not there
+    longer,  // the answer may have to wait for others; not to get one is no reason to go elsewhere
+  };
+
+  Caller(const io::World& world, ServerChoiceOptions servers, base::Duration patience);
+  ~Caller();  // nobody is told anything any more
+  Caller(const Caller&) = delete;
+  Caller& operator=(const Caller&) = delete;
+
+  void ask(std::string_view path, const std::string& request, Then then, Patience patience = Patience::usual);
+  // Opens a stream, and leaves with the first answer.
+  void ask_stream(std::string_view path, const std::string& request, Then then);
+  // Opens a stream, and stays for as long as its longer patience lasts. `each` gets every answer, and is not told of the end.
+  void follow_stream(std::string_view path, const std::string& request, std::function<void(std::string_view answer)> each);
+  // Shown with whatever is asked from now on; empty: none.
+  void use_token(std::string token) { token_ = std::move(token); }
+  std::uint32_t server() const { return server_.number(); }
+  void go_elsewhere();
+  // Leaves a member that stays broken.
+  void on_calm();
+
+ private:
+  class Call;
+  Call& begin(Then then, Patience patience, bool is_stream);
+  rpc::CallOptions options(Patience patience) const;
+  void on_over(Call& call, const rpc::Status& status);
+
+  const io::World& world_;
+  ServerChoice server_;
+  const base::Duration patience_;
+  std::unique_ptr<rpc::Channel> channel_;
+  std::list<std::unique_ptr<rpc::Channel>> draining_;  // they take no new calls, as after a GOAWAY, and still end those that they have
+  std::list<std::unique_ptr<Call>> calls_;
+  std::string token_;
+};
+
+}  // namespace sim

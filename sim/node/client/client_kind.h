@@ -1,0 +1,117 @@
+// sim/node/client/client_kind.h: the interface for one kind of client in a run: its plan lines, oracles and pending requests.
+//
+// Each client belongs to one kind. A run has one ClientKind for each kind (scenario/node_run.h).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/log_entry.h"
+#include "core/base/result.h"
+#include "core/base/time.h"
+#include "io/network.h"
+#include "io/sim/node.h"
+#include "sim/node/client/stock_library.h"
+#include "sim/plan/plan.h"
+#include "sim/tenant.h"
+
+namespace sim {
+
+// The settings that every client receives when its process starts.
+struct ClientSetting {
+  std::uint32_t client = 0;
+  std::vector<io::Address> servers;
+  base::Duration request_timeout{};
+  std::set<std::uint32_t> broken;         // servers that stay broken in the recovery phase
+  OperationListener* listener = nullptr;  // records the run's timeline; may be null
+  Library library = Library::own;
+  bool speaks_gzip = false;
+};
+
+class ClientKind {
+ public:
+  virtual ~ClientKind() = default;
+
+  // Before anything starts.
+  virtual void use(Machines& /*machines*/) {}
+  // Stores a plan line of this kind. Returns false for a line of another kind, and Code::invalid for a malformed line of this kind.
+  virtual base::Result<bool> take(const Operation& line) = 0;
+  // Whether the client has any line of this kind.
+  virtual bool has(std::uint32_t client) const = 0;
+  // Requires: has(setting.client), or no kind has that client.
+  virtual std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) = 0;
+
+  // A member's process is about to start on that machine.
+  virtual void on_started(std::uint32_t /*machine*/) {}
+  // The application's model has already replayed the entry. `now` is true time, which no member or client can see.
+  virtual void on_committed(const base::Entry& /*entry*/, base::Duration /*now*/) {}
+  virtual void at_end(base::Duration /*now*/) {}
+  // See the methods of the same names in sim::Tenant.
+  virtual std::optional<Tenant::Waiting> unanswered() const { return std::nullopt; }
+  virtual std::optional<Tenant::Waiting> unchanged() const { return std::nullopt; }
+  virtual void add_counts(std::map<std::string, std::uint64_t>& /*counts*/) const {}
+};
+
+// Appends a client with these lines, which already have its number.
+inline void append_client(std::vector<Operation> lines, Plan& plan) {
+  std::sort(lines.begin(), lines.end(),
+            [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
+  plan.operations.insert(plan.operations.end(), lines.begin(), lines.end());
+  ++plan.clients;
+}
+
+// A client that lives as long as its process.
+template <typename Client>
+class ClientProgram final : public io::sim::Program {
+ public:
+  template <typename... Args>
+  explicit ClientProgram(io::sim::Node& node, Args&&... args) : client_(node.world(), std::forward<Args>(args)...) {
+    client_.start();
+  }
+
+ private:
+  Client client_;
+};
+
+// The lines of each client of one kind, ordered by time. `Line` has a field `at`.
+template <typename Line>
+class ClientLines {
+ public:
+  explicit ClientLines(std::uint32_t clients) : parts_(clients) {}
+  void add(std::uint32_t client, Line line) { parts_[client].lines.push_back(std::move(line)); }
+  const std::vector<Line>& of(std::uint32_t client) const { return parts_[client].lines; }
+  bool has(std::uint32_t client) const { return !of(client).empty(); }
+  bool has_any() const {
+    for (const Part& part : parts_) {
+      if (!part.lines.empty()) return true;
+    }
+    return false;
+  }
+  // The client sets this flag.
+  bool& is_finished(std::uint32_t client) { return parts_[client].is_finished; }
+
+  // The first unfinished client that has lines at or after `from`.
+  std::optional<std::uint32_t> unfinished(base::Duration from) const {
+    for (std::uint32_t client = 0; client < parts_.size(); ++client) {
+      const Part& part = parts_[client];
+      if (!part.lines.empty() && part.lines.back().at >= from && !part.is_finished) return client;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  struct Part {
+    std::vector<Line> lines;
+    bool is_finished = false;
+  };
+  std::vector<Part> parts_;  // by client
+};
+
+}  // namespace sim

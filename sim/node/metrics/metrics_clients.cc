@@ -1,0 +1,38 @@
+#include "sim/node/metrics/metrics_clients.h"
+
+namespace sim {
+
+base::Result<bool> MetricsClients::take(const Operation& line) {
+  const base::Result<std::optional<MetricsLine>> parsed = parse_metrics_line(line);
+  if (!parsed) return base::fail(parsed.error());
+  if (!*parsed) return false;
+  lines_.add(line.client, **parsed);
+  return true;
+}
+
+std::unique_ptr<io::sim::Program> MetricsClients::start(io::sim::Node& node, ClientSetting setting) {
+  const std::uint32_t client = setting.client;
+  EndpointChecker& judge = *this;
+  return std::make_unique<ClientProgram<EndpointReader>>(node, setting, lines_.of(client), judge);
+}
+
+void MetricsClients::on_page(const EndpointResponse& answer, const Subject& subject) {
+  if (answer.path == kMetricsPath) {
+    if (answer.status != 200) return;
+    oracle_.on_page(answer.machine, answer.life, answer.body, subject);
+    if (const std::string_view missing = own_.missing_family(answer.body); !missing.empty()) {
+      findings_.safety(MetricsOracle::kName, "the metrics of " + member_name(answer.machine) + " lack " + std::string(missing), subject);
+    }
+  } else if (answer.life == life(answer.machine)) {  // otherwise another member may run there by now
+    others_.on_page(answer, subject);
+  }
+}
+
+void MetricsClients::add_counts(std::map<std::string, std::uint64_t>& counts) const {
+  if (lines_.has_any()) {
+    counts["metrics_pages"] = oracle_.count();
+    counts["other_pages"] = others_.count();
+  }
+}
+
+}  // namespace sim

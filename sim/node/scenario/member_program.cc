@@ -1,0 +1,73 @@
+#include "sim/node/scenario/member_program.h"
+
+#include <utility>
+
+#include "core/base/hash.h"
+#include "sim/node/sizes/sizes.h"
+
+namespace sim {
+
+namespace {
+
+// Records one incarnation in twenty, independently of the others.
+bool is_recorded(std::uint64_t seed, std::uint32_t member, std::uint64_t incarnation) {
+  constexpr std::uint64_t kOneIn = 20;
+  return base::mix64(seed, base::mix64(member, incarnation)) % kOneIn == 0;
+}
+
+std::unique_ptr<NamedClients> named_clients(const io::World& world, MemberSetup& setup) {
+  CertificateOf certificates = setup.certificates();
+  return certificates ? std::make_unique<NamedClients>(setup.world(world), std::move(certificates)) : nullptr;
+}
+
+}  // namespace
+
+MemberProgram::MemberProgram(io::sim::Node& node, std::uint32_t machine, std::unique_ptr<MemberSetup> setup, MemberContext& context,
+                             MemberHost& host)
+    : world_(node.world()),
+      machine_(machine),
+      context_(context),
+      host_(host),
+      setup_(std::move(setup)),
+      named_clients_(named_clients(world_, *setup_)),
+      member_world_(named_clients_ != nullptr ? named_clients_->world() : setup_->world(world_), member_name(machine), machine + 1,
+                    members_speak_tls(context.plan)),
+      tape_(is_recorded(context.plan.seed, machine, node.incarnation())
+                ? std::make_unique<RecordedProcess>(member_world_.world(), machine, *setup_, context.findings, context.recorded)
+                : nullptr),
+      server_(server_world(), setup_->make_application(server_world()), *this) {
+  context_.roster.on_begun(machine_);
+  setup_->on_starting(server_);
+  server_.start();
+}
+
+MemberProgram::~MemberProgram() {
+  context_.upgrades.set_serving(machine_, false);
+  world_.loop.forget(*this);
+  if (tape_ != nullptr) tape_->end();
+}
+
+void MemberProgram::on_end_of_turn() {
+  if (tape_ != nullptr) tape_->on_stop();
+  server_.stop(*this);
+}
+
+void MemberProgram::on_ready() {
+  context_.roster.on_served(machine_);
+  context_.upgrades.set_serving(machine_, true);
+  setup_->on_ready();
+  host_.on_ready();
+}
+
+// A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
+void MemberProgram::on_failed(const base::Error& error) {
+  if (context_.upgrades.is_too_old(machine_, error)) return host_.on_failed({base::Code::unavailable, error.detail});
+  const Roster& roster = context_.roster;
+  const bool is_joining = roster.group_to_join(machine_) && !roster.has_served(machine_);
+  const bool is_about_the_group = error.code == base::Code::invalid || error.code == base::Code::unavailable;
+  if (!is_joining || !is_about_the_group) return host_.on_failed(error);
+  if (roster.is_given_up(machine_)) return host_.on_removed();
+  host_.on_failed({base::Code::unavailable, error.detail});
+}
+
+}  // namespace sim

@@ -1,0 +1,32 @@
+// sim/node/scenario/member_setup.h: the application's part of one simulated member process.
+#pragma once
+
+#include <memory>
+
+#include "core/node/server/application.h"
+#include "core/node/server/server.h"
+#include "io/recording/world.h"
+#include "io/world.h"
+#include "sim/node/scenario/named_clients.h"
+
+namespace sim {
+
+// It outlives the process's server.
+class MemberSetup {
+ public:
+  virtual ~MemberSetup() = default;
+
+  // Called again for the replay of a recorded process, so the results must share no state.
+  virtual std::unique_ptr<node::Application> make_application(const io::World& world) const = 0;
+  // The world of the process, which may wrap that of its machine.
+  virtual const io::World& world(const io::World& machine) { return machine; }
+  // Empty: clients have no certificates.
+  virtual CertificateOf certificates() const { return {}; }
+  // For a recorded process. Null: the recording keeps every byte.
+  virtual std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const { return nullptr; }
+
+  virtual void on_starting(const node::Server& /*server*/) {}
+  virtual void on_ready() {}
+};
+
+}  // namespace sim

@@ -1,0 +1,170 @@
+#include "sim/node/scenario/node_run.h"
+
+#include <algorithm>
+
+#include "core/node/group.h"
+#include "core/node/ids.h"
+#include "sim/addresses.h"
+#include "sim/node/backup/saver.h"
+#include "sim/node/checks/corruption_oracle.h"
+#include "sim/node/checks/status_oracle.h"
+#include "sim/node/members/operators.h"
+#include "sim/node/metrics/metrics_oracle.h"
+#include "sim/node/quota/alarm_oracle.h"
+#include "sim/oracles/idle_stats.h"
+
+namespace sim {
+
+namespace {
+
+constexpr base::Duration kDefaultClientTimeout = std::chrono::seconds(8);  // a little more than the server's own
+
+// The initial configuration, computed as the members compute it.
+raft::Configuration founded(node::Config config) {
+  config.name = config.initial_cluster.front().name;
+  config.initial_advertise_peer_urls = config.initial_cluster.front().peer_urls;
+  return node::initial_configuration(node::initial_ids(config));
+}
+
+}  // namespace
+
+void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tuning) {
+  config.max_learners = plan.members;  // as many as the plan needs; with membership changes a size overrides this
+  tuning.store_scrub_bytes = 0;        // unless a size overrides it (check_sizes.h)
+  config.reports_damage = false;
+  config.initial_cluster.clear();
+  for (std::uint32_t member = 0; member < plan.members; ++member) {
+    config.initial_cluster.push_back({member_name(member), {peer_url(member)}, member >= voters_of(plan)});
+  }
+}
+
+std::string_view node_promise(std::string_view oracle) {
+  if (oracle == BackupChecker::kName) return "a backup is complete and matches the state at the log index that it records";
+  if (oracle == CorruptionOracle::kName) {
+    return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
+  }
+  if (oracle == AlarmOracle::kName) return "every member reports the alarms that the log records, and no alarm is raised without a cause";
+  if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
+  if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
+  if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
+  return {};
+}
+
+NodeRun::NodeRun(const Plan& plan, node::Config config, Levels levels, Findings& findings)
+    : plan_(plan),
+      roster_(plan.members, machines_of(plan)),
+      upgrades_(plan, std::move(levels), findings),
+      shared_config_(std::move(config)),
+      context_{plan, findings, roster_, upgrades_} {}
+
+void NodeRun::add_operators() { add_kind<Operators>(plan_, founded(shared_config_), roster_, context_.findings); }
+
+base::Status NodeRun::take(const Operation& line) {
+  for (const auto& kind : kinds_) {
+    const base::Result<bool> taken = kind->take(line);
+    if (!taken) return base::fail(taken.error());
+    if (*taken) break;
+  }
+  const auto has_lines = [&](const std::unique_ptr<ClientKind>& kind) { return kind->has(line.client); };
+  if (std::count_if(kinds_.begin(), kinds_.end(), has_lines) == 1) return {};
+  return base::fail(base::Code::invalid,
+                    "`" + line.what + "` belongs to a client of another kind: all lines of one client must be of the same kind");
+}
+
+void NodeRun::use(Machines& machines) {
+  roster_.use(machines);
+  for (const auto& kind : kinds_) kind->use(machines);
+}
+
+std::unique_ptr<io::sim::Program> NodeRun::start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) {
+  node_ = &node;
+  for (const auto& kind : kinds_) kind->on_started(member);
+  node::Config config = shared_config_;
+  config.name = member_name(member);
+  config.listen_client = {client_address(member)};
+  if (machines_of(plan_) > 1) {
+    config.listen_peer.clear();
+    for (const std::uint32_t place : roster_.places(member)) config.listen_peer.push_back(peer_address(member, place));
+  }
+  config.advertise_client_urls = {client_url(member)};
+  if (const auto& group = roster_.group_to_join(member)) {
+    config.is_joining = true;
+    config.initial_cluster = *group;
+  }
+  // These flags hold the initial addresses, and stay the same after the member has moved.
+  config.initial_advertise_peer_urls = {peer_url(member)};
+  for (const node::InitialMember& one : config.initial_cluster) {
+    if (one.name == config.name) config.initial_advertise_peer_urls = one.peer_urls;
+  }
+  return std::make_unique<MemberProgram>(node, member, set_up(member, config, upgrades_.start(member)), context_, host);
+}
+
+bool NodeRun::stop_member(io::sim::Program& program) {
+  static_cast<MemberProgram&>(program).stop();
+  return true;
+}
+
+MemberStats NodeRun::figures(const io::sim::Program& program) const {
+  MemberStats figures = idle_stats(static_cast<const MemberProgram&>(program).metrics());
+  // A member ends unfinished requests after half a minute, or sooner if memory is short.
+  const auto is_unfinished = [](const Operation& one) { return one.what.starts_with("unfinished "); };
+  if (std::any_of(plan_.operations.begin(), plan_.operations.end(), is_unfinished))
+    figures.trouble.erase("lockstep_client_memory_waits_total");
+  return figures;
+}
+
+std::unique_ptr<io::sim::Program> NodeRun::start_client(io::sim::Node& node, std::uint32_t client) {
+  ClientSetting setting;
+  setting.client = client;
+  // When the membership changes, any machine may become a voter.
+  const std::uint32_t servers = plan_.spares > 0 ? machines_of(plan_) : voters_of(plan_);
+  for (std::uint32_t member = 0; member < servers; ++member) setting.servers.push_back(client_address(member));
+  setting.request_timeout = client_timeout(plan_).value_or(kDefaultClientTimeout);
+  for (const Broken& broken : plan_.broken) {
+    if (broken.ailment != Ailment::undialled) setting.broken.insert(broken.member);
+  }
+  setting.library = library_of(plan_, client);
+  return start_with(node, std::move(setting));
+}
+
+std::unique_ptr<io::sim::Program> NodeRun::start_with(io::sim::Node& node, ClientSetting setting) {
+  const auto kind =
+      std::find_if(kinds_.begin(), kinds_.end(), [&](const std::unique_ptr<ClientKind>& one) { return one->has(setting.client); });
+  return (kind != kinds_.end() ? *kind : kinds_.back())->start(node, std::move(setting));
+}
+
+// The first tick may come immediately.
+base::Duration NodeRun::election_timeout() const {
+  return (shared_config_.election_timeout / shared_config_.heartbeat_interval - 1) * shared_config_.heartbeat_interval;
+}
+
+std::vector<std::string> NodeRun::store_files(base::StoreGeneration generation) const {
+  return {"store-" + base::to_text(generation) + "/db"};
+}
+
+void NodeRun::at_end(Findings& /*findings*/) {
+  for (const auto& kind : kinds_) kind->at_end(now());
+}
+
+std::map<std::string, std::uint64_t> NodeRun::counts() const {
+  const RecordingCounts& recorded = context_.recorded;
+  std::map<std::string, std::uint64_t> out = {
+      {"taped_lives", recorded.lives}, {"taped_inputs", recorded.inputs}, {"taped_turns", recorded.turns}};
+  for (const auto& kind : kinds_) kind->add_counts(out);
+  return out;
+}
+
+void NodeRun::on_committed(const base::Entry& entry) {
+  replay(entry);
+  upgrades_.on_committed(entry);
+  for (const auto& kind : kinds_) kind->on_committed(entry, now());
+}
+
+std::optional<Tenant::Waiting> NodeRun::first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const {
+  for (const auto& kind : kinds_) {
+    if (std::optional<Waiting> found = ((*kind).*waiting)()) return found;
+  }
+  return std::nullopt;
+}
+
+}  // namespace sim

@@ -1,0 +1,140 @@
+#include "sim/node/scenario/shapes.h"
+
+#include <algorithm>
+#include <array>
+
+#include "sim/node/members/change.h"
+#include "sim/node/sizes/check_sizes.h"
+#include "sim/node/sizes/extreme_sizes.h"
+#include "sim/node/sizes/sizes.h"
+#include "sim/plan/swarm.h"
+
+namespace sim {
+
+namespace {
+
+using std::chrono::seconds;
+
+constexpr base::Duration kSwarmFor = seconds(50);
+constexpr base::Duration kSingleRecovery = seconds(35);
+// A client that has to find a member of the core first waits for each of the others until its timeout.
+constexpr base::Duration kClusterRecovery = seconds(50);
+// A member that joins in the recovery phase may time out on each member that stays broken.
+constexpr base::Duration kMembershipRecovery = seconds(80);
+
+// Returns how many operations the run should have.
+std::uint32_t draw_extremes(io::sim::Decisions& decisions, Plan& plan) {
+  return draw_extreme_sizes(decisions, plan) ? kOperationsPerSlowRun : kOperationsPerRun;
+}
+
+void draw_all_faults(io::sim::Decisions& decisions, const RunKind& kind, Plan& plan) {
+  if (kind.is_leader_fault_run()) return kind.draw_leader_faults(plan);
+  draw_faults(decisions, Budget::within, plan);
+  draw_damage(decisions, plan);
+  draw_more_faults(decisions, plan);
+}
+
+// Affects one member of three, or up to two of five.
+void draw_rot_in_stores(io::sim::Decisions& decisions, Plan& plan) {
+  const std::uint64_t victims = 1 + decisions.below("plan-rotten", {}, plan.members / 2);
+  const std::uint64_t first = decisions.below("plan-rotten-first", {}, plan.members);
+  for (std::uint64_t i = 0; i < victims; ++i) {
+    Action action;
+    action.id = static_cast<std::uint32_t>(i);
+    action.kind = ActionKind::bit_rot;
+    action.part = Part::store;
+    action.member = static_cast<std::uint32_t>((first + i) % plan.members);
+    action.at = decisions.between("plan-rotten-at", {i}, std::chrono::seconds(8), plan.faults_until);
+    plan.actions.push_back(action);
+  }
+  std::sort(plan.actions.begin(), plan.actions.end(),
+            [](const Action& a, const Action& b) { return a.at != b.at ? a.at < b.at : a.id < b.id; });
+}
+
+}  // namespace
+
+void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
+  const RunKind kind(decisions);
+  kind.set_times(kSwarmFor, kSingleRecovery, plan);
+  draw_node_sizes(decisions, plan);
+  const std::uint32_t operations = draw_extremes(decisions, plan);
+  draw_all_faults(decisions, kind, plan);
+  kind.draw_workload(workload, operations, plan);
+}
+
+void draw_rot(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
+  plan.faults_until = kSwarmFor;
+  plan.duration = kSwarmFor + kSingleRecovery;
+  draw_node_sizes(decisions, plan);
+  const std::uint32_t operations = draw_extremes(decisions, plan);
+  draw_faults(decisions, Budget::beyond, plan);
+  workload(operations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
+}
+
+void draw_cluster(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::array<std::uint32_t, 20> kMembers = {3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 5, 7, 7, 1, 2, 4, 6};
+  plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
+  const RunKind kind(decisions);
+  if (kind.is_leader_fault_run() && plan.members > 5) plan.members = 3;  // more cost more, and elect no differently
+  // Two voters of three members, or three of five: a learner that counted would decide.
+  if (plan.members > 2 && decisions.happens("plan-has-learners", {}, 250'000)) {
+    plan.learners = 1 + static_cast<std::uint32_t>(decisions.below("plan-learners", {}, std::min<std::uint32_t>(plan.members - 2, 2)));
+  }
+  kind.set_times(kSwarmFor, kClusterRecovery, plan);
+  plan.clients = draw_client_count(decisions, 8);
+  draw_node_sizes(decisions, plan);
+  draw_group_sizes(decisions, plan);
+  const std::uint32_t operations = draw_extremes(decisions, plan);
+  draw_all_faults(decisions, kind, plan);
+  draw_wiped_member(decisions, plan);
+  draw_versions(decisions, plan);
+  kind.draw_workload(workload, operations, plan);
+}
+
+void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::uint32_t kFoundersMax = 5;
+  constexpr std::uint32_t kSparesMax = 4;
+  plan.members = 1 + static_cast<std::uint32_t>(decisions.below("plan-members", {}, kFoundersMax));
+  const std::uint32_t spares_max = std::min(kSparesMax, kMembersMax - plan.members);
+  plan.spares = 1 + static_cast<std::uint32_t>(decisions.below("plan-spares", {}, spares_max));
+  plan.clients = draw_client_count(decisions, 6);
+  const RunKind kind(decisions);
+  kind.set_times(kSwarmFor, kMembershipRecovery, plan, kNoChangeBefore);
+  draw_node_sizes(decisions, plan);
+  draw_group_sizes(decisions, plan);
+  const std::uint32_t operations = draw_extremes(decisions, plan);
+  draw_change_rules(decisions, plan);
+  if (kind.is_leader_fault_run()) kind.draw_leader_faults(plan);
+  kind.draw_workload(workload, operations, plan);
+  draw_changes(decisions, plan.faults_until - kNoChangeBefore, plan);
+  if (!kind.is_leader_fault_run()) {
+    draw_faults(decisions, Budget::within, plan);
+    draw_more_faults(decisions, plan);
+  }
+  draw_versions(decisions, plan);
+}
+
+void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  plan.members = decisions.happens("plan-has-five", {}, 300'000) ? 5 : 3;
+  const RunKind kind(decisions);
+  kind.set_times(seconds(45), kClusterRecovery, plan);
+  plan.clients = draw_client_count(decisions, 6);
+  draw_node_sizes(decisions, plan);
+  draw_group_sizes(decisions, plan);
+  draw_check_sizes(decisions, plan);
+  if (decisions.happens("plan-has-rot", {}, 333'333)) {
+    draw_rot_in_stores(decisions, plan);
+  } else if (kind.is_leader_fault_run()) {
+    kind.draw_leader_faults(plan);
+    draw_versions(decisions, plan);
+  } else {
+    draw_faults(decisions, Budget::within, plan);
+    draw_more_faults(decisions, plan);
+    draw_versions(decisions, plan);
+  }
+  kind.draw_workload(workload, kOperationsPerSlowRun, plan);
+}
+
+}  // namespace sim

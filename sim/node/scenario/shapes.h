@@ -1,0 +1,23 @@
+// sim/node/scenario/shapes.h: draws the members, times, sizes and faults of the scenarios that every application has.
+//
+// Each function fills a plan that has only its scenario's name and its seed. The application then appends its other clients.
+#pragma once
+
+#include "io/sim/decisions.h"
+#include "sim/node/scenario/run_kind.h"
+#include "sim/plan/plan.h"
+
+namespace sim {
+
+// One member, which crashes while its disk fails and its links break.
+void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// The same, and many bits flip in the store's -wal. The member may refuse its files.
+void draw_rot(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// One to seven members, some of them learners or of an older version. A minority may stay broken after the faults.
+void draw_cluster(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// A cluster with spare machines, and one or two operators that change its membership.
+void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// Members that scrub their stores. In one seed of three a bit flips in the store of a minority, and no other fault occurs.
+void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+
+}  // namespace sim

@@ -1,0 +1,68 @@
+// sim/node/scenario/upgrades.h: tracks the level that each member's process supports: etcd's feature level, or a service's version.
+//
+// In mixed-version runs (plan.speaks_later), the older members start with the oldest level, and a restart upgrades them. No member starts
+// the older version once the cluster's level has risen.
+//
+// This is also an oracle: the log must contain nothing that a running member does not support. The exception is an initial member that was
+// absent when a majority set the level of the new cluster (core/node/cluster/founding.h). It stops, and is upgraded.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "core/base/log_entry.h"
+#include "core/base/result.h"
+#include "sim/plan/plan.h"
+#include "sim/verdict.h"
+
+namespace sim {
+
+struct LevelUse {
+  std::uint32_t needed = 0;                  // by the command
+  std::optional<std::uint32_t> raised = {};  // the command raises the cluster's level to this
+};
+
+struct Levels {
+  std::uint32_t oldest = 1;
+  std::uint32_t newest = 1;
+  std::function<LevelUse(std::string_view command)> use_of;
+  std::string_view too_old;  // in the error of a member that finds a higher level
+};
+
+class Upgrades {
+ public:
+  static constexpr std::string_view kName = "level";
+  Upgrades(const Plan& plan, Levels levels, Findings& findings)
+      : plan_(plan), levels_(std::move(levels)), findings_(findings), level_(levels_.oldest) {}
+
+  // Returns the level of the process that is about to start on this machine.
+  std::uint32_t start(std::uint32_t machine);
+  // Whether the process has rightly stopped, and must be upgraded.
+  bool is_too_old(std::uint32_t machine, const base::Error& error) const;
+  void set_serving(std::uint32_t machine, bool is_serving);
+  void on_committed(const base::Entry& entry);
+
+  // The cluster's level in the committed log.
+  std::uint32_t level() const { return level_; }
+  // Whether a process of the newest level serves on this machine.
+  bool is_upgraded(std::uint32_t machine) const { return serving_.contains(machine) && understood_.at(machine) == levels_.newest; }
+
+ private:
+  void on_founding_level();
+
+  const Plan& plan_;
+  const Levels levels_;
+  Findings& findings_;
+  std::map<std::uint32_t, std::uint32_t> understood_;  // for the newest process of each machine
+  std::uint32_t level_;
+  bool is_founded_ = false;                // a member has published itself
+  std::set<std::uint32_t> late_founders_;  // until their next start
+  std::set<std::uint32_t> serving_;
+};
+
+}  // namespace sim

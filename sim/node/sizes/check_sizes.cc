@@ -1,0 +1,56 @@
+#include "sim/node/sizes/check_sizes.h"
+
+#include <array>
+#include <string>
+
+namespace sim {
+
+namespace {
+
+constexpr std::string_view kScrubBytes = "store_scrub_bytes";
+constexpr std::uint64_t kScrubBytesMin = 64 << 10;
+constexpr std::uint64_t kScrubBytesMax = 512 << 10;
+
+struct CheckDelay {
+  std::string_view name;
+  base::Duration first;
+  base::Duration last;
+  base::Duration node::Tuning::*field;
+};
+constexpr std::array kCheckDelays = {
+    CheckDelay{"store_scrub_delay_ns", std::chrono::milliseconds(20), std::chrono::milliseconds(200), &node::Tuning::store_scrub_delay},
+    CheckDelay{"store_scrub_rest_ns", std::chrono::milliseconds(100), std::chrono::seconds(3), &node::Tuning::store_scrub_rest},
+    CheckDelay{"state_check_interval_ns", std::chrono::milliseconds(200), std::chrono::seconds(4), &node::Tuning::state_check_interval},
+};
+
+}  // namespace
+
+void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan) {
+  plan.sizes[std::string(kScrubBytes)] = kScrubBytesMin + decisions.below("plan-scrub-bytes", {}, kScrubBytesMax - kScrubBytesMin);
+  for (const CheckDelay& delay : kCheckDelays) {
+    const io::sim::Identity who{io::sim::key(delay.name)};
+    plan.sizes[std::string(delay.name)] =
+        static_cast<std::uint64_t>(decisions.between("plan-check-delay", who, delay.first, delay.last).count());
+  }
+}
+
+bool use_check_size(std::string_view name, std::uint64_t value, node::Config& config, node::Tuning& tuning) {
+  if (name == kScrubBytes) {
+    tuning.store_scrub_bytes = value;
+    config.reports_damage = value > 0;
+    return true;
+  }
+  for (const CheckDelay& delay : kCheckDelays) {
+    if (delay.name != name) continue;
+    tuning.*delay.field = base::Duration(static_cast<std::int64_t>(value));
+    return true;
+  }
+  return false;
+}
+
+bool looks_for_rot(const Plan& plan) {
+  const auto found = plan.sizes.find(std::string(kScrubBytes));
+  return found != plan.sizes.end() && found->second > 0;
+}
+
+}  // namespace sim

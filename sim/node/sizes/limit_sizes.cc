@@ -1,0 +1,66 @@
+#include "sim/node/sizes/limit_sizes.h"
+
+#include <array>
+#include <string>
+
+namespace sim {
+
+namespace {
+
+using io::sim::Decisions;
+using io::sim::Identity;
+using node::Tuning;
+
+constexpr std::uint32_t kLimitedPerMillion = 500'000;  // of the seeds
+constexpr std::uint32_t kOfThemPerMillion = 600'000;   // of the limits
+
+// The value is drawn from [first, last).
+struct LimitRange {
+  std::string_view name;
+  std::uint64_t first;
+  std::uint64_t last;
+  std::uint64_t Tuning::*field;
+};
+constexpr std::array kNodeLimits = {
+    LimitRange{"large_answer_bytes", 32, 512, &Tuning::large_answer_bytes},
+    LimitRange{"large_answer_part_bytes", 1, 128, &Tuning::large_answer_part_bytes},
+    LimitRange{"readers_per_turn", 1, 4, &Tuning::readers_per_turn},
+    LimitRange{"cut_entries_max", 5, 40, &Tuning::cut_entries_max},  // per tick; with fewer, a member needs a minute to open its gate
+    LimitRange{"freed_changes", 1, 20, &Tuning::freed_changes},
+    LimitRange{"recent_rows", 1, 8, &Tuning::recent_rows},
+    LimitRange{"held_call_bytes", 1, 64, &Tuning::held_call_bytes},
+    LimitRange{"waiting_clients", 1, 6, &Tuning::waiting_clients},
+    LimitRange{"backup_untaken_seconds", 1, 3, &Tuning::backup_untaken_seconds},
+    LimitRange{"parked_calls", 1, 4, &Tuning::parked_calls},
+    LimitRange{"overdue_per_turn", 1, 4, &Tuning::overdue_per_turn},
+};
+
+}  // namespace
+
+void draw_limit(Decisions& decisions, std::string_view name, std::uint64_t first, std::uint64_t last, Plan& plan) {
+  const Identity who{io::sim::key(name)};
+  if (!decisions.happens("plan-has-bounds", {}, kLimitedPerMillion) || !decisions.happens("plan-bound-on", who, kOfThemPerMillion)) return;
+  plan.sizes[std::string(name)] = first + decisions.below("plan-bound", who, last - first);
+}
+
+void draw_limit_sizes(Decisions& decisions, Plan& plan) {
+  for (const LimitRange& bound : kNodeLimits) draw_limit(decisions, bound.name, bound.first, bound.last, plan);
+}
+
+bool use_limit_size(std::string_view name, std::uint64_t value, node::Tuning& tuning) {
+  for (const LimitRange& bound : kNodeLimits) {
+    if (bound.name != name) continue;
+    tuning.*bound.field = value;
+    return true;
+  }
+  return false;
+}
+
+std::string_view zero_in(const Tuning& tuning) {
+  for (const LimitRange& bound : kNodeLimits) {
+    if (tuning.*bound.field == 0) return bound.name;
+  }
+  return {};
+}
+
+}  // namespace sim
