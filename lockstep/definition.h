@@ -58,7 +58,9 @@ struct Method {
 
 struct TableDefinition {
   std::string name;
-  std::function<void(Write& at, std::string_view key)> on_timer;  // empty unless it is a table of timers
+  std::string (*key_text)(std::string_view bytes) = nullptr;           // null for a Value
+  std::string (*value_text)(std::string_view bytes) = nullptr;         // null for a Set
+  std::function<void(Write& at, std::string_view key)> on_timer = {};  // empty unless it is a table of timers
 };
 
 struct Gauge {

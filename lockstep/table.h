@@ -19,6 +19,7 @@
 #include "lockstep/context.h"
 #include "lockstep/definition.h"
 #include "lockstep/encoding.h"
+#include "lockstep/text.h"
 
 namespace lockstep {
 namespace detail {
@@ -137,7 +138,8 @@ class Ordered : protected RawTable {
   }
 
  protected:
-  using RawTable::RawTable;
+  Ordered(Service* service, std::string name)
+      : RawTable(service, {std::move(name), bytes_text<Key>, std::is_void_v<Mapped> ? nullptr : bytes_text<Mapped>}) {}
   ~Ordered() = default;
 
  private:
@@ -165,7 +167,7 @@ class Table final : public detail::Ordered<Key, Mapped> {
   static_assert(detail::check_value_type<Mapped>());
 
  public:
-  Table(Service* service, std::string name) : detail::Ordered<Key, Mapped>(service, {std::move(name), {}}) {}
+  Table(Service* service, std::string name) : detail::Ordered<Key, Mapped>(service, std::move(name)) {}
 
   // Returns a copy. To change a row, put() it again.
   std::optional<Mapped> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
@@ -178,7 +180,7 @@ class Table final : public detail::Ordered<Key, Mapped> {
 template <typename Key>
 class Set final : public detail::Ordered<Key, void> {
  public:
-  Set(Service* service, std::string name) : detail::Ordered<Key, void>(service, {std::move(name), {}}) {}
+  Set(Service* service, std::string name) : detail::Ordered<Key, void>(service, std::move(name)) {}
 
   // These two return false if they changed nothing.
   bool insert(const Key& key) {
@@ -201,7 +203,7 @@ class Value final : private detail::RawTable {
   static_assert(detail::check_value_type<T>());
 
  public:
-  Value(Service* service, std::string name) : RawTable(service, {std::move(name), {}}) {}
+  Value(Service* service, std::string name) : RawTable(service, {std::move(name), nullptr, detail::bytes_text<T>}) {}
 
   T get() const { return value_at<T>({}).value_or(T{}); }
   void set(const T& value) { rows().put(id_, {}, detail::encode(value)); }
@@ -215,7 +217,7 @@ template <typename Key>
 class Timers final : public detail::Ordered<Key, Time> {
  public:
   template <typename Owner, typename Handler>
-  Timers(Owner* service, std::string name, Handler handler) : detail::Ordered<Key, Time>(service, {std::move(name), {}}) {
+  Timers(Owner* service, std::string name, Handler handler) : detail::Ordered<Key, Time>(service, std::move(name)) {
     constexpr bool kIsHandler = std::is_invocable_v<Handler, Owner&, Write&, const Key&>;
     static_assert(kIsHandler, "a timer's handler must be a member function `void name(lockstep::Write& at, const Key& key)`");
     if constexpr (kIsHandler) {

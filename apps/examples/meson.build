@@ -4,7 +4,6 @@ example_build = '-DEXAMPLE_BUILD="' + build_text + '"'
 subdir('queue')
 subdir('kv')
 subdir('bank')
-subdir('queue/sim')
 subdir('planted')
 subdir('seats')
 test('your_service_page', bank_python, suite: 'tree', args: [files('pages_test.py', '../../docs/your-service.md', 'queue/queue.h', 'queue/main.cc')])

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "apps/runs/etcd_probes.h"
 #include "apps/runs/rare_probes.h"
 
 namespace runs {
@@ -35,7 +36,7 @@ std::vector<base::Mark> MarkTotals::wanted() const {
   std::vector<base::Mark> out;
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
-    if (base::needs(mark) <= has_ || runs_[mark] > 0) out.push_back(mark);
+    if ((base::needs(mark) <= has_ && (runs_etcd_ || !is_etcd_probe(mark))) || runs_[mark] > 0) out.push_back(mark);
   }
   return out;
 }

@@ -12,6 +12,8 @@ namespace runs {
 
 class MarkTotals {
  public:
+  explicit MarkTotals(bool runs_etcd = true) : runs_etcd_(runs_etcd) {}
+
   void add(const sim::Plan& plan, const base::MarkCounts& reached);
 
   // Of those that one of the plans could reach, as far as the group goes that it is about; and whatever was reached.
@@ -24,6 +26,7 @@ class MarkTotals {
   std::string to_text() const;
 
  private:
+  const bool runs_etcd_;
   base::MarkNeeds has_ = base::MarkNeeds::member;  // the most that a plan had
   base::MarkCounts times_;
   base::MarkCounts runs_;

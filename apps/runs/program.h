@@ -18,6 +18,7 @@ struct Program {
   std::string name;
   std::string build;  // versions of our code and of the libraries on which a run depends; stands in traces
   std::vector<std::unique_ptr<sim::Scenario>> scenarios;  // the first is meant where none is named
+  bool runs_etcd = true;  // false: summaries omit the coverage probes of etcd's code
 };
 
 // `sim`, `replay`, `shrink`, `report` or `compare`.

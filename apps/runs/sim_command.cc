@@ -17,6 +17,7 @@
 #include "apps/runs/marks.h"
 #include "apps/runs/progress_line.h"
 #include "sim/plan/catalogue.h"
+#include "sim/probes.h"
 
 namespace runs {
 
@@ -248,7 +249,12 @@ class Totals final : public ReportListener {
       list.append(list.ends_with(':') ? " " : ", ").append(name).append("=").append(value);
     };
     std::string out = "operations:";
-    for (const auto& count : counts_) add(out, count.first, to_string(count.second));
+    std::string probes = "\nprobes of the workload:";
+    for (const auto& [name, count] : counts_) {
+      const bool is_probe = name.starts_with(sim::kProbePrefix);
+      add(is_probe ? probes : out, is_probe ? '"' + name.substr(sim::kProbePrefix.size()) + '"' : name, to_string(count));
+    }
+    if (!probes.ends_with(':')) out += probes;
     if (acknowledged_min_ != UINT64_MAX) out += "\nfewest acknowledged operations in one run: " + to_string(acknowledged_min_);
     out += "\ncrashes: " + to_string(crashes_.total) + " (" + to_string(crashes_.with_sync_in_flight) + " with a sync in flight, " +
            to_string(crashes_.in_store_job) + " in a store job, " + to_string(crashes_.in_recovery) + " in recovery)\n";
@@ -287,6 +293,10 @@ class Totals final : public ReportListener {
                     wide(budget_.beyond), wide(budget_.refused));
       }
     }
+    for (const auto& [name, count] : counts_) {
+      if (count > 0 || !name.starts_with(sim::kProbePrefix) || !failures_.empty()) continue;
+      std::printf("no run reached the probe \"%s\"\n", name.substr(sim::kProbePrefix.size()).c_str());
+    }
     // One line for each mistake, as far as one can tell.
     std::map<std::string, std::vector<const Failure*>> kinds;
     for (const Failure& failure : failures_) {
@@ -318,7 +328,7 @@ class Totals final : public ReportListener {
   std::uint64_t acknowledged_min_ = UINT64_MAX;
   std::map<std::string, std::uint64_t> counts_;
   io::sim::FaultCounters faults_;
-  MarkTotals marks_;
+  MarkTotals marks_{program_.runs_etcd};
   std::map<std::uint64_t, std::string> digests_;
   std::vector<Failure> failures_;
 };

@@ -92,6 +92,7 @@ TABLE = {
     'apps/daemon': ['apps/flight', 'apps/runs', 'core/service'],  # of apps/runs, only the command table and the child's stderr
     'apps': ['apps/daemon', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
+    'apps/simulation': ['apps/daemon', 'sim/service'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
@@ -105,7 +106,7 @@ TEST_HEADERS = ['property_tests/property.h']
 # `test` stands for every test file.
 OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
-    'rapidcheck': ['test', 'property_tests'],
+    'rapidcheck': ['test', 'property_tests', 'apps/simulation'],
     'cxxopts': ['apps', 'apps/daemon'],
     'nghttp2/': ['core/rpc', 'core/etcd/redaction', 'property_tests'],
     'zlib.h': ['core/rpc', 'io/real'],
@@ -115,7 +116,7 @@ OUTSIDE = {
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'property_tests'],
+                         'sim/service', 'apps/simulation', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',

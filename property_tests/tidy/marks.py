@@ -4,6 +4,7 @@ import re
 from source import Finding
 
 LIST = 'core/base/mark.h'
+ETCD_LIST = 'apps/runs/etcd_probes.h'
 
 
 def check(sources):
@@ -15,10 +16,16 @@ def check(sources):
     names = re.findall(r'^  (\w+),', listed.group(1), re.MULTILINE) if listed else []
     if not names:
         yield Finding(LIST, 1, 'lists no marks')
-    used = set()
+    used, used_by_services = set(), set()
     for source in sources:
         if source.path.startswith(('core/', 'storage/')) and not source.path.startswith('core/base/mark') and not source.is_test:
-            used.update(re.findall(r'\bMark::(\w+)', source.text))
+            found = re.findall(r'\bMark::(\w+)', source.text)
+            used.update(found)
+            if not source.path.startswith(('core/etcd/', 'storage/mvcc/')):
+                used_by_services.update(found)
+    if ETCD_LIST in by_path:
+        for name in sorted((used - used_by_services) ^ set(re.findall(r'\bMark::(\w+)', by_path[ETCD_LIST].text))):
+            yield Finding(ETCD_LIST, 1, f'must list {name} exactly if only core/etcd and storage/mvcc use it')
     for name in names:
         if name not in used:
             line = text[:text.index(f'  {name},')].count('\n') + 1

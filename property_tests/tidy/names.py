@@ -76,7 +76,8 @@ def check(source):
     if under(source.path, DETERMINISTIC) and room_of(source.path) != 'io/real':
         for rule in IN_BOTH_WORLDS:
             allowed = THREADS_ALLOWED.get(source.path) if rule is THREADS else None
-            if allowed != '':
+            is_simulated_sleep = rule is SLEEP_CALL and source.path == 'sim/service/action_run.h'  # lockstep::TestClient's
+            if allowed != '' and not is_simulated_sleep:
                 yield from find(source, rule, allowed)
         yield from check_hash_tables(source)
 

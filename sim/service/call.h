@@ -1,9 +1,4 @@
-// sim/service/call.h: one call of a simulated client, and its line in a plan.
-//
-//   Put 2000ms body: "a"          through service::Client, which retries in a session
-//   Put 2000ms @m2 body: "a"      as a stock gRPC client: one attempt at this member, without a session
-//
-// The request is in protobuf's text format.
+// sim/service/call.h: one call of a service's method, and its result.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +9,6 @@
 
 #include <google/protobuf/message.h>
 
-#include "core/base/result.h"
 #include "core/base/time.h"
 #include "lockstep/definition.h"
 
@@ -22,19 +16,28 @@ namespace sim::service {
 
 struct Call {
   const lockstep::detail::Method* method = nullptr;
-  base::Duration timeout{};
-  std::optional<std::uint32_t> member;  // counted from 0
   std::shared_ptr<const google::protobuf::Message> request;
+  std::string caller = {};  // lockstep::Read::caller
+  base::Duration timeout{};
+  // With a member (counted from 0), the client behaves as a stock gRPC client: it makes one attempt, without a session.
+  std::optional<std::uint32_t> member = {};
 };
 
-std::string call_line(std::string_view method, base::Duration timeout, std::string_view request,
-                      std::optional<std::uint32_t> member = std::nullopt);
-// The result points into `definition`. A shrunk plan may have fewer members than the line expects, so the member's number wraps around.
-base::Result<Call> parse_call(const lockstep::detail::Definition& definition, std::uint32_t member_count, const std::string& line);
+// A response, or the code of an error.
+struct Answer {
+  std::uint8_t code = 0;  // gRPC's
+  std::string response;   // serialized
+  friend auto operator<=>(const Answer&, const Answer&) = default;
+};
 
 // Null if there is none.
 const lockstep::detail::Method* find_method(const lockstep::detail::Definition& definition, std::string_view name);
 // Null if the bytes are not a message of the prototype's type.
 std::unique_ptr<google::protobuf::Message> parse_as(const google::protobuf::Message& prototype, std::string_view bytes);
+
+// `Put {body: "a"}`
+std::string call_text(const Call& call);
+// `{id: 7}` or `NOT_FOUND`
+std::string answer_text(const Call& call, const Answer& answer);
 
 }  // namespace sim::service

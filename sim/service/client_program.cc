@@ -1,11 +1,13 @@
 #include "sim/service/client_program.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
+#include <variant>
 
-#include "core/base/assert.h"
-#include "core/base/hash.h"
+#include "core/service/protocol.h"
 #include "lockstep/encoding.h"
+#include "lockstep/sessions.pb.h"
 #include "sim/addresses.h"
 #include "sim/disturbances.h"
 
@@ -13,14 +15,15 @@ namespace sim::service {
 
 namespace {
 
-constexpr std::uint32_t kFirstAddedLine = 1'000'000;  // no plan has such numbers
 constexpr base::Duration kOverdueAfter = std::chrono::seconds(3);
 constexpr base::Duration kRepeatDelay = std::chrono::milliseconds(50);
+// Actions may sleep and wait until this long after the faults, which leaves time for the lines that follow them.
+constexpr base::Duration kWaitsUntil = std::chrono::seconds(25);
 
 // Clients begin at different members.
 std::vector<io::Address> endpoints_of(const Plan& plan, std::uint32_t client) {
-  std::vector<io::Address> endpoints(plan.members);
-  for (std::uint32_t i = 0; i < plan.members; ++i) endpoints[i] = client_address((client + i) % plan.members);
+  std::vector<io::Address> endpoints(machines_of(plan));
+  for (std::uint32_t i = 0; i < machines_of(plan); ++i) endpoints[i] = client_address((client + i) % machines_of(plan));
   return endpoints;
 }
 
@@ -33,8 +36,9 @@ ClientProgram::ClientProgram(io::sim::Node& node, std::uint32_t number, ClientSt
       context_(context),
       alarms_(node.world().clock),
       client_(node.world(), endpoints_of(context.plan, number)) {
+  state_.memory.number = number;
   arm_disturbances(state_.disturbances, now(), context_.plan.faults_until, number_, *context_.machines, alarms_);
-  wait();
+  wait_for_line();
 }
 
 ClientProgram::~ClientProgram() {
@@ -42,31 +46,56 @@ ClientProgram::~ClientProgram() {
   context_.oracle.on_client_gone(number_);
 }
 
-void ClientProgram::wait() {
+void ClientProgram::wait_for_line() {
+  state_.current.reset();
   const auto is_overdue = [this](const Operation& line) { return line.at < context_.plan.faults_until && line.at + kOverdueAfter < now(); };
   while (!state_.lines.empty() && is_overdue(state_.lines.front())) state_.lines.pop_front();
-  if (!state_.lines.empty()) alarms_.after(state_.lines.front().at - now(), [this] { begin(); });
+  if (!state_.lines.empty()) alarms_.after(state_.lines.front().at - now(), [this] { begin_line(); });
 }
 
-void ClientProgram::begin() {
-  const Operation& line = state_.current.emplace(std::move(state_.lines.front()));
+void ClientProgram::begin_line() {
+  line_ = std::move(state_.lines.front());
   state_.lines.pop_front();
-  base::Result<Call> parsed = parse_call(context_.definition, context_.plan.members, line.what);
-  ASSERT(parsed.has_value());
-  call_ = std::move(*parsed);
-  const lockstep::detail::Method& method = *call_.method;
-  if (method.is_write && !method.may_wait && !call_.member && is_noticed_in_calm(context_.plan, now())) {
-    context_.has_written_after_faults = true;
+  state_.current = {number_, line_.number};
+  Line line = **parse_line(context_.workload, machines_of(context_.plan), line_.what);
+  if (!line.is_noop()) {
+    run_.emplace(context_.workload, std::move(line), line_.number, state_.memory, context_.findings, context_.oracle.counts());
+    return go_on();
   }
-  if (context_.listener != nullptr) context_.listener->on_asked({number_, line.number}, line.what);
-  context_.oracle.on_called({number_, line.number}, call_, now());
+  run_.reset();
+  call_ = line.call;
+  lockstep::CloseSessionRequest request;
+  request.set_id(::service::session_text(1));  // IDs are random
+  send(std::string(::service::kCloseSessionPath), request.SerializeAsString(), "a write that changes nothing");
+}
 
-  const std::string path = "/" + context_.definition.name + "/" + method.name;
-  const std::string request = lockstep::detail::encode(*call_.request);
+void ClientProgram::go_on() {
+  const ActionRun::Step step = run_->next();
+  const base::Duration time_left = context_.plan.faults_until + kWaitsUntil - now();
+  if (const auto* const sleep = std::get_if<base::Duration>(&step); sleep != nullptr && *sleep < time_left) {
+    return alarms_.after(*sleep, [this] { go_on(); });
+  }
+  const Call* const call = std::get_if<Call>(&step);
+  if (call == nullptr || time_left <= base::Duration()) return wait_for_line();
+  call_ = *call;
+  call_.timeout = std::min(call_.timeout, time_left);
+  if (run_->subject) state_.current->number = new_number();
+  run_->subject = state_.current;
+  context_.oracle.on_called(*state_.current, call_, now());
+  const std::string action = line_.what.substr(0, line_.what.find(' '));
+  send("/" + context_.workload.definition().name + "/" + call_.method->name, lockstep::detail::encode(*call_.request),
+       context_.listener == nullptr ? "" : (action == call_.method->name ? "" : action + ": ") + call_text(call_));
+}
+
+void ClientProgram::send(const std::string& path, const std::string& request, const std::string& text) {
+  if (context_.listener != nullptr) context_.listener->on_asked(*state_.current, text);
+  const bool must_end = line_.at >= context_.plan.faults_until && !call_.member && (!run_ || !call_.method->may_wait);
+  if (must_end && (!run_ || call_.method->is_write) && is_noticed_in_calm(context_.plan, now())) context_.has_written_after_faults = true;
   rpc::CallOptions options;
-  options.deadline = node_.world().clock.now() + call_.timeout;
+  if (!must_end) options.deadline = node_.world().clock.now() + call_.timeout;
   if (!call_.member) {
-    return client_.call(path, request, options.deadline, [this](const rpc::Status& status, const std::string& out) { end(status, out); });
+    return client_.call(path, request, options.deadline,
+                        [this](const rpc::Status& status, const std::string& out) { end_call(status, out); });
   }
   channel_ = std::make_unique<rpc::Channel>(node_.world(), client_address(*call_.member), rpc::ChannelOptions(), nullptr);
   channel_->unary(path, request, options, *this);
@@ -74,29 +103,24 @@ void ClientProgram::begin() {
 
 void ClientProgram::on_status(const rpc::Status& status) {
   const std::string response = std::exchange(response_, {});
-  end(status, status.code == rpc::StatusCode::ok ? response : std::string());
+  end_call(status, status.code == rpc::StatusCode::ok ? response : std::string());
   channel_.reset();
 }
 
-void ClientProgram::end(const rpc::Status& status, const std::string& response) {
-  const Operation line = *std::exchange(state_.current, std::nullopt);
-  const auto message = status.code == rpc::StatusCode::ok ? parse_as(*call_.method->response, response) : nullptr;
-  const bool is_known = context_.oracle.on_ended(number_, status, response, now());
+void ClientProgram::end_call(const rpc::Status& status, const std::string& response) {
+  const bool is_ok = status.code == rpc::StatusCode::ok;
+  const bool is_known = run_ ? context_.oracle.on_ended(number_, status, response, now()) : is_ok;
   if (context_.listener != nullptr) {
-    const OperationEnd how = !is_known ? OperationEnd::unknown : message != nullptr ? OperationEnd::answered : OperationEnd::refused;
-    context_.listener->on_ended({number_, line.number}, how,
-                                message != nullptr ? "{" + message->ShortDebugString() + "}" : to_text(status));
+    const OperationEnd how = !is_known ? OperationEnd::unknown : is_ok ? OperationEnd::answered : OperationEnd::refused;
+    context_.listener->on_ended(*state_.current, how, is_ok && run_ ? answer_text(call_, {0, response}) : to_text(status));
   }
-  if (message != nullptr && context_.workload.follow_up) {
-    const std::uint64_t random = base::mix64(context_.plan.seed, base::mix64(number_, line.number));
-    if (std::optional<FollowUp> next = context_.workload.follow_up(*call_.request, *message, random)) add_line(next->delay, next->line);
+  const bool may_succeed = !run_ || (status == ::service::session_expired() && !call_.method->may_wait);
+  if (!is_known && may_succeed && line_.at >= context_.plan.faults_until && !call_.member) {
+    state_.lines.push_front({number_, new_number(), now() + kRepeatDelay, line_.what});
   }
-  if (!is_known && line.at >= context_.plan.faults_until && !call_.method->may_wait && !call_.member) add_line(kRepeatDelay, line.what);
-  wait();
-}
-
-void ClientProgram::add_line(base::Duration delay, std::string line) {
-  state_.lines.push_front({number_, kFirstAddedLine + state_.added_count++, now() + delay, std::move(line)});
+  if (!run_) return wait_for_line();
+  run_->on_result(status, response, is_known);
+  alarms_.after({}, [this] { go_on(); });
 }
 
 }  // namespace sim::service

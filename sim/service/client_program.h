@@ -1,7 +1,7 @@
-// sim/service/client_program.h: the process of a simulated client. It makes the calls of its lines, one at a time.
+// sim/service/client_program.h: the process of a simulated client. It runs the actions of its lines, one at a time.
 //
-// While the faults last, it skips lines that are long overdue, and makes each call once. In the recovery phase it repeats a call until
-// the outcome is known, unless the call may wait or is for one member.
+// While the faults last, it skips lines that are long overdue. In the recovery phase a call in a session has no deadline unless it may
+// wait, and the client repeats a line whose call had an unknown outcome nevertheless. So the run fails if the cluster does not respond.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +18,27 @@
 #include "sim/alarms.h"
 #include "sim/plan/draft.h"
 #include "sim/report/teller.h"
-#include "sim/service/call.h"
+#include "sim/service/action_run.h"
 #include "sim/service/oracle.h"
-#include "sim/service/scenario.h"
 #include "sim/tenant.h"
 
 namespace sim::service {
 
 // Lasts over all processes of one client.
 struct ClientState {
-  std::deque<Operation> lines;  // by time; parse_call() accepts each
+  std::deque<Operation> lines;  // by time; parse_line() accepts each
   std::vector<Disturbance> disturbances;
-  std::optional<Operation> current;
-  std::uint32_t added_count = 0;  // of lines that the plan does not have
+  std::optional<OperationName> current;  // the newest call of the line that is running
+  std::uint32_t added_count = 0;         // of the numbers that the plan does not have
+  ClientMemory memory;
 };
 
 // What all clients of a run share.
 struct ClientContext {
   const Plan& plan;
   const Workload& workload;
-  const lockstep::detail::Definition& definition;
   ServiceOracle& oracle;
+  Findings& findings;
   Machines* machines = nullptr;
   OperationListener* listener = nullptr;  // null unless the run is reported
   bool has_written_after_faults = false;
@@ -52,17 +52,23 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
 
  private:
   base::Duration now() const { return node_.host().now().since_start(); }
-  void wait();
-  void begin();
+  void wait_for_line();
+  void begin_line();
+  void go_on();
+  void send(const std::string& path, const std::string& request, const std::string& text);
   void on_message(std::string_view message) override { response_ = message; }
   void on_status(const rpc::Status& status) override;
-  void end(const rpc::Status& status, const std::string& response);
-  void add_line(base::Duration delay, std::string line);
+  void end_call(const rpc::Status& status, const std::string& response);
+  std::uint32_t new_number() { return kFirstAddedNumber + state_.added_count++; }
+
+  static constexpr std::uint32_t kFirstAddedNumber = 1'000'000;  // no plan has such numbers
 
   io::sim::Node& node_;
   const std::uint32_t number_;
   ClientState& state_;
   ClientContext& context_;
+  Operation line_;
+  std::optional<ActionRun> run_;  // none for a no-op
   Call call_;
   std::string response_;
   Alarms alarms_;

@@ -1,4 +1,4 @@
-// sim/service/inspection.h: opens the store of a stopped member, and compares its rows with the model's.
+// sim/service/inspection.h: opens the store of a stopped member, and compares its rows with the reference's.
 #pragma once
 
 #include <map>
@@ -8,8 +8,8 @@
 
 #include "io/sim/node.h"
 #include "sim/oracles/left_store.h"
-#include "sim/service/model.h"
 #include "sim/service/oracle.h"
+#include "sim/service/rows.h"
 #include "sim/tenant.h"
 #include "sim/verdict.h"
 
@@ -26,14 +26,14 @@ class Inspection final : public io::sim::Program, private sqlite::RowVisitor, pr
  private:
   void on_row(const sqlite::RowView& row) override;
   void on_store_read(base::Status status) override;
-  // Empty if the rows are the model's.
+  // Empty if the rows are the reference's.
   std::string difference() const;
 
   const std::string member_;
   const ServiceOracle& oracle_;
   Findings& findings_;
   MemberHost& host_;
-  Rows rows_;
+  Tables rows_;
   std::map<std::pair<std::string, std::string>, int> row_counts_;  // including garbage
   bool has_malformed_row_ = false;
   LeftStore store_;

@@ -9,6 +9,7 @@
 #include "lockstep/encoding.h"
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
+#include "sim/service/action_run.h"
 
 namespace sim::service {
 
@@ -29,20 +30,6 @@ base::Duration drift_gain(const Plan& plan, base::Duration from, base::Duration 
   return gain;
 }
 
-std::string message_text(const google::protobuf::Message& message) {
-  constexpr std::size_t kBytesMax = 200;
-  const std::string text = message.ShortDebugString();
-  return "{" + text.substr(0, kBytesMax) + (text.size() > kBytesMax ? " ...}" : "}");
-}
-
-std::string answer_text(const Call& call, const Answer& answer) {
-  if (answer.code != 0) return std::string(rpc::to_text(static_cast<rpc::StatusCode>(answer.code)));
-  const auto response = parse_as(*call.method->response, answer.response);
-  return response != nullptr ? message_text(*response) : "a malformed response";
-}
-
-std::string call_text(const Call& call) { return call.method->name + " " + message_text(*call.request); }
-
 const char* count_name(Replay::Fate fate) {
   switch (fate) {
     case Replay::Fate::other_entry: break;
@@ -51,11 +38,19 @@ const char* count_name(Replay::Fate fate) {
     case Replay::Fate::superseded: return "writes_superseded";
     case Replay::Fate::waited: return "writes_that_waited_in_the_log";
     case Replay::Fate::without_session: return "writes_in_expired_sessions";
+    case Replay::Fate::refused_by_alarm: return "writes_refused_by_alarms";
   }
   return "other_entries";
 }
 
 }  // namespace
+
+std::string_view ServiceOracle::promise(std::string_view oracle) {
+  if (oracle == kLinearizability) return "every response is that of a single copy of the service, at some moment during the call";
+  if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
+  if (oracle == kTimers) return "a timer fires, and never before its duration has passed";
+  return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);
+}
 
 // --- the log ----------------------------------------------------------------------------------------
 
@@ -63,22 +58,25 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now) {
   check_progress(now);
   const base::LogIndex index = entry.id.index;
   const Subject subject{.index = index};
-  const Replay::Effect effect = replay_.apply(entry);
-  log_.push_back({entry, log_.empty() ? base::Duration() : log_.back().appended_after, now});
+  const base::Duration appended_after = log_.empty() ? base::Duration() : log_.back().appended_after;
+  Committed& committed = log_.emplace_back(Committed{replay_.apply(entry), appended_after, now});
+  const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
-  if (!effect.problem.empty()) findings_.safety(workload_.name, "entry " + base::to_text(index) + " " + effect.problem, subject);
-  if (effect.fate == Replay::Fate::without_session) writes_[{effect.method->name, effect.request}].without_session = index;
-  if (effect.answer) {
-    EqualWrites& writes = writes_[{effect.method->name, effect.request}];
-    writes.unclaimed.emplace(index, *effect.answer);
+  had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
+  if (!effect.problem.empty()) findings_.safety(kLinearizability, "entry " + base::to_text(index) + " " + effect.problem, subject);
+  if (effect.fate == Replay::Fate::without_session) writes_[key_of(effect.call)].without_session = index;
+  if (effect.fate == Replay::Fate::executed) {
+    EqualWrites& writes = writes_[key_of(effect.call)];
+    writes.unclaimed.emplace(index, effect.answer);
     if (writes.unclaimed.size() > writes.began.size()) {
-      const std::string what = " executes a write (" + effect.method->name + ") more often than clients called it";
-      return findings_.safety(workload_.name, "entry " + base::to_text(index) + what, subject);
+      const std::string what = " executes a write (" + call_text(effect.call) + ") more often than clients called it";
+      return findings_.safety(kRetries, "entry " + base::to_text(index) + what, subject);
     }
-    log_.back().appended_after = std::max(log_.back().appended_after, *writes.began.begin());
+    committed.appended_after = std::max(appended_after, *writes.began.begin());
+    committed.asked_by = writes.newest;
   }
   for (const Replay::Timer& timer : effect.fired) check_not_early(timer, now);
-  for (auto& open : calls_) note_model(open.second, now);
+  for (auto& open : calls_) note_reference(open.second, now);
 }
 
 void ServiceOracle::check_not_early(const Replay::Timer& timer, base::Duration now) {
@@ -86,89 +84,129 @@ void ServiceOracle::check_not_early(const Replay::Timer& timer, base::Duration n
   const base::Duration set_after = log_[timer.since.value() - 1].appended_after;
   if (now - set_after + drift_gain(plan_, set_after, now) >= timer.duration) return;
   findings_.safety(kTimers,
-                   "a timer fired early (the one in \"" + timer.table + "\" that entry " + base::to_text(timer.since) + " set for " +
-                       seconds_text(timer.duration) + " fired after at most " + seconds_text(now - set_after) + ")",
+                   "a timer fired early (" + row_name(definition_, timer.table, timer.key) + ", which entry " + base::to_text(timer.since) +
+                       " set for " + seconds_text(timer.duration) + ", fired after at most " + seconds_text(now - set_after) + ")",
                    {.index = base::LogIndex(log_.size())});
 }
 
-std::optional<Rows> ServiceOracle::rows_at(base::LogIndex applied) const {
+std::optional<Tables> ServiceOracle::rows_at(base::LogIndex applied) const {
   if (applied.value() > log_.size()) return std::nullopt;
-  Replay replay(definition_, workload_.make_model());
-  for (std::size_t i = 0; i < applied.value(); ++i) replay.apply(log_[i].entry);
-  return replay.rows();
+  Tables tables;
+  for (std::size_t i = 0; i < applied.value(); ++i) apply_changes(log_[i].effect.changes, tables);
+  return tables;
+}
+
+const Replay::Effect* ServiceOracle::effect_of(base::LogIndex index) const {
+  return index == base::LogIndex() || index.value() > log_.size() ? nullptr : &log_[index.value() - 1].effect;
+}
+
+std::optional<OperationName> ServiceOracle::asked_by(base::LogIndex index) const {
+  return effect_of(index) != nullptr ? log_[index.value() - 1].asked_by : std::nullopt;
 }
 
 // --- calls ------------------------------------------------------------------------------------------
 
-ServiceOracle::EqualWrites& ServiceOracle::writes_like(const Call& call) {
-  return writes_[{call.method->name, lockstep::detail::encode(*call.request)}];
+ServiceOracle::WriteKey ServiceOracle::key_of(const Call& call) {
+  return {call.method->name, lockstep::detail::encode(*call.request), call.caller};
 }
 
 void ServiceOracle::on_called(OperationName name, const Call& call, base::Duration now) {
   const auto [open, is_new] = calls_.emplace(name.client, OpenCall{name, call, now, base::LogIndex(log_.size())});
   ASSERT(is_new);
   ++counts_["sent"];
-  if (call.method->is_write) writes_like(call).began.insert(now);
-  note_model(open->second, now);
+  if (call.method->is_write) {
+    EqualWrites& writes = writes_[key_of(call)];
+    writes.began.insert(now);
+    writes.newest = name;
+  }
+  if (call.method->may_wait) reference_.begin_waiting(name.client, call);
+  note_reference(open->second, now);
 }
 
-void ServiceOracle::note_model(OpenCall& open, base::Duration now) const {
-  if (!open.call.method->is_write) open.readable.insert(replay_.model().read(*open.call.request));
+void ServiceOracle::on_client_gone(std::uint32_t client) {
+  calls_.erase(client);
+  reference_.end_waiting(client);
+}
+
+void ServiceOracle::note_reference(OpenCall& open, base::Duration now) {
+  if (open.call.method->since > replay_.version()) return;  // no member runs the handler yet
+  if (!open.call.method->is_write) open.readable.merge(reference_.read(open.call));
   if (!open.call.method->may_wait) return;
-  open.ready_since = replay_.model().waits(*open.call.request) ? std::nullopt : std::optional(open.ready_since.value_or(now));
+  open.ready_since = reference_.trial(open.call).waits_for ? std::nullopt : std::optional(open.ready_since.value_or(now));
+}
+
+bool ServiceOracle::explains(std::uint32_t client, const rpc::Status& status, const std::string& response) const {
+  const OpenCall& open = calls_.at(client);
+  if (is_unknown(open, status)) return true;
+  const Answer answer{static_cast<std::uint8_t>(status.code), response};
+  return open.call.method->is_write ? find_execution(open, answer).has_value() : open.readable.contains(answer);
 }
 
 bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now) {
   check_progress(now);
-  const OpenCall open = std::move(calls_.extract(client).mapped());
+  const OpenCall open = std::move(calls_.at(client));
+  on_client_gone(client);
   if (is_unknown(open, status)) {
     ++counts_["unknown"];
     return false;
   }
   ++counts_[status.code == rpc::StatusCode::ok ? "acknowledged" : "refused"];
-  const Answer answer(static_cast<std::uint8_t>(status.code), response);
+  const Answer answer{static_cast<std::uint8_t>(status.code), response};
   if (status.message.starts_with("lockstep: ")) {
     reject(open, "an error that no fault explains (" + rpc::to_text(status) + ")");
   } else if (open.call.method->is_write) {
     check_write(open, answer);
   } else if (!open.readable.contains(answer)) {
-    reject(open, "a response that the model had at no moment during the read (" + answer_text(open.call, answer) + "; now it has " +
-                     answer_text(open.call, replay_.model().read(*open.call.request)) + ")");
+    reject(open, "a response that the log gives at no moment during the read (" + answer_text(open.call, answer) + "; now it gives " +
+                     result_text(open.call, reference_.trial(open.call)) + ")");
   }
   return true;
 }
 
-bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) {
-  if (status == ::service::session_expired()) return writes_like(open.call).without_session > open.committed_before;
+bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) const {
+  if (status == ::service::session_expired()) {
+    return open.call.method->is_write && writes_.at(key_of(open.call)).without_session > open.committed_before;
+  }
+  if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
     const auto fills_disk = [](const Action& action) { return action.kind == ActionKind::disk_full; };
-    return plan_.rates.contains("disk.no_space") || std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
+    return plan_.sizes.contains("quota_backend_bytes") || plan_.rates.contains("disk.no_space") ||
+           std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
   }
+  // A member that lags has the earlier version even after the upgrade.
+  if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(replay_.first_version(), 1U)) return true;
   if (status.code == rpc::StatusCode::deadline_exceeded) return true;
   // service::Client retries after these.
   return open.call.member && (status.code == rpc::StatusCode::unavailable || status.message.starts_with("stream terminated"));
 }
 
 // Calls end in the order of time, so taking the earliest execution that fits never deprives another call of its only one.
+std::optional<base::LogIndex> ServiceOracle::find_execution(const OpenCall& open, const Answer& answer) const {
+  const std::map<base::LogIndex, Answer>& unclaimed = writes_.at(key_of(open.call)).unclaimed;
+  const auto own = std::find_if(unclaimed.upper_bound(open.committed_before), unclaimed.end(),
+                                [&](const auto& execution) { return execution.second == answer; });
+  return own == unclaimed.end() ? std::nullopt : std::optional(own->first);
+}
+
 void ServiceOracle::check_write(const OpenCall& open, const Answer& answer) {
-  EqualWrites& writes = writes_like(open.call);
+  EqualWrites& writes = writes_[key_of(open.call)];
   const auto first = writes.unclaimed.upper_bound(open.committed_before);
-  const auto own = std::find_if(first, writes.unclaimed.end(), [&](const auto& execution) { return execution.second == answer; });
-  if (own != writes.unclaimed.end()) {
-    writes.unclaimed.erase(own);
+  if (const std::optional<base::LogIndex> own = find_execution(open, answer)) {
+    log_[own->value() - 1].asked_by = open.name;
+    writes.unclaimed.erase(*own);
     writes.began.erase(writes.began.find(open.began));
   } else if (first == writes.unclaimed.end()) {
-    reject(open, "a response to a write that the model did not execute (" + answer_text(open.call, answer) + ")");
+    reject(open, "a response to a write that the log does not execute (" + answer_text(open.call, answer) + ")");
   } else {
     reject(open,
-           "a response that differs from the model's (" + answer_text(open.call, answer) + " instead of " +
+           "a response that differs from the one that the log gives (" + answer_text(open.call, answer) + " instead of " +
                answer_text(open.call, first->second) + " at entry " + base::to_text(first->first) + ")",
            first->first);
   }
 }
 
 void ServiceOracle::reject(const OpenCall& open, const std::string& what, base::LogIndex index) {
-  findings_.safety(workload_.name, "client " + std::to_string(open.name.client) + " (" + call_text(open.call) + ") received " + what,
+  findings_.safety(kLinearizability, "client " + std::to_string(open.name.client) + " (" + call_text(open.call) + ") received " + what,
                    {.operation = open.name, .index = index});
 }
 
@@ -190,25 +228,27 @@ std::optional<base::Duration> ServiceOracle::wait_limit(const Call& call) const 
 }
 
 void ServiceOracle::check_progress(base::Duration now) {
-  if (stall_ || now <= plan_.faults_until + kLeaderWithin) return;
+  if (replay_.has_alarm(etcdserverpb::CORRUPT) || replay_.has_alarm(etcdserverpb::NOSPACE)) faults_until_ = std::max(faults_until_, now);
+  if (stall_ || now <= faults_until_ + kLeaderWithin) return;
   for (const auto& [name, timer] : replay_.timers()) {
-    const base::Duration counted_from = std::max(log_[timer.since.value() - 1].at, plan_.faults_until + kLeaderWithin);
+    const base::Duration counted_from = std::max(log_[timer.since.value() - 1].at, faults_until_ + kLeaderWithin);
     if (now <= counted_from + timer.duration + kFiredWithin) continue;
-    const std::string which = "the one in \"" + timer.table + "\" that entry " + base::to_text(timer.since) + " set";
+    const std::string which = row_name(definition_, timer.table, timer.key) + ", which entry " + base::to_text(timer.since) + " set";
     stall_ = {kTimers, "a timer has not fired, long after its duration (" + which + ")", {.index = timer.since}};
   }
   for (const auto& [client, open] : calls_) {
     const std::optional<base::Duration> limit = wait_limit(open.call);
     if (!limit || open.is_orphaned || !open.ready_since) continue;
-    if (now <= std::max(*open.ready_since, plan_.faults_until) + *limit) continue;
+    if (now <= std::max(*open.ready_since, faults_until_) + *limit) continue;
     const std::string who = "client " + std::to_string(client) + " (" + call_text(open.call) + ")";
-    stall_ = {kWaitingCalls, who + " still waits, long after its call could have succeeded", {.operation = open.name}};
+    stall_ = {Reference::kWaitingCalls, who + " still waits, long after its call could have succeeded", {.operation = open.name}};
   }
 }
 
 void ServiceOracle::at_end(base::Duration now) {
   check_progress(now);
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
+  reference_.finish();
 }
 
 }  // namespace sim::service

@@ -1,9 +1,11 @@
-// sim/service/oracle.h: checks the calls and timers of a service against its model, which applies the committed log.
+// sim/service/oracle.h: checks a service's calls and timers against the reference (reference.h), which applies the committed log.
 //
-// Under the workload's name:
-//   - The response to a write is that of its own execution in the log, after the call began. A call is executed at most once.
-//   - The response to a read is the model's at some moment during the call.
+// Under `linearizability`:
+//   - The response to a write is that of its own execution in the log, after the call began.
+//   - The response to a read is the reference's at some moment during the call.
 //   - An error of the framework is one that the run's faults can explain.
+// Under `retries`:
+//   - A call is executed at most once.
 // Under `timers`:
 //   - A timer's duration has passed in true time before it fires, apart from the drift of the members' clocks.
 //   - After the faults, timers fire on time.
@@ -17,15 +19,17 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "core/base/log_entry.h"
 #include "core/rpc/status.h"
 #include "sim/plan/plan.h"
 #include "sim/service/call.h"
+#include "sim/service/reference.h"
 #include "sim/service/replay.h"
-#include "sim/service/scenario.h"
+#include "sim/service/rows.h"
+#include "sim/service/workload.h"
 #include "sim/verdict.h"
 
 namespace sim::service {
@@ -33,27 +37,39 @@ namespace sim::service {
 // Every `now` is the true time.
 class ServiceOracle {
  public:
+  static constexpr std::string_view kLinearizability = "linearizability";
+  static constexpr std::string_view kRetries = "retries";
   static constexpr std::string_view kTimers = "timers";
-  static constexpr std::string_view kWaitingCalls = "waiting calls";
+  // What one of these oracles, the reference's or the actions' guarantees; empty for another name.
+  static std::string_view promise(std::string_view oracle);
 
   // All references outlive it.
-  ServiceOracle(const Plan& plan, const Workload& workload, const lockstep::detail::Definition& definition, Findings& findings)
-      : plan_(plan), workload_(workload), definition_(definition), findings_(findings), replay_(definition, workload.make_model()) {}
+  ServiceOracle(const Plan& plan, const Workload& workload, Findings& findings)
+      : plan_(plan), definition_(workload.definition()), findings_(findings), reference_(workload, findings, counts_) {}
 
   void on_committed(const base::Entry& entry, base::Duration now);
   // A client makes one call at a time.
   void on_called(OperationName name, const Call& call, base::Duration now);
+  // Whether the entries so far justify this end of the client's call.
+  bool explains(std::uint32_t client, const rpc::Status& status, const std::string& response) const;
   // Returns false if the call's outcome is unknown.
   bool on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now);
   // The client's process has ended, perhaps during a call.
-  void on_client_gone(std::uint32_t client) { calls_.erase(client); }
+  void on_client_gone(std::uint32_t client);
   // The member's process starts.
   void on_member_started(std::uint32_t member);
   void at_end(base::Duration now);
 
-  // nullopt if the entry is not committed.
-  std::optional<Rows> rows_at(base::LogIndex applied) const;
-  const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
+  const Definition& definition() const { return definition_; }
+  const Replay& replay() const { return replay_; }
+  // The rows of all tables after that entry. nullopt if it is not committed.
+  std::optional<Tables> rows_at(base::LogIndex applied) const;
+  // Null if the entry is not committed.
+  const Replay::Effect* effect_of(base::LogIndex index) const;
+  // The call that the entry executed, or an equal one.
+  std::optional<OperationName> asked_by(base::LogIndex index) const;
+  Counts& counts() { return counts_; }
+  const Counts& counts() const { return counts_; }
 
  private:
   struct OpenCall {
@@ -61,20 +77,23 @@ class ServiceOracle {
     Call call;
     base::Duration began{};
     base::LogIndex committed_before;
-    std::set<Answer> readable = {};                  // of a read: the model's answers so far
+    std::set<Answer> readable = {};                  // of a read: the reference's answers so far
     std::optional<base::Duration> ready_since = {};  // of a call that may wait: its handler would not have waited since then
     bool is_orphaned = false;                        // its member has restarted, and after a power loss the client may never learn that
   };
-  // Entries do not name their calls, so the oracle matches them among the writes that have the same method and request.
+  // Entries do not name their calls, so the oracle matches them among the writes that have the same method, request and caller.
+  using WriteKey = std::tuple<std::string, std::string, std::string>;
   struct EqualWrites {
     std::multiset<base::Duration> began;         // of the calls that have no response
     std::map<base::LogIndex, Answer> unclaimed;  // executions that no response has matched; never more than `began`
     base::LogIndex without_session;              // the last entry that met an expired session
+    OperationName newest;
   };
   struct Committed {
-    base::Entry entry;
+    Replay::Effect effect;
     base::Duration appended_after{};  // a lower limit, from the calls in the log so far
     base::Duration at{};
+    std::optional<OperationName> asked_by = {};
   };
   struct Stall {
     std::string_view oracle;
@@ -82,9 +101,10 @@ class ServiceOracle {
     Subject subject;
   };
 
-  EqualWrites& writes_like(const Call& call);
-  void note_model(OpenCall& open, base::Duration now) const;
-  bool is_unknown(const OpenCall& open, const rpc::Status& status);
+  static WriteKey key_of(const Call& call);
+  void note_reference(OpenCall& open, base::Duration now);
+  bool is_unknown(const OpenCall& open, const rpc::Status& status) const;
+  std::optional<base::LogIndex> find_execution(const OpenCall& open, const Answer& answer) const;
   void check_write(const OpenCall& open, const Answer& answer);
   void check_not_early(const Replay::Timer& timer, base::Duration now);
   void check_progress(base::Duration now);
@@ -92,15 +112,17 @@ class ServiceOracle {
   void reject(const OpenCall& open, const std::string& what, base::LogIndex index = {});
 
   const Plan& plan_;
-  const Workload& workload_;
-  const lockstep::detail::Definition& definition_;
+  const Definition& definition_;
   Findings& findings_;
-  Replay replay_;
+  Counts counts_;
+  Reference reference_;
+  Replay replay_{definition_, reference_};
   std::vector<Committed> log_;               // from index 1
   std::map<std::uint32_t, OpenCall> calls_;  // by client
-  std::map<std::pair<std::string, std::string>, EqualWrites> writes_;
-  std::optional<Stall> stall_;  // reported at the end, when the engine knows whether the cluster had to recover
-  std::map<std::string, std::uint64_t> counts_;
+  std::map<WriteKey, EqualWrites> writes_;
+  bool had_corrupt_alarm_ = false;
+  base::Duration faults_until_ = plan_.faults_until;  // or the last moment at which an alarm was active, if that is later
+  std::optional<Stall> stall_;                        // reported at the end, when the engine knows whether the cluster had to recover
 };
 
 }  // namespace sim::service

@@ -5,115 +5,167 @@
 #include <tuple>
 
 #include "core/node/command.h"
+#include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
-#include "sim/service/call.h"
 
 namespace sim::service {
 
 namespace {
 
-constexpr const char* kSessionTimers = "$session_timeouts";
+using lockstep::detail::encode;
 
-Replay::Effect impossible(std::string problem) { return {.problem = std::move(problem)}; }
+constexpr const char* kSessionTimers = "$session_timeouts";
 
 }  // namespace
 
-Replay::Effect Replay::apply(const base::Entry& entry) {
-  if (std::exchange(entry_, entry.id).term != entry.id.term) last_stamp_.reset();
-  if (entry.kind != base::EntryKind::command) return {};
-  const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
-  if (!record || record->bytes.empty()) return impossible("is not a command");
-  const auto kind = static_cast<std::uint8_t>(record->bytes.front());
-  if (kind == node::kPublishCommand || kind == node::kRaiseLevelCommand) return {};
-  if (kind == node::kAlarmCommand) return impossible("raises an alarm, although the run has no quota and the members' states are equal");
-  const std::optional<::service::Command> command = ::service::decode(record->bytes);
-  if (!command) return impossible("is not a command of a service");
-
-  const base::Instant stamp = command->stamp.monotonic;
-  if (stamp < last_stamp_.value_or(stamp)) return impossible("has an earlier time than the previous entry of its leader");
-  now_ += stamp - last_stamp_.value_or(stamp);
-  last_stamp_ = stamp;
-
-  Effect effect;
-  switch (command->kind) {
-    case ::service::CommandKind::call: effect = call(*command); break;
-    case ::service::CommandKind::tick: effect.fired = tick(command->number); break;
-    case ::service::CommandKind::open_session: open_session(command->session, std::chrono::milliseconds(command->number)); break;
-    case ::service::CommandKind::close_session:
-      sessions_.erase(lockstep::detail::encode(command->session));
-      cancel_timer(kSessionTimers, lockstep::detail::encode(command->session));
-      break;
-    case ::service::CommandKind::set_version: break;
-  }
-  ++write_count_;
-  return effect;
+bool Replay::has_alarm(etcdserverpb::AlarmType type) const {
+  return std::any_of(alarms_.begin(), alarms_.end(), [type](const auto& alarm) { return alarm.first == type; });
 }
 
-Replay::Effect Replay::call(const ::service::Command& command) {
-  const lockstep::detail::Method* const method = find_method(definition_, command.name);
-  const auto request = method != nullptr && method->is_write ? parse_as(*method->request, command.payload) : nullptr;
-  if (request == nullptr) return impossible("is not a valid write");
-  const auto effect = [&](Fate fate) { return Effect{fate, method, std::string(command.payload)}; };
-  const auto session = sessions_.find(lockstep::detail::encode(command.session));
-  if (command.session != 0) {
-    if (session == sessions_.end()) return effect(Fate::without_session);
-    if (command.number == session->second.sequence) return effect(Fate::repeated);
-    if (command.number < session->second.sequence) return effect(Fate::superseded);
+Replay::Effect Replay::apply(const base::Entry& entry) {
+  if (std::exchange(entry_, entry.id).term != entry.id.term) last_stamp_.reset();
+  reference_.entry = entry.id.index;
+  if (entry.kind != base::EntryKind::command) return {};
+  const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
+  if (!record || record->bytes.empty()) return {.problem = "is not a command"};
+  if (const std::optional<::service::Command> command = ::service::decode(record->bytes)) {
+    apply_for_service(*command, record->requester.user);
+  } else {
+    apply_for_node(record->bytes);
   }
-  const bool waits = model_->waits(*request);
+  return std::exchange(effect_, {});
+}
+
+void Replay::apply_for_node(std::string_view command) {
+  const auto kind = static_cast<std::uint8_t>(command.front());
+  etcdserverpb::AlarmRequest alarm;
+  if (kind == node::kPublishCommand) {
+    effect_.what = "publish a member's name and URLs";
+  } else if (kind == node::kRaiseLevelCommand) {
+    effect_.what = "raise the feature level";
+  } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
+    effect_.problem = "is not a command of a service";
+  } else if (alarm.action() == etcdserverpb::AlarmRequest::ACTIVATE) {
+    effect_.what = "raise an alarm";
+    alarms_.emplace(alarm.alarm(), alarm.memberid());
+  } else if (alarm.action() == etcdserverpb::AlarmRequest::DEACTIVATE) {
+    effect_.what = "disarm an alarm";
+    alarms_.erase({alarm.alarm(), alarm.memberid()});
+  }
+}
+
+void Replay::apply_for_service(const ::service::Command& command, std::string_view caller) {
+  Moment& moment = reference_.moment;
+  const base::Instant stamp = command.stamp.monotonic;
+  if (stamp < last_stamp_.value_or(stamp)) effect_.problem = "has an earlier time than the previous entry of its leader";
+  moment.now += stamp - last_stamp_.value_or(stamp);
+  moment.wall_time = base::Duration(command.stamp.wall.nanoseconds);
+  last_stamp_ = stamp;
+  ++moment.index;
+  switch (command.kind) {
+    case ::service::CommandKind::call: {
+      const lockstep::detail::Method* const method = find_method(definition_, command.name);
+      if (method != nullptr && method->is_write) effect_.call = {method, parse_as(*method->request, command.payload), std::string(caller)};
+      if (effect_.call.request == nullptr) effect_.problem = "is not a valid write";
+      else effect_.fate = call(command);
+      break;
+    }
+    case ::service::CommandKind::tick:
+      effect_.what = "tick";
+      tick(command.number);
+      break;
+    case ::service::CommandKind::open_session:
+      effect_.what = "open a session";
+      open_session(command.session, std::chrono::milliseconds(command.number));
+      break;
+    case ::service::CommandKind::close_session:
+      effect_.what = "close a session";
+      close_session(encode(command.session));
+      break;
+    case ::service::CommandKind::set_version:
+      effect_.what = "set the service's version";
+      moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
+      if (first_version_ == 0) first_version_ = version_;
+      break;
+  }
+}
+
+Replay::Fate Replay::call(const ::service::Command& command) {
+  const auto session = sessions_.find(encode(command.session));
+  if (command.session != 0) {
+    if (session == sessions_.end()) return Fate::without_session;
+    if (command.number == session->second.sequence) return Fate::repeated;
+    if (command.number < session->second.sequence) return Fate::superseded;
+  }
+  if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
+  if (has_alarm(etcdserverpb::NOSPACE) && reference_.trial(effect_.call).added_rows > 0) return Fate::refused_by_alarm;
+  const Execution execution = reference_.perform(effect_.call);
+  const bool waits = execution.waits_for.has_value();
   if (command.session != 0) {
     // A call that waits renews its session only in the second half of the timeout.
     Session& own = session->second;
-    if (!waits || now_ - own.used_at > own.timeout / 2) own = {own.timeout, entry_.index, now_, waits ? own.sequence : command.number};
+    if (!waits || now() - own.used_at > own.timeout / 2) own = {own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
   }
-  if (waits) return effect(Fate::waited);
-  Effect executed = effect(Fate::executed);
-  executed.answer = model_->write(*this, *request);
-  return executed;
+  note(execution.changes);
+  effect_.answer = execution.answer;
+  return waits ? Fate::waited : Fate::executed;
 }
 
-std::vector<Replay::Timer> Replay::tick(std::uint64_t count_max) {
-  std::vector<Timer> fired;
-  while (fired.size() < count_max && !timers_.empty()) {
+void Replay::tick(std::uint64_t count_max) {
+  while (effect_.fired.size() < count_max && !timers_.empty() && !has_alarm(etcdserverpb::CORRUPT)) {
     const auto is_earlier = [](const auto& one, const auto& other) { return one.second.deadline < other.second.deadline; };
-    const auto first = std::min_element(timers_.begin(), timers_.end(), is_earlier);
-    if (first->second.deadline > now_) break;
-    const Timer& timer = fired.emplace_back(std::move(timers_.extract(first).mapped()));
-    ++write_count_;  // removing a timer counts as one write, and its handler as another
-    if (timer.table != kSessionTimers) model_->on_timer(*this, timer.table, timer.key);
-    else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now_) set_session_timer(timer.key);
-    else sessions_.erase(timer.key);
-    ++write_count_;
+    const Timer timer = std::min_element(timers_.begin(), timers_.end(), is_earlier)->second;
+    if (timer.deadline > now()) break;
+    effect_.fired.push_back(timer);
+    ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
+    if (timer.table != kSessionTimers) note(reference_.fire(timer.table, timer.key).changes);
+    else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
+    else close_session(timer.key);
+    ++reference_.moment.index;
   }
-  return fired;
 }
 
-void Replay::set_timer(std::string table, std::string key, lockstep::Duration after) {
-  Timer& timer = timers_[{table, key}];
-  timer = {std::move(table), std::move(key), entry_.index, after, now_ + after};
+void Replay::note(const Changes& changes) {
+  for (const Change& change : changes) {
+    lockstep::Time deadline;
+    if (!find_table(definition_, change.table)->on_timer) effect_.changes.push_back(change);
+    else if (change.value && lockstep::detail::decode(*change.value, deadline)) set_timer(change.table, change.key, deadline);
+    else set_timer(change.table, change.key, std::nullopt);
+  }
+}
+
+void Replay::set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline) {
+  if (const auto old = timers_.extract({table, key})) {
+    effect_.changes.push_back({"$deadlines", encode(std::tuple(old.mapped().deadline, table, key)), std::nullopt});
+  }
+  effect_.changes.push_back({table, key, deadline ? std::optional(encode(*deadline)) : std::nullopt});
+  if (!deadline) return;
+  effect_.changes.push_back({"$deadlines", encode(std::tuple(*deadline, table, key)), std::string()});
+  // No run lasts that long, and the oracle can add to it.
+  constexpr lockstep::Duration kForever = std::chrono::years(100);
+  timers_[{table, key}] = {table, key, entry_.index, std::clamp(*deadline, now(), now() + kForever) - now(), *deadline};
 }
 
 void Replay::open_session(std::uint64_t id, lockstep::Duration timeout) {
-  while (id == 0 || sessions_.contains(lockstep::detail::encode(id))) ++id;
-  sessions_[lockstep::detail::encode(id)] = {timeout, entry_.index, now_, 0};
-  set_session_timer(lockstep::detail::encode(id));
+  while (id == 0 || sessions_.contains(encode(id))) ++id;
+  sessions_[encode(id)] = {timeout, entry_.index, now(), 0};
+  effect_.changes.push_back({"$sessions", encode(id), std::string()});
+  set_session_timer(encode(id));
+}
+
+void Replay::close_session(const std::string& key) {
+  if (sessions_.erase(key) == 0) return;
+  effect_.changes.push_back({"$sessions", key, std::nullopt});
+  set_timer(kSessionTimers, key, std::nullopt);
 }
 
 void Replay::set_session_timer(const std::string& key) {
   const Session& session = sessions_.at(key);
-  timers_[{kSessionTimers, key}] = {kSessionTimers, key, session.used_by, session.timeout, session.used_at + session.timeout};
-}
-
-Rows Replay::rows() const {
-  Rows rows;
-  model_->add_rows(rows);
-  for (const auto& [name, timer] : timers_) {
-    rows.add(timer.table, timer.key, timer.deadline);
-    rows.add("$deadlines", std::tuple(timer.deadline, timer.table, timer.key), std::string());
-  }
-  for (const auto& session : sessions_) rows.add("$sessions", session.first, std::string());
-  return rows;
+  set_timer(kSessionTimers, key, session.used_at + session.timeout);
+  Timer& timer = timers_.at({kSessionTimers, key});
+  timer.since = session.used_by;
+  timer.duration = session.timeout;
 }
 
 }  // namespace sim::service

@@ -1,24 +1,27 @@
-// sim/service/replay.h: applies the committed log to a model, with a simple implementation of sessions, the clock and timers.
+// sim/service/replay.h: applies the committed log to the reference, with a simple implementation of sessions, alarms, the clock and timers.
 //
 // It shares only the encoding of commands with core/service.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/api/maintenance.pb.h"
 #include "core/base/log_entry.h"
 #include "core/service/command.h"
-#include "lockstep/definition.h"
-#include "sim/service/model.h"
+#include "sim/service/call.h"
+#include "sim/service/reference.h"
+#include "sim/service/rows.h"
 
 namespace sim::service {
 
-class Replay final : private Step {
+class Replay {
  public:
   struct Timer {
     std::string table;
@@ -29,27 +32,28 @@ class Replay final : private Step {
   };
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
-  enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session };
+  enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session, refused_by_alarm };
   struct Effect {
     Fate fate = Fate::other_entry;
-    const lockstep::detail::Method* method = nullptr;  // of a call
-    std::string request = {};                          // of a call
-    std::optional<Answer> answer = {};                 // if it was executed
+    std::string_view what = {};  // if it is not a call
+    Call call = {};
+    Answer answer = {};  // if it was executed
     std::vector<Timer> fired = {};
+    Changes changes = {};      // of all tables, also the framework's. Rows of sessions have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
   };
 
-  // `definition` outlives it.
-  Replay(const lockstep::detail::Definition& definition, std::unique_ptr<Model> model)
-      : definition_(definition), model_(std::move(model)) {}
+  // Both outlive it.
+  Replay(const Definition& definition, Reference& reference) : definition_(definition), reference_(reference) {}
 
   // Call it for every entry, in order.
   Effect apply(const base::Entry& entry);
 
-  const Model& model() const { return *model_; }
   const Timers& timers() const { return timers_; }
-  // The rows of the service's tables and of the framework's. Those of sessions have no values.
-  Rows rows() const;
+  bool has_alarm(etcdserverpb::AlarmType type) const;
+  // The first version of the service that the log has set, and the current one; zero before that.
+  std::uint32_t first_version() const { return first_version_; }
+  std::uint32_t version() const { return version_; }
 
  private:
   struct Session {
@@ -59,23 +63,27 @@ class Replay final : private Step {
     std::uint64_t sequence = 0;
   };
 
-  std::uint64_t index() const override { return write_count_ + 1; }
-  void set_timer(std::string table, std::string key, lockstep::Duration after) override;
-  void cancel_timer(const std::string& table, const std::string& key) override { timers_.erase({table, key}); }
-
-  Effect call(const ::service::Command& command);
-  std::vector<Timer> tick(std::uint64_t count_max);
+  void apply_for_node(std::string_view command);
+  void apply_for_service(const ::service::Command& command, std::string_view caller);
+  Fate call(const ::service::Command& command);
+  void tick(std::uint64_t count_max);
+  void note(const Changes& changes);
+  void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, lockstep::Duration timeout);
+  void close_session(const std::string& key);
   void set_session_timer(const std::string& key);
+  lockstep::Time now() const { return reference_.moment.now; }
 
-  const lockstep::detail::Definition& definition_;
-  const std::unique_ptr<Model> model_;
+  const Definition& definition_;
+  Reference& reference_;
   base::EntryId entry_;                      // the newest
-  std::optional<base::Instant> last_stamp_;  // in the term of `entry_`
-  lockstep::Time now_;
-  std::uint64_t write_count_ = 0;
+  Effect effect_;                            // of that entry
+  std::optional<base::Instant> last_stamp_;  // in its term
+  std::uint32_t first_version_ = 0;
+  std::uint32_t version_ = 0;
   Timers timers_;
-  std::map<std::string, Session> sessions_;  // by encoded ID
+  std::map<std::string, Session> sessions_;                             // by encoded ID
+  std::set<std::pair<etcdserverpb::AlarmType, std::uint64_t>> alarms_;  // with the member's ID
 };
 
 }  // namespace sim::service

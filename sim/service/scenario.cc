@@ -7,18 +7,18 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/assert.h"
 #include "core/node/server/server.h"
 #include "core/service/application.h"
-#include "core/service/schema.h"
 #include "sim/addresses.h"
 #include "sim/oracles/idle_stats.h"
 #include "sim/plan/leader_faults.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/client_program.h"
+#include "sim/service/draw.h"
 #include "sim/service/inspection.h"
 #include "sim/service/oracle.h"
 #include "sim/service/sizes.h"
+#include "sim/service/teller.h"
 
 namespace sim::service {
 
@@ -49,15 +49,14 @@ class MemberProgram final : public io::sim::Program, private node::ServerListene
   node::Server server_;
 };
 
-class ServiceRun final : public Tenant, private CommittedListener, private Teller {
+class ServiceRun final : public Tenant, private CommittedListener {
  public:
-  ServiceRun(const Plan& plan, const Workload& workload, const lockstep::detail::Definition& definition, Settings settings,
-             std::vector<ClientState> clients, Findings& findings)
+  ServiceRun(const Plan& plan, const Workload& workload, Settings settings, std::vector<ClientState> clients, Findings& findings)
       : plan_(plan),
         workload_(workload),
         settings_(std::move(settings)),
-        oracle_(plan, workload, definition, findings),
-        context_{plan, workload, definition, oracle_},
+        oracle_(plan, workload, findings),
+        context_{plan, workload, oracle_, findings},
         clients_(std::move(clients)) {}
 
   void use(Machines& machines) override { context_.machines = &machines; }
@@ -84,6 +83,7 @@ class ServiceRun final : public Tenant, private CommittedListener, private Telle
     return true;
   }
   std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
+    context_.listener = teller_.listener();
     return std::make_unique<ClientProgram>(node, client, clients_[client], context_);
   }
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t /*member*/, MemberHost& host,
@@ -92,7 +92,7 @@ class ServiceRun final : public Tenant, private CommittedListener, private Telle
   }
 
   CommittedListener* committed_listener() override { return this; }
-  Teller* teller() override { return this; }
+  Teller* teller() override { return &teller_; }
   // The first tick may come immediately.
   base::Duration election_timeout() const override {
     return settings_.options.config.election_timeout - settings_.options.config.heartbeat_interval;
@@ -111,7 +111,7 @@ class ServiceRun final : public Tenant, private CommittedListener, private Telle
       const ClientState& state = clients_[client];
       if (state.lines.empty() && !state.current) continue;
       Waiting waiting{"client " + std::to_string(client) + " has not received its last responses"};
-      if (state.current) waiting.subject.operation = {client, state.current->number};
+      waiting.subject.operation = state.current;
       return waiting;
     }
     return std::nullopt;
@@ -123,49 +123,21 @@ class ServiceRun final : public Tenant, private CommittedListener, private Telle
   base::Duration now() const { return node_->host().now().since_start(); }
   void on_committed(const base::Entry& entry) override { oracle_.on_committed(entry, now()); }
 
-  void tell(OperationListener& listener) override { context_.listener = &listener; }
-  std::string message_words(std::string_view /*path*/, bool /*is_answer*/, std::string_view /*message*/) const override { return {}; }
-  std::string state_words(base::LogIndex /*applied*/) const override { return {}; }
-  std::optional<OperationName> asked_by(base::LogIndex /*index*/) const override { return std::nullopt; }
-  std::string_view promise(std::string_view oracle) const override {
-    if (oracle == ServiceOracle::kTimers) return "a timer fires, and never before its duration has passed";
-    if (oracle == ServiceOracle::kWaitingCalls) return "a waiting call continues once its handler can succeed";
-    if (oracle == Inspection::kName) return "a member's files hold exactly the rows that the log implies";
-    return oracle == workload_.name ? workload_.promise : std::string_view();
-  }
-
   const Plan& plan_;
   const Workload& workload_;
   const Settings settings_;
   ServiceOracle oracle_;
+  ServiceTeller teller_{oracle_};
   ClientContext context_;
   std::vector<ClientState> clients_;
   const io::sim::Node* node_ = nullptr;  // any member, for the true time
 };
 
-// Extends the run, so that most other faults are over before the pause. Resetting its connections keeps the leader from sending the member entries while it is paused.
-void draw_last_pause(io::sim::Decisions& decisions, Plan& plan) {
-  constexpr base::Duration kQuietFor = std::chrono::seconds(7);
-  constexpr std::uint32_t kFirstId = 9900;  // after those of the other actions
-  if (plan.members < 3 || !decisions.happens("plan-last-pause", {}, 500'000)) return;
-  const auto member = static_cast<std::uint32_t>(decisions.below("plan-last-paused", {}, plan.members));
-  if (std::any_of(plan.broken.begin(), plan.broken.end(), [member](const Broken& broken) { return broken.member == member; })) return;
-  plan.faults_until += kLastPause + kQuietFor;
-  const base::Duration at = plan.faults_until - kLastPause;
-  plan.actions.push_back({.id = kFirstId, .kind = ActionKind::pause, .at = at, .lasting = kLastPause, .member = member});
-  plan.actions.push_back(
-      {.id = kFirstId + 1, .kind = ActionKind::reset_links, .at = at, .member = member, .others = all_others(plan, member)});
-  sort_by_time(plan.actions);
-}
-
 class ServiceScenario final : public Scenario {
  public:
-  explicit ServiceScenario(Workload workload)
-      : workload_(std::move(workload)), service_(workload_.make_service()), definition_(lockstep::detail::definition_of(*service_)) {
-    ASSERT(::service::validate(*service_).has_value());
-  }
+  explicit ServiceScenario(Workload workload) : workload_(std::move(workload)) {}
 
-  std::string_view name() const override { return workload_.name; }
+  std::string_view name() const override { return "cluster"; }
 
   Plan draw_plan(std::uint64_t seed) const override {
     constexpr std::array<std::uint32_t, 16> kMembers = {3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 7, 1, 2};
@@ -187,11 +159,9 @@ class ServiceScenario final : public Scenario {
     }
     draw_wiped_member(decisions, plan);
     draw_versions(decisions, plan);
-    draw_last_pause(decisions, plan);
     plan.duration = plan.faults_until + kRecoveryFor;
-    Draft draft(decisions, plan);
-    workload_.draw(plan, draft);
-    draft.sort();
+    draw_last_pause(decisions, plan);
+    draw_workload(workload_, decisions, {}, plan);
     return plan;
   }
 
@@ -203,21 +173,28 @@ class ServiceScenario final : public Scenario {
     for (const Operation& line : plan.operations) {
       const base::Result<std::optional<Disturbance>> disturbance = parse_disturbance(line);
       if (!disturbance) return base::fail(disturbance.error());
-      if (*disturbance) clients[line.client].disturbances.push_back(**disturbance);
-      else if (const base::Result<Call> call = parse_call(definition_, plan.members, line.what); !call) return base::fail(call.error());
-      else clients[line.client].lines.push_back(line);
+      if (*disturbance) {
+        clients[line.client].disturbances.push_back(**disturbance);
+        continue;
+      }
+      const base::Result<std::optional<Line>> parsed = parse_line(workload_, machines_of(plan), line.what);
+      if (!parsed) return base::fail(parsed.error());
+      if (!*parsed) return base::fail(base::Code::invalid, "`" + line.what + "` is not a line of a service's run");
+      clients[line.client].lines.push_back(line);
     }
-    return std::make_unique<ServiceRun>(plan, workload_, definition_, std::move(*settings), std::move(clients), findings);
+    return std::make_unique<ServiceRun>(plan, workload_, std::move(*settings), std::move(clients), findings);
   }
 
  private:
   const Workload workload_;
-  const std::unique_ptr<lockstep::Service> service_;  // only for its definition
-  const lockstep::detail::Definition& definition_;
 };
 
 }  // namespace
 
-std::unique_ptr<Scenario> make_scenario(Workload workload) { return std::make_unique<ServiceScenario>(std::move(workload)); }
+std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload) {
+  std::vector<std::unique_ptr<Scenario>> scenarios;
+  scenarios.push_back(std::make_unique<ServiceScenario>(workload));
+  return scenarios;
+}
 
 }  // namespace sim::service

@@ -16,6 +16,7 @@ class Bank : public lockstep::Service {
   Bank();
 
  private:
+  friend struct BankSimulation;  // its checks read the tables
   using Result = lockstep::Result<Statement>;
 
   Result open(lockstep::Write& at, const OpenRequest& request);

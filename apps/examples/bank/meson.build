@@ -7,10 +7,7 @@ bank_dep = declare_dependency(link_with: bank_lib, sources: bank_proto[1], inclu
 bankd_exe = executable('bankd', 'main.cc', dependencies: [bank_dep, daemon_dep])
 bank_exe = executable('bank', 'client_main.cc', dependencies: [bank_dep, client_dep])
 
-bank_workload_lib = static_library('bank_workload', 'workload.cc', dependencies: [bank_dep, sim_service_dep],
-  override_options: light_optimization)
-bank_workload_dep = declare_dependency(link_with: bank_workload_lib, dependencies: [bank_dep, sim_service_dep, runs_dep])
-bank_sim_exe = executable('bank_sim', 'sim_main.cc', cpp_args: example_build, dependencies: bank_workload_dep)
+bank_sim_exe = executable('bank_sim', 'sim_main.cc', dependencies: [bank_dep, simulation_dep], override_options: light_optimization)
 
 test('bank_sim', bank_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
   args: ['sim', '--seeds', '1..10', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])

@@ -1,22 +1,24 @@
 # One program has all the bugs of plant.py's SWITCHED. Its own copy of core/service and of bank.cc takes the place of the libraries'.
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d',
   command: [bank_python, files('../plant.py'), '--switched', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
-planted_sim_exe = executable('planted_sim', 'main.cc', planted_source, cpp_args: example_build, implicit_include_directories: false,
-  dependencies: [jobs_workload_dep, bank_workload_dep], override_options: light_optimization)
+planted_sim_exe = executable('planted_sim', planted_source, implicit_include_directories: false,
+  dependencies: [jobs_dep, bank_dep, simulation_dep], override_options: light_optimization)
 
-# For each bug: the scenario, the oracle that must find it, and the suite.
+# Bugs of the framework. For each: the oracle that must find it, and the suite.
 foreach bug, expected : {
-  'old-stamp': ['jobs', 'jobs', 'sim'],
-  'coarse-stamp': ['jobs', 'timers', 'long'],
-  'one-tick': ['jobs', 'timers', 'long'],
-  'again': ['jobs', 'jobs', 'sim'],
-  'new-session': ['jobs', 'jobs', 'long'],
-  'snapshot-wakes-none': ['jobs', 'waiting calls', 'long'],
-  'garbage-stays': ['jobs', 'store', 'long'],
-  'no-read-index': ['jobs', 'jobs', 'long'],
-  'no-rollback': ['bank', 'bank', 'long'],
-  'oneself': ['bank', 'bank', 'long'],
+  'old-stamp': ['linearizability', 'sim'],
+  'coarse-stamp': ['timers', 'long'],
+  'one-tick': ['timers', 'long'],
+  'again': ['linearizability', 'sim'],
+  'new-session': ['retries', 'long'],
+  'snapshot-wakes-none': ['waiting calls', 'long'],
+  'garbage-stays': ['store', 'long'],
+  'no-read-index': ['linearizability', 'long'],
+  'bank-no-rollback': ['linearizability', 'long'],
 }
-  test('planted_' + bug, bank_python, suite: expected[2], timeout: 300, env: {'LOCKSTEP_BUG': bug},
-    args: [files('../mistakes_test.py'), planted_sim_exe, expected[1], expected[0]])
+  test('planted_' + bug, bank_python, suite: expected[1], timeout: 300, env: {'LOCKSTEP_BUG': bug},
+    args: [files('../mistakes_test.py'), planted_sim_exe, expected[0], 'cluster'])
 endforeach
+
+test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
+test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)

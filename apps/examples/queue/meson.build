@@ -1,3 +1,14 @@
-jobs_code = proto_code.process('jobs.proto')
-queued_exe = executable('queued', 'main.cc', jobs_code, implicit_include_directories: false, dependencies: daemon_dep)
-queue_exe = executable('queue', 'client_main.cc', jobs_code, implicit_include_directories: false, dependencies: client_dep)
+jobs_proto = custom_target('jobs_proto', input: 'jobs.proto', output: ['jobs.pb.cc', 'jobs.pb.h'],
+  command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'jobs.proto'])
+jobs_dep = declare_dependency(link_with: static_library('jobs', jobs_proto, dependencies: protobuf_dep), sources: jobs_proto[1],
+  include_directories: '.')
+
+queued_exe = executable('queued', 'main.cc', dependencies: [jobs_dep, daemon_dep])
+queue_exe = executable('queue', 'client_main.cc', dependencies: [jobs_dep, client_dep])
+jobs_sim_exe = executable('jobs_sim', 'sim_main.cc', dependencies: [jobs_dep, simulation_dep], override_options: light_optimization)
+
+test('jobs_property', executable('queue_test', 'queue_test.cc', dependencies: [jobs_dep, simulation_dep, test_dep]))
+test('jobs_sim', jobs_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+  args: ['sim', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('jobs_sim_long', jobs_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--seeds', '21..500', '--jobs', '2', '--traces', meson.current_build_dir()])

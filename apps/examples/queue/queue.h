@@ -23,6 +23,7 @@ class Queue : public lockstep::Service {
   }
 
  private:
+  friend struct QueueSimulation;  // its checks read the tables
   using Id = std::uint64_t;
 
   PutResponse put(lockstep::Write& at, const PutRequest& request) {

@@ -1,0 +1,8 @@
+# lockstep::Simulation.
+simulation_deps = [sim_service_dep, runs_dep]
+simulation_lib = static_library('lockstep_simulation', 'run.cc',
+  kwargs: judge_settings, cpp_args: build_args, dependencies: simulation_deps)
+# A library of its own, so that only the programs that call find_counterexample() link rapidcheck.
+property_lib = static_library('lockstep_property', 'property.cc', kwargs: judge_settings, dependencies: [sim_service_dep, rapidcheck_dep])
+simulation_dep = declare_dependency(link_with: [simulation_lib, property_lib], include_directories: root_inc,
+  dependencies: simulation_deps + [rapidcheck_dep])

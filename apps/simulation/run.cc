@@ -1,0 +1,28 @@
+// Simulation::run(): the command line of a service's simulator.
+#include <algorithm>
+#include <cstdio>
+#include <string>
+
+#include "apps/runs/arguments.h"
+#include "apps/runs/command_table.h"
+#include "apps/runs/program.h"
+#include "lockstep/simulation.h"
+#include "sim/service/scenario.h"
+#include "sim/service/workload.h"
+
+namespace lockstep::detail {
+
+int run_simulation(const Workload& given, int argc, char** argv) {
+  const std::string name = argc > 0 ? argv[0] : "simulation";  // with its path, so that printed commands can be pasted
+  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given);
+  if (!workload) {
+    std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
+    return 2;
+  }
+  const runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
+  const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
+  const runs::CommandTable table{name, about, {runs::simulator_commands(program)}};
+  return runs::dispatch(table, {argv + std::min(argc, 1), argv + argc});
+}
+
+}  // namespace lockstep::detail

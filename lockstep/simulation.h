@@ -1,0 +1,138 @@
+// lockstep/simulation.h: tests a service under disk, network and clock faults (docs/your-simulation.md).
+//
+//   int main(int argc, char** argv) {
+//     lockstep::Simulation<Counter> simulation;
+//     simulation.action("add", 3, [](lockstep::TestClient& client) {
+//       AddRequest request;
+//       request.set_amount(client.between(1, 10));
+//       const lockstep::Result<Total> total = client.call<Total>("Add", request);
+//       if (total) client.check(total->value() >= request.amount(), "the total includes the amount");
+//     });
+//     return simulation.run(argc, argv);
+//   }
+//
+// The members run the code of lockstep::serve(). Every run checks consensus, storage, linearizability, retries, timers, waiting calls,
+// backups and determinism. The functions below add checks of the service's own rules.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "lockstep/service.h"
+#include "lockstep/test_client.h"
+
+namespace lockstep {
+namespace detail {
+
+struct Action {
+  std::string name;
+  std::uint32_t weight = 1;
+  std::function<void(TestClient&)> body;
+};
+
+struct Check {
+  enum class Kind : std::uint8_t { always, eventually, sometimes };
+  Kind kind = Kind::always;
+  std::string name;
+  std::function<bool(const Service&, const Read&)> holds;  // empty for a probe of TestClient::reached()
+};
+
+struct Workload {
+  ServiceFactory make_service;
+  ServiceFactory make_model = {};
+  ServiceFactory make_previous = {};
+  std::vector<Action> actions = {};
+  std::vector<Check> checks = {};
+};
+
+int run_simulation(const Workload& workload, int argc, char** argv);
+std::string find_counterexample(const Workload& workload, int test_count);
+
+template <typename S>
+std::unique_ptr<Service> make_service() {
+  static_assert(std::is_convertible_v<S*, Service*>, "a service or a model must derive publicly from lockstep::Service");
+  return std::make_unique<S>();
+}
+
+}  // namespace detail
+
+template <typename S>
+class Simulation {
+ public:
+  Simulation() : workload_{detail::make_service<S>} {}
+  // For a service whose constructor takes arguments.
+  explicit Simulation(std::function<std::unique_ptr<S>()> make_service) : workload_{std::move(make_service)} {}
+
+  // Adds something that clients do. `name` is one word. Each run varies the weights around the given ones.
+  void action(std::string name, std::uint32_t weight, std::function<void(TestClient&)> body) {
+    workload_.actions.push_back({std::move(name), weight, std::move(body)});
+  }
+
+  // A predicate is `bool(const S&)` or `bool(const S&, const Read&)`, or such a const member function. It may read the tables.
+
+  // An invariant: it holds after every write and every timer.
+  template <typename Predicate>
+  void always(std::string name, Predicate holds) {
+    add(detail::Check::Kind::always, std::move(name), std::move(holds));
+  }
+  // A liveness condition: it becomes true once the clients have stopped and only timers fire.
+  template <typename Predicate>
+  void eventually(std::string name, Predicate holds) {
+    add(detail::Check::Kind::eventually, std::move(name), std::move(holds));
+  }
+  // A coverage probe: `sim` lists it if it held in no run. It never fails a run.
+  template <typename Predicate>
+  void sometimes(std::string name, Predicate holds) {
+    add(detail::Check::Kind::sometimes, std::move(name), std::move(holds));
+  }
+  // A coverage probe for TestClient::reached().
+  void sometimes(std::string name) { workload_.checks.push_back({detail::Check::Kind::sometimes, std::move(name), {}}); }
+
+  // A second, simpler implementation with the same service name. It gets each write once and in order, so it may keep its state in
+  // ordinary members, but nothing undoes changes to those. Its responses and error codes must equal the service's. So must the rows of each
+  // table that has the name of one of the service's. Its timers need such a name, and fire with the service's.
+  template <typename Model>
+  void model() {
+    workload_.make_model = detail::make_service<Model>;
+  }
+
+  // The service's previous release, with a lower version. Some runs begin with it on some members, and upgrade them. Until the cluster has
+  // adopted the new version, both must do the same in every write.
+  template <typename Previous>
+  void upgrade_from() {
+    workload_.make_previous = detail::make_service<Previous>;
+  }
+
+  // Performs the command in argv, and returns the exit code. `--help` lists the commands.
+  int run(int argc, char** argv) const { return detail::run_simulation(workload_, argc, argv); }
+
+  // Runs the actions and checks as a rapidcheck state test, without a cluster and without faults. Returns an empty string if all tests
+  // pass, and otherwise the smallest failing one. In doctest: `CHECK(simulation.find_counterexample() == "");`
+  [[nodiscard]] std::string find_counterexample(int test_count = 100) const { return detail::find_counterexample(workload_, test_count); }
+
+  // Not public API.
+  const detail::Workload& workload() const { return workload_; }
+
+ private:
+  template <typename Predicate>
+  void add(detail::Check::Kind kind, std::string name, Predicate holds) {
+    constexpr bool kTakesRead = std::is_invocable_r_v<bool, const Predicate&, const S&, const Read&>;
+    constexpr bool kIsPredicate = kTakesRead || std::is_invocable_r_v<bool, const Predicate&, const S&>;
+    static_assert(kIsPredicate, "a predicate must be `bool(const YourService&)` or `bool(const YourService&, const lockstep::Read&)`");
+    const auto erased = [holds](const Service& service, [[maybe_unused]] const Read& at) -> bool {
+      if constexpr (kTakesRead) return std::invoke(holds, static_cast<const S&>(service), at);
+      else if constexpr (kIsPredicate) return std::invoke(holds, static_cast<const S&>(service));
+      else return false;
+    };
+    workload_.checks.push_back({kind, std::move(name), erased});
+  }
+
+  detail::Workload workload_;
+};
+
+}  // namespace lockstep

@@ -1,0 +1,11 @@
+// sim/probes.h: the coverage probes of a workload, as opposed to those in Lockstep's own code (core/base/mark.h).
+#pragma once
+
+#include <string_view>
+
+namespace sim {
+
+// A count of a run (Tenant::counts()) whose name begins with this is such a probe. `sim` lists those that are zero in all runs.
+inline constexpr std::string_view kProbePrefix = "probe: ";
+
+}  // namespace sim

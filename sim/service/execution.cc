@@ -1,0 +1,146 @@
+#include "sim/service/execution.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "lockstep/encoding.h"
+#include "lockstep/text.h"
+
+namespace sim::service {
+
+namespace {
+
+using lockstep::detail::Outcome;
+using lockstep::detail::Seek;
+using lockstep::detail::TableId;
+
+// The service's tables use it until it is destroyed, which undoes all changes.
+class MemoryTransaction final : public lockstep::detail::Rows {
+ public:
+  MemoryTransaction(Definition& definition, Tables& tables, bool may_write, Execution& execution)
+      : definition_(definition), tables_(tables), may_write_(may_write), execution_(execution) {
+    definition_.rows = this;
+  }
+  MemoryTransaction(const MemoryTransaction&) = delete;
+  MemoryTransaction& operator=(const MemoryTransaction&) = delete;
+  ~MemoryTransaction() {
+    std::reverse(undo_.begin(), undo_.end());
+    apply_changes(undo_, tables_);
+    definition_.rows = nullptr;
+  }
+
+ private:
+  const std::string& name(TableId table) const { return definition_.tables[table].name; }
+  Table& rows(TableId table) { return tables_[name(table)]; }
+
+  std::size_t size(TableId table) override { return rows(table).size(); }
+  bool contains(TableId table, std::string_view key) override { return rows(table).contains(key); }
+  std::optional<std::string_view> get(TableId table, std::string_view key) override {
+    const auto found = rows(table).find(key);
+    return found == rows(table).end() ? std::nullopt : std::optional<std::string_view>(found->second);
+  }
+  std::optional<std::string_view> seek(TableId table, std::string_view key, Seek where) override {
+    const Table& all = rows(table);
+    const auto bound = where == Seek::last ? all.end() : where == Seek::after ? all.upper_bound(key) : all.lower_bound(key);
+    const bool is_forward = where == Seek::at_or_after || where == Seek::after;
+    if (bound == (is_forward ? all.end() : all.begin())) return std::nullopt;
+    return (is_forward ? bound : std::prev(bound))->first;
+  }
+  void put(TableId table, std::string_view key, std::string_view value) override { change(table, key, std::string(value)); }
+  bool erase(TableId table, std::string_view key) override { return change(table, key, std::nullopt); }
+  bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override {
+    return change(table, key, deadline ? std::optional(lockstep::detail::encode(*deadline)) : std::nullopt);
+  }
+  void on_undecodable(TableId table) override {
+    execution_.bug =
+        "the table \"" + name(table) + "\" has a row that does not fit its types; a type has changed, or a string is not UTF-8";
+  }
+
+  // Returns whether the row existed.
+  bool change(TableId table, std::string_view key, std::optional<std::string> value) {
+    if (!may_write_) execution_.bug = "a const function changed the table \"" + name(table) + "\"";
+    Change next{name(table), std::string(key), std::move(value)};
+    std::optional<std::string> before = find_row(tables_, next.table, next.key);
+    const bool existed = before.has_value();
+    if (!existed && !next.value) return false;
+    execution_.added_rows += (next.value ? 1 : 0) - (existed ? 1 : 0);
+    undo_.push_back({next.table, next.key, std::move(before)});
+    apply_changes({next}, tables_);
+    execution_.changes.push_back(std::move(next));
+    return existed;
+  }
+
+  Definition& definition_;
+  Tables& tables_;
+  const bool may_write_;
+  Execution& execution_;
+  Changes undo_;
+};
+
+Execution run_handler(Definition& definition, Tables& tables, const Moment& moment, std::string_view caller, bool may_write,
+                      const std::function<Outcome(lockstep::Write&, std::string& response)>& handler) {
+  Execution out;
+  lockstep::Write at(out.notified);
+  at.caller = caller;
+  at.version = moment.version;
+  at.now = moment.now;
+  at.index = moment.index;
+  at.wall_time += moment.wall_time;
+  bool has_returned = false;
+  const MemoryTransaction transaction(definition, tables, may_write, out);
+  const Outcome outcome = lockstep::detail::catch_exceptions([&] {
+    Outcome returned = handler(at, out.answer.response);
+    has_returned = true;
+    return returned;
+  });
+  if (outcome.index() == 0) return out;
+  Execution failed;
+  failed.bug = out.bug;
+  if (const auto* const wait = std::get_if<lockstep::Wait>(&outcome)) failed.waits_for = wait->condition;
+  if (const auto* const error = std::get_if<lockstep::Error>(&outcome)) {
+    const bool is_valid = error->code >= lockstep::Code::cancelled && error->code <= lockstep::Code::unauthenticated;
+    failed.answer.code = static_cast<std::uint8_t>(is_valid ? error->code : lockstep::Code::unknown);
+    failed.error_message = error->message;
+    if (!has_returned && failed.bug.empty()) failed.bug = error->message;
+  }
+  return failed;
+}
+
+}  // namespace
+
+Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call) {
+  Definition& definition = lockstep::detail::definition_of(service);
+  const lockstep::detail::Method& method = *find_method(definition, call.method->name);
+  return run_handler(definition, tables, moment, call.caller, method.is_write,
+                     [&](lockstep::Write& at, std::string& response) { return method.handler(at, *call.request, response); });
+}
+
+Execution execute_timer(lockstep::Service& service, Tables& tables, const Moment& moment, const std::string& table,
+                        const std::string& key) {
+  Definition& definition = lockstep::detail::definition_of(service);
+  return run_handler(definition, tables, moment, {}, true, [&](lockstep::Write& at, std::string& /*response*/) {
+    find_table(definition, table)->on_timer(at, key);
+    return Outcome();
+  });
+}
+
+Execution execute_reader(lockstep::Service& service, Tables& tables, const Moment& moment,
+                         const std::function<void(const lockstep::Read&)>& reader) {
+  return run_handler(lockstep::detail::definition_of(service), tables, moment, {}, false,
+                     [&](lockstep::Write& at, std::string& /*response*/) {
+                       reader(at);
+                       return Outcome();
+                     });
+}
+
+std::string result_text(const Call& call, const Execution& execution) {
+  if (execution.waits_for) return "waits";
+  const std::string text = answer_text(call, execution.answer);
+  return execution.answer.code == 0 ? text : text + " " + lockstep::detail::string_text(execution.error_message);
+}
+
+}  // namespace sim::service

@@ -1,0 +1,46 @@
+// sim/service/execution.h: runs one handler on tables in memory. It shares no code with core/service.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lockstep/service.h"
+#include "sim/service/call.h"
+#include "sim/service/rows.h"
+
+namespace sim::service {
+
+// What a handler finds in `at`, apart from the caller.
+struct Moment {
+  std::uint64_t index = 0;
+  std::uint32_t version = 1;
+  lockstep::Time now = {};
+  lockstep::Duration wall_time{};
+};
+
+struct Execution {
+  Answer answer;
+  std::string error_message;
+  std::optional<std::string> waits_for;  // the condition
+  std::string bug;                       // not empty: the handler threw an exception, or misused a table
+
+  // Empty unless the handler succeeded.
+  Changes changes;
+  std::vector<std::string> notified;
+  std::int64_t added_rows = 0;  // minus the erased ones
+};
+
+// These leave `tables` as they were. Requires: the service has a method of that name, or such a table of timers.
+Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call);
+Execution execute_timer(lockstep::Service& service, Tables& tables, const Moment& moment, const std::string& table, const std::string& key);
+// Runs a function that may read the tables.
+Execution execute_reader(lockstep::Service& service, Tables& tables, const Moment& moment,
+                         const std::function<void(const lockstep::Read&)>& reader);
+
+// `{id: 7}`, `NOT_FOUND "there is no job 7"` or `waits`
+std::string result_text(const Call& call, const Execution& execution);
+
+}  // namespace sim::service

@@ -1,0 +1,88 @@
+#include "sim/service/workload.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/service/schema.h"
+#include "sim/probes.h"
+#include "sim/service/call.h"
+
+namespace sim::service {
+
+namespace {
+
+// These return what is wrong, or an empty string.
+std::string check_actions(const Workload& workload) {
+  std::set<std::string> names;
+  for (const lockstep::detail::Action& action : workload.actions) {
+    const auto is_allowed = [](char c) { return c > ' ' && c <= '~' && c != '!' && c != '$'; };
+    if (action.name.empty() || !std::all_of(action.name.begin(), action.name.end(), is_allowed)) {
+      return "the action \"" + action.name + "\" needs a name of one ASCII word, such as \"take-job\"";
+    }
+    if (!names.insert(action.name).second) return "two actions are named \"" + action.name + "\"";
+    if (!action.body) return "the action \"" + action.name + "\" has no function";
+  }
+  const auto has_weight = [](const lockstep::detail::Action& action) { return action.weight > 0; };
+  if (std::any_of(workload.actions.begin(), workload.actions.end(), has_weight)) return {};
+  return "the simulation has no action with a weight above zero; add one with Simulation::action()";
+}
+
+std::string check_other(const Definition& own, lockstep::Service& service, const std::string& what) {
+  if (const base::Status valid = ::service::validate(service); !valid) return what + ": " + valid.error().detail;
+  const Definition& other = lockstep::detail::definition_of(service);
+  if (other.name != own.name) return what + " implements " + other.name + ", but the service is " + own.name;
+  for (const lockstep::detail::Method& method : other.methods) {
+    const lockstep::detail::Method* const same = find_method(own, method.name);
+    if (same == nullptr) return what + " has the method " + method.name + ", which the service lacks";
+    if (same->is_write != method.is_write) {
+      return what + " must implement " + method.name + " as a " + (same->is_write ? "write" : "read") + ", like the service";
+    }
+  }
+  for (const lockstep::detail::TableDefinition& table : other.tables) {
+    const lockstep::detail::TableDefinition* const same = find_table(own, table.name);
+    if (table.on_timer && (same == nullptr || !same->on_timer)) {
+      return what + " has the timers \"" + table.name + "\", but the service has no timers of that name; use the service's name";
+    }
+    if (!table.on_timer && same != nullptr && same->on_timer)
+      return what + " must declare \"" + table.name + "\" as Timers, like the service";
+  }
+  return {};
+}
+
+std::string check_previous(const Definition& own, lockstep::Service& service) {
+  const Definition& previous = lockstep::detail::definition_of(service);
+  if (previous.version >= own.version)
+    return "the previous release needs a lower version than the service's " + std::to_string(own.version);
+  for (const lockstep::detail::Method& method : own.methods) {
+    if (method.since > previous.version || find_method(previous, method.name) != nullptr) continue;
+    return "the previous release lacks the method " + method.name + ", so the service must declare it with .since(" +
+           std::to_string(own.version) + ")";
+  }
+  return check_other(own, service, "the previous release");
+}
+
+}  // namespace
+
+base::Result<Workload> Workload::make(const lockstep::detail::Workload& given) {
+  Workload workload(given);
+  if (const base::Status valid = ::service::validate(*workload.service_); !valid) return base::fail(valid.error());
+  std::string wrong = check_actions(workload);
+  if (wrong.empty() && given.make_model) wrong = check_other(workload.definition(), *given.make_model(), "the model");
+  if (wrong.empty() && given.make_previous) wrong = check_previous(workload.definition(), *given.make_previous());
+  if (!wrong.empty()) return base::fail(base::Code::invalid, wrong);
+  return workload;
+}
+
+Counts Workload::probes() const {
+  Counts counts;
+  for (const lockstep::detail::Check& check : checks) {
+    if (check.kind == lockstep::detail::Check::Kind::sometimes) counts[probe_count(check.name)] = 0;
+  }
+  for (const lockstep::detail::Method& method : definition().methods) counts[success_count(method)] = 0;
+  return counts;
+}
+
+std::string probe_count(std::string_view name) { return std::string(kProbePrefix).append(name); }
+std::string success_count(const lockstep::detail::Method& method) { return probe_count(method.name + " succeeds"); }
+
+}  // namespace sim::service
