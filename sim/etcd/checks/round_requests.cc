@@ -9,8 +9,11 @@
 
 namespace sim::etcd {
 
+namespace {
+constexpr std::int64_t kLease = 77;  // never granted
+}  // namespace
+
 std::vector<RoundRequest> round_requests() {
-  static constexpr std::int64_t kLease = 77;  // never granted
   return {
       {"/etcdserverpb.KV/Range", bytes_of<etcdserverpb::RangeRequest>([](auto& request) { request.set_key("round"); })},
       {"/etcdserverpb.Lease/LeaseKeepAlive", bytes_of<etcdserverpb::LeaseKeepAliveRequest>([](auto& request) { request.set_id(kLease); }),

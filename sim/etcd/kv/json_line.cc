@@ -65,11 +65,11 @@ rpc::Status status_in(int http_status, const std::string& body) {
   return {static_cast<rpc::StatusCode>(said["code"].get<int>()), said.value("message", std::string())};
 }
 
-class JsonLine final : public RequestLine, private io::StreamHandler, private io::Timer, private io::EndOfTurn {
+class JsonRequestLine final : public RequestLine, private io::StreamHandler, private io::Timer, private io::EndOfTurn {
  public:
-  JsonLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener)
+  JsonRequestLine(const io::World& world, const io::Address& address, rpc::ChannelListener& listener)
       : world_(world), listener_(listener), stream_(world.network.connect(address, *this)) {}
-  ~JsonLine() override {
+  ~JsonRequestLine() override {
     world_.clock.disarm(*this);
     world_.loop.forget(*this);
   }
@@ -170,7 +170,7 @@ class JsonLine final : public RequestLine, private io::StreamHandler, private io
 }  // namespace
 
 std::unique_ptr<RequestLine> make_json_line(const io::World& world, const io::Address& address, rpc::ChannelListener& listener) {
-  return std::make_unique<JsonLine>(world, address, listener);
+  return std::make_unique<JsonRequestLine>(world, address, listener);
 }
 
 }  // namespace sim::etcd
