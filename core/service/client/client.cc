@@ -32,6 +32,7 @@ bool is_retryable(const rpc::Status& status) {
   };
   constexpr Known kKnown[] = {
       {StatusCode::unavailable, "lockstep: "},
+      {StatusCode::resource_exhausted, "lockstep: this member is overloaded"},  // its memory limit for clients
       {StatusCode::unavailable, "connection error: "},
       {StatusCode::unavailable, "the connection is closed"},
       {StatusCode::unavailable, "the connection cannot accept new calls"},

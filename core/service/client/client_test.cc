@@ -1,10 +1,12 @@
 #include "core/service/client/client.h"
 
 #include <doctest/doctest.h>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "core/service/client/test_tokens.h"
@@ -96,6 +98,27 @@ TEST_CASE_FIXTURE(ClientFixture, "the client leaves a member that has no quorum"
   cluster.sim.heal();
   cluster.sim.run_for(5s);
   CHECK(call_directly(0, "Get") == 2);
+}
+
+TEST_CASE_FIXTURE(ClientFixture, "the client leaves a member that has no memory for its request") {
+  cluster[0].crash();
+  cluster[0].options.config.memory_limit_bytes = 32U << 10U;
+  cluster.start();
+  CHECK(call("Add", 1) == "1");
+  // Requests that never end use up the member's memory for clients.
+  struct Unfinished final : rpc::ClientCall {
+    void on_message(std::string_view /*message*/) override {}
+    void on_status(const rpc::Status& status) override { code = status.code; }
+    std::optional<rpc::StatusCode> code;
+  };
+  std::array<Unfinished, 40> calls;
+  rpc::Channel channel(machine.world(), cluster.address(0), rpc::ChannelOptions(), nullptr);
+  for (Unfinished& one : calls) {
+    channel.open_stream("/tokens.Tokens/Add", {}, one);
+    channel.send_begin(one, "x", 1);
+  }
+  cluster.wait_until([&] { return calls.back().code == rpc::StatusCode::resource_exhausted; }, 1s);
+  CHECK(call("Add", 1) == "2");
 }
 
 TEST_CASE_FIXTURE(ClientFixture, "a write whose response is lost takes effect once, and returns its first response") {
