@@ -99,7 +99,7 @@ TABLE = {
 }
 
 # What a test beside its code may reach besides.
-TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps': ['core/etcd/testing', 'core/service/testing']}
+TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps': ['core/etcd/testing', 'core/service/testing']}
 TEST_HEADERS = ['property_tests/property.h']
 
 # Outside headers by prefix, and the folders (with everything under them) where they may stand.

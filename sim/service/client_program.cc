@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/service/protocol.h"
+#include "io/with_network.h"
 #include "lockstep/encoding.h"
 #include "lockstep/sessions.pb.h"
 #include "sim/addresses.h"
@@ -29,13 +30,15 @@ std::vector<io::Address> endpoints_of(const Plan& plan, std::uint32_t client) {
 
 }  // namespace
 
-ClientProgram::ClientProgram(io::sim::Node& node, std::uint32_t number, ClientState& state, ClientContext& context)
+ClientProgram::ClientProgram(io::sim::Node& node, std::uint32_t number, Library library, ClientState& state, ClientContext& context)
     : node_(node),
       number_(number),
       state_(state),
       context_(context),
       alarms_(node.world().clock),
-      client_(node.world(), endpoints_of(context.plan, number)) {
+      network_(node.world().network, library),
+      world_(io::with_network(node.world(), network_)),
+      client_(world_, endpoints_of(context.plan, number)) {
   state_.memory.number = number;
   arm_disturbances(state_.disturbances, now(), context_.plan.faults_until, number_, *context_.machines, alarms_);
   wait_for_line();
@@ -97,7 +100,7 @@ void ClientProgram::send(const std::string& path, const std::string& request, co
     return client_.call(path, request, options.deadline,
                         [this](const rpc::Status& status, const std::string& out) { end_call(status, out); });
   }
-  channel_ = std::make_unique<rpc::Channel>(node_.world(), client_address(*call_.member), rpc::ChannelOptions(), nullptr);
+  channel_ = std::make_unique<rpc::Channel>(world_, client_address(*call_.member), rpc::ChannelOptions(), nullptr);
   channel_->unary(path, request, options, *this);
 }
 

@@ -16,6 +16,7 @@
 #include "core/service/client/client.h"
 #include "io/sim/node.h"
 #include "sim/alarms.h"
+#include "sim/node/client/stock_network.h"
 #include "sim/plan/draft.h"
 #include "sim/report/teller.h"
 #include "sim/service/action_run.h"
@@ -47,7 +48,7 @@ struct ClientContext {
 class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
  public:
   // `state` and `context` outlive it.
-  ClientProgram(io::sim::Node& node, std::uint32_t number, ClientState& state, ClientContext& context);
+  ClientProgram(io::sim::Node& node, std::uint32_t number, Library library, ClientState& state, ClientContext& context);
   ~ClientProgram() override;
 
  private:
@@ -72,6 +73,8 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   Call call_;
   std::string response_;
   Alarms alarms_;
+  StockNetwork network_;
+  const io::World world_;
   ::service::Client client_;
   std::unique_ptr<rpc::Channel> channel_;  // of a call for one member
 };

@@ -20,7 +20,8 @@ std::optional<std::string> take_part(std::string_view& row) {
 }  // namespace
 
 // Rows come in the order of their IDs, and the later row of a key counts.
-void Inspection::on_row(const sqlite::RowView& row) {
+void StoredTables::on_row(const sqlite::RowView& row) {
+  if (row.bucket == ::service::Header::kBucket) header_ = ::service::decode_header(row.value);
   if (row.bucket != sqlite::Bucket::key) return;
   std::string_view rest = row.value;
   const std::optional<std::string> table = take_part(rest);
@@ -29,6 +30,15 @@ void Inspection::on_row(const sqlite::RowView& row) {
   if (has_malformed_row_) return;
   rows_[*table][*key] = *table == "$sessions" ? std::string_view() : rest;
   ++row_counts_[{*table, *key}];
+}
+
+std::string StoredTables::difference(const Definition& definition, const Tables& expected) const {
+  if (has_malformed_row_) return "has a malformed row";
+  for (const auto& [name, count] : row_counts_) {
+    if (count > 2) return "has more than one garbage row for a key (" + row_name(definition, name.first, name.second) + ")";
+  }
+  const std::string rows = difference_text(definition, rows_, expected);
+  return rows.empty() ? rows : "has other rows than the log gives (" + rows + ")";
 }
 
 void Inspection::on_store_read(base::Status status) {
@@ -40,12 +50,7 @@ void Inspection::on_store_read(base::Status status) {
 std::string Inspection::difference() const {
   const std::optional<Tables> expected = oracle_.rows_at(store_.applied());
   if (!expected) return "has applied entry " + base::to_text(store_.applied()) + ", which was never committed";
-  if (has_malformed_row_) return "has a malformed row";
-  for (const auto& [name, count] : row_counts_) {
-    if (count > 2) return "has more than one garbage row for a key (" + row_name(oracle_.definition(), name.first, name.second) + ")";
-  }
-  const std::string rows = difference_text(oracle_.definition(), rows_, *expected);
-  return rows.empty() ? rows : "has other rows than the log gives (" + rows + ")";
+  return tables_.difference(oracle_.definition(), *expected);
 }
 
 }  // namespace sim::service

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "core/service/header.h"
 #include "io/sim/node.h"
 #include "sim/oracles/left_store.h"
 #include "sim/service/oracle.h"
@@ -15,16 +17,32 @@
 
 namespace sim::service {
 
+// Collects the rows of a store or a backup. As in the reference, rows of sessions have no values.
+class StoredTables final : public sqlite::RowVisitor {
+ public:
+  void on_row(const sqlite::RowView& row) override;
+
+  const Tables& rows() const { return rows_; }
+  const std::optional<::service::Header>& header() const { return header_; }
+  // Returns the end of a sentence about the store; empty if it has exactly these rows.
+  std::string difference(const Definition& definition, const Tables& expected) const;
+
+ private:
+  Tables rows_;
+  std::map<std::pair<std::string, std::string>, int> row_counts_;  // including garbage
+  std::optional<::service::Header> header_;
+  bool has_malformed_row_ = false;
+};
+
 // Reports ready to the host once it has checked the rows.
-class Inspection final : public io::sim::Program, private sqlite::RowVisitor, private LeftStoreListener {
+class Inspection final : public io::sim::Program, private LeftStoreListener {
  public:
   static constexpr std::string_view kName = "store";
 
   Inspection(io::sim::Node& node, const ServiceOracle& oracle, Findings& findings, MemberHost& host)
-      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), *this, *this) {}
+      : member_(node.name()), oracle_(oracle), findings_(findings), host_(host), store_(node.world(), tables_, *this) {}
 
  private:
-  void on_row(const sqlite::RowView& row) override;
   void on_store_read(base::Status status) override;
   // Empty if the rows are the reference's.
   std::string difference() const;
@@ -33,9 +51,7 @@ class Inspection final : public io::sim::Program, private sqlite::RowVisitor, pr
   const ServiceOracle& oracle_;
   Findings& findings_;
   MemberHost& host_;
-  Tables rows_;
-  std::map<std::pair<std::string, std::string>, int> row_counts_;  // including garbage
-  bool has_malformed_row_ = false;
+  StoredTables tables_;
   LeftStore store_;
 };
 

@@ -1,7 +1,14 @@
 # Runs any lockstep::Service in the simulator. It links nothing of core/etcd.
-sim_service_deps = [sim_dep, service_dep, service_client_dep]
+sim_service_deps = [sim_node_dep, service_dep, service_client_dep]
 sim_service_lib = static_library('lockstep_sim_service',
   'action_run.cc', 'call.cc', 'draw.cc', 'execution.cc', 'line.cc', 'local_run.cc', 'reference.cc', 'rows.cc', 'workload.cc',
   'client_program.cc', 'inspection.cc', 'oracle.cc', 'replay.cc', 'scenario.cc', 'sizes.cc', 'teller.cc',
+  'backups.cc', 'members.cc', 'service_run.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: sim_service_lib, include_directories: root_inc, dependencies: sim_service_deps)
+
+script_code = generator(api_generate[0], output: ['@BASENAME@.pb.cc', '@BASENAME@.pb.h'],
+  arguments: [meson.project_source_root() / 'core/api/generate.py', protoc.full_path(), meson.project_source_root() / 'core/service',
+    '@BUILD_DIR@', '@PLAINNAME@'])
+test('sim_service', executable('sim_service_test', 'scenario_test.cc', script_code.process('../../core/service/script.proto'),
+  implicit_include_directories: false, dependencies: [sim_service_dep, test_dep]))

@@ -170,14 +170,16 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
     const auto fills_disk = [](const Action& action) { return action.kind == ActionKind::disk_full; };
-    return plan_.sizes.contains("quota_backend_bytes") || plan_.rates.contains("disk.no_space") ||
-           std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
+    return plan_.sizes.contains("quota_backend_bytes") || replay_.alarms().was_active(etcdserverpb::NOSPACE) ||
+           plan_.rates.contains("disk.no_space") || std::any_of(plan_.actions.begin(), plan_.actions.end(), fills_disk);
   }
   // A member that lags has the earlier version even after the upgrade.
   if (status.code == rpc::StatusCode::unimplemented && open.call.method->since > std::max(replay_.first_version(), 1U)) return true;
   if (status.code == rpc::StatusCode::deadline_exceeded) return true;
   // service::Client retries after these.
-  return open.call.member && (status.code == rpc::StatusCode::unavailable || status.message.starts_with("stream terminated"));
+  const bool lacks_memory = plan_.sizes.contains("memory_limit_bytes") && status.message.starts_with("lockstep: this member is overloaded");
+  return open.call.member &&
+         (lacks_memory || status.code == rpc::StatusCode::unavailable || status.message.starts_with("stream terminated"));
 }
 
 // Calls end in the order of time, so taking the earliest execution that fits never deprives another call of its only one.

@@ -19,10 +19,6 @@ constexpr const char* kSessionTimers = "$session_timeouts";
 
 }  // namespace
 
-bool Replay::has_alarm(etcdserverpb::AlarmType type) const {
-  return std::any_of(alarms_.begin(), alarms_.end(), [type](const auto& alarm) { return alarm.first == type; });
-}
-
 Replay::Effect Replay::apply(const base::Entry& entry) {
   if (std::exchange(entry_, entry.id).term != entry.id.term) last_stamp_.reset();
   reference_.entry = entry.id.index;
@@ -46,12 +42,9 @@ void Replay::apply_for_node(std::string_view command) {
     effect_.what = "raise the feature level";
   } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
     effect_.problem = "is not a command of a service";
-  } else if (alarm.action() == etcdserverpb::AlarmRequest::ACTIVATE) {
-    effect_.what = "raise an alarm";
-    alarms_.emplace(alarm.alarm(), alarm.memberid());
-  } else if (alarm.action() == etcdserverpb::AlarmRequest::DEACTIVATE) {
-    effect_.what = "disarm an alarm";
-    alarms_.erase({alarm.alarm(), alarm.memberid()});
+  } else {
+    effect_.what = alarm.action() == etcdserverpb::AlarmRequest::ACTIVATE ? "raise an alarm" : "disarm an alarm";
+    alarms_.replay(command.substr(1), entry_.index);
   }
 }
 

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/log_entry.h"
 #include "core/service/command.h"
+#include "sim/node/quota/alarm_log.h"
 #include "sim/service/call.h"
 #include "sim/service/reference.h"
 #include "sim/service/rows.h"
@@ -50,7 +50,8 @@ class Replay {
   Effect apply(const base::Entry& entry);
 
   const Timers& timers() const { return timers_; }
-  bool has_alarm(etcdserverpb::AlarmType type) const;
+  const AlarmLog& alarms() const { return alarms_; }
+  bool has_alarm(etcdserverpb::AlarmType type) const { return alarms_.is_active(type); }
   // The first version of the service that the log has set, and the current one; zero before that.
   std::uint32_t first_version() const { return first_version_; }
   std::uint32_t version() const { return version_; }
@@ -82,8 +83,8 @@ class Replay {
   std::uint32_t first_version_ = 0;
   std::uint32_t version_ = 0;
   Timers timers_;
-  std::map<std::string, Session> sessions_;                             // by encoded ID
-  std::set<std::pair<etcdserverpb::AlarmType, std::uint64_t>> alarms_;  // with the member's ID
+  std::map<std::string, Session> sessions_;  // by encoded ID
+  AlarmLog alarms_;
 };
 
 }  // namespace sim::service

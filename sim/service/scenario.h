@@ -9,7 +9,7 @@
 
 namespace sim::service {
 
-// The first is the default.
+// `mixed`, which is the default and draws one of the others for each seed, and then those of sim/node/scenario/shapes.h.
 std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload);
 
 }  // namespace sim::service

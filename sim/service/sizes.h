@@ -1,5 +1,4 @@
-// sim/service/sizes.h: the settings that a seed draws for a service's members. They are so small that every run truncates logs, sends
-// snapshots and reads rows from the disk.
+// sim/service/sizes.h: the settings of a service's members: those of every node (sim/node/sizes/sizes.h), and the session timeout.
 #pragma once
 
 #include <optional>
@@ -13,11 +12,11 @@
 namespace sim::service {
 
 struct Settings {
-  ::service::Options options;                     // without names and addresses
+  ::service::Options options;                     // that all members share
   std::optional<base::Duration> session_timeout;  // replaces the service's own
 };
 
-// Fills plan.sizes.
+// Adds the service's size to plan.sizes, and adapts some of the node's if they are drawn already.
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan);
 // A setting that the plan does not name has its default. `invalid` if a size is unknown or out of range.
 base::Result<Settings> settings_of(const Plan& plan);

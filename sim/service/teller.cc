@@ -6,6 +6,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include "lockstep/text.h"
+#include "sim/node/scenario/node_run.h"
 #include "sim/service/inspection.h"
 
 namespace sim::service {
@@ -51,6 +52,7 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
 }
 
 std::string_view ServiceTeller::promise(std::string_view oracle) const {
+  if (const std::string_view of_node = node_promise(oracle); !of_node.empty()) return of_node;
   return oracle == Inspection::kName ? "a member's files hold exactly the rows that the log implies" : ServiceOracle::promise(oracle);
 }
 

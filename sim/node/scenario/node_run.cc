@@ -46,6 +46,7 @@ std::string_view node_promise(std::string_view oracle) {
   if (oracle == AlarmOracle::kName) return "every member reports the alarms that the log records, and no alarm is raised without a cause";
   if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
   if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
+  if (oracle == Upgrades::kName) return "a cluster adopts a new version when all its members support it, and not before";
   if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
   return {};
 }
@@ -156,7 +157,7 @@ std::map<std::string, std::uint64_t> NodeRun::counts() const {
 
 void NodeRun::on_committed(const base::Entry& entry) {
   replay(entry);
-  upgrades_.on_committed(entry);
+  upgrades_.on_committed(entry, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());
 }
 

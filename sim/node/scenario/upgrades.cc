@@ -39,7 +39,26 @@ void Upgrades::on_founding_level() {
   findings_.safety(kName, "a new cluster has a feature level that no majority of its initial members supports");
 }
 
-void Upgrades::on_committed(const base::Entry& entry) {
+void Upgrades::check_finished(const Roster& roster, base::Duration now) const {
+  constexpr base::Duration kRaisedWithin = std::chrono::seconds(30);
+  if (level_ == levels_.newest || now < std::max(plan_.faults_until, changed_at_) + kRaisedWithin) return;
+  std::size_t upgraded = 0;
+  for (const std::uint32_t machine : serving_) {
+    const auto is_here = [&](const raft::Member& member) { return roster.is_started_for(machine, member.id); };
+    const auto is_cut_off = [&](const Broken& broken) { return broken.member == machine && broken.ailment != Ailment::undialled; };
+    const bool is_member = !configuration_ || std::any_of(configuration_->members.begin(), configuration_->members.end(), is_here);
+    if (is_member && understood_.at(machine) == levels_.newest && std::none_of(plan_.broken.begin(), plan_.broken.end(), is_cut_off))
+      ++upgraded;
+  }
+  if (upgraded < (configuration_ ? configuration_->members.size() : plan_.members)) return;
+  findings_.report(VerdictKind::liveness, kName, "all members are upgraded, but the cluster has not adopted their version", {});
+}
+
+void Upgrades::on_committed(const base::Entry& entry, base::Duration now) {
+  if (entry.kind == base::EntryKind::configuration) {
+    if (base::Result<raft::Configuration> next = raft::decode_configuration(entry.bytes())) configuration_ = std::move(*next);
+    changed_at_ = now;
+  }
   const std::string_view command = command_of(entry);
   if (command.empty()) return;
   const auto [needed, raised] = levels_.use_of(command);

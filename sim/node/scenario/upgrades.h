@@ -17,6 +17,8 @@
 
 #include "core/base/log_entry.h"
 #include "core/base/result.h"
+#include "core/raft/configuration.h"
+#include "sim/node/members/roster.h"
 #include "sim/plan/plan.h"
 #include "sim/verdict.h"
 
@@ -45,12 +47,9 @@ class Upgrades {
   // Whether the process has rightly stopped, and must be upgraded.
   bool is_too_old(std::uint32_t machine, const base::Error& error) const;
   void set_serving(std::uint32_t machine, bool is_serving);
-  void on_committed(const base::Entry& entry);
-
-  // The cluster's level in the committed log.
-  std::uint32_t level() const { return level_; }
-  // Whether a process of the newest level serves on this machine.
-  bool is_upgraded(std::uint32_t machine) const { return serving_.contains(machine) && understood_.at(machine) == levels_.newest; }
+  void on_committed(const base::Entry& entry, base::Duration now);
+  // At the end of the run: a cluster whose members all support the newest level must have reached it.
+  void check_finished(const Roster& roster, base::Duration now) const;
 
  private:
   void on_founding_level();
@@ -59,10 +58,12 @@ class Upgrades {
   const Levels levels_;
   Findings& findings_;
   std::map<std::uint32_t, std::uint32_t> understood_;  // for the newest process of each machine
-  std::uint32_t level_;
-  bool is_founded_ = false;                // a member has published itself
-  std::set<std::uint32_t> late_founders_;  // until their next start
+  std::uint32_t level_;                                // the cluster's level in the committed log
+  bool is_founded_ = false;                            // a member has published itself
+  std::set<std::uint32_t> late_founders_;              // until their next start
   std::set<std::uint32_t> serving_;
+  std::optional<raft::Configuration> configuration_;  // nullopt: the initial one
+  base::Duration changed_at_{};                       // when that was committed
 };
 
 }  // namespace sim

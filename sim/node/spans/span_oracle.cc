@@ -65,7 +65,8 @@ std::string fault_in_operation(const std::vector<TracedOperation>& operations, c
   };
   if (!has("answered")) return "it lacks the step `answered`";
   if (went_well(server) && kind->is_write && !has("applied")) return "the write succeeded, but the span lacks the step `applied`";
-  if (went_well(server) && kind->name == "range" && !has("reading")) return "the range succeeded, but the span lacks the step `reading`";
+  if (went_well(server) && kind->method == "etcdserverpb.KV/Range" && !has("reading"))
+    return "the range succeeded, but the span lacks the step `reading`";
   return {};
 }
 

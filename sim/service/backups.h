@@ -1,0 +1,50 @@
+// sim/service/backups.h: checks a service's backups.
+//
+// A backup holds exactly the reference's rows at its log index. Members that are restored from the last one must serve, and hold the same
+// rows, apart from the timers that have fired there.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/base/ids.h"
+#include "sim/node/backup/saver.h"
+#include "sim/service/oracle.h"
+#include "sim/service/workload.h"
+#include "sim/verdict.h"
+
+namespace sim::service {
+
+class ServiceBackups final : public BackupChecker {
+ public:
+  // All references outlive it.
+  ServiceBackups(const Workload& workload, const ServiceOracle& oracle, Findings& findings)
+      : workload_(workload), oracle_(oracle), findings_(findings) {}
+
+  // Any member may lag.
+  std::int64_t floor() const override { return 0; }
+  void on_saved(std::string bytes, std::int64_t floor, Subject subject) override;
+  void at_end() override;
+  std::uint64_t count() const override { return count_; }
+  bool has_restored() const { return has_restored_; }
+
+ private:
+  struct Saved {
+    std::string bytes;
+    Subject subject;
+    base::LogIndex applied = {};
+  };
+
+  // Returns what is wrong, or an empty string. Sets `applied`.
+  std::string check(Saved& saved) const;
+
+  const Workload& workload_;
+  const ServiceOracle& oracle_;
+  Findings& findings_;
+  std::uint64_t count_ = 0;
+  std::optional<Saved> last_;
+  bool has_restored_ = false;
+};
+
+}  // namespace sim::service

@@ -1,0 +1,66 @@
+#include "sim/service/members.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/service/command.h"
+#include "sim/node/scenario/simulated_tools.h"
+#include "sim/service/call.h"
+
+namespace sim::service {
+
+namespace {
+
+class ServiceMember final : public MemberSetup {
+ public:
+  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version)
+      : workload_(workload), settings_(std::move(settings)), version_(version) {}
+
+  std::unique_ptr<node::Application> make_application(const io::World& world) const override {
+    const bool is_previous = version_ < workload_.definition().version && workload_.make_previous;
+    std::unique_ptr<lockstep::Service> service = is_previous ? workload_.make_previous() : workload_.make_service();
+    Definition& definition = lockstep::detail::definition_of(*service);
+    definition.version = version_;
+    std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
+    definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);
+    ::service::Options options = settings_.options;
+    options.config.tools = std::make_shared<SimulatedTools>();
+    return ::service::make_application(world, std::move(service), std::move(options));
+  }
+
+  CertificateOf certificates() const override { return caller_name; }
+
+ private:
+  const Workload& workload_;
+  const Settings settings_;
+  const std::uint32_t version_;
+};
+
+}  // namespace
+
+Levels versions_of(const Workload& workload) {
+  const Definition& definition = workload.definition();
+  const std::uint32_t oldest =
+      workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : std::max(definition.version - 1, 1U);
+  const auto use_of = [&definition](std::string_view bytes) -> LevelUse {
+    const std::optional<::service::Command> command = ::service::decode(bytes);
+    if (!command) return {};
+    if (command->kind == ::service::CommandKind::set_version) {
+      const auto version = static_cast<std::uint32_t>(command->number);
+      return {version, version};
+    }
+    const lockstep::detail::Method* const method = find_method(definition, command->name);
+    return {method != nullptr ? method->since : 0};
+  };
+  return {oldest, definition.version, use_of, "run a later build"};
+}
+
+std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version) {
+  return std::make_unique<ServiceMember>(workload, std::move(settings), version);
+}
+
+std::string caller_name(std::uint32_t client) { return "c" + std::to_string(client); }
+
+}  // namespace sim::service

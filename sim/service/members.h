@@ -1,0 +1,24 @@
+// sim/service/members.h: the builds of a service that simulated members run.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "sim/node/scenario/member_setup.h"
+#include "sim/node/scenario/upgrades.h"
+#include "sim/service/sizes.h"
+#include "sim/service/workload.h"
+
+namespace sim::service {
+
+// The versions of the service. The oldest is that of the previous release. Without one it is the version before the service's own, if there
+// is any: that build is the same service without the methods of the new version.
+Levels versions_of(const Workload& workload);
+
+// `version` is the oldest or the newest. Client N has a certificate with the name `cN`. `workload` outlives the result.
+std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version);
+
+std::string caller_name(std::uint32_t client);
+
+}  // namespace sim::service

@@ -1,0 +1,101 @@
+#include "sim/service/scenario.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/service/testing/test_script.h"
+#include "lockstep/simulation.h"
+#include "sim/run.h"
+
+namespace sim::service {
+
+namespace {
+
+using namespace std::chrono_literals;
+using ::service::testing::Script;
+using ::service::testing::text;
+
+// Version 2 of the service, which adds the method Later.
+Workload script_workload() {
+  lockstep::Simulation<Script> simulation([] { return std::make_unique<Script>(2); });
+  simulation.action("put", 1, [](lockstep::TestClient& client) {
+    const std::string steps = "put " + client.unique() + " v timer t" + std::to_string(client.number()) + " 300";
+    static_cast<void>(client.call<script::Text>(client.pick({"Write", "Later"}), text(steps)));
+  });
+  return *Workload::make(simulation.workload());
+}
+
+// Three members without faults. Only the first runs the new version from the start.
+Plan mixed_versions() {
+  Plan plan;
+  plan.scenario = "membership";
+  plan.members = 3;
+  plan.clients = 1;
+  plan.faults_until = 24s;
+  plan.duration = 60s;
+  plan.speaks_later = {0};
+  plan.sizes = {{"log_segment_bytes", 64 << 10}};
+  plan.operations = {{0, 0, 2s, R"(Write 2000ms text: "put a 1 timer b 100000")"},
+                     {0, 1, 3s, R"(Later 2000ms text: "put early 1")"},
+                     {0, 2, 25s, R"(Later 2000ms text: "put late 1")"}};
+  return plan;
+}
+
+Outcome passing_run(const Plan& plan) {
+  const base::Result<Outcome> outcome = sim::run(*make_scenarios(script_workload()).front(), plan);
+  REQUIRE_MESSAGE(outcome.has_value(), outcome.error().detail);
+  CHECK_MESSAGE(outcome->verdict.kind == VerdictKind::pass, outcome->verdict.message);
+  return *outcome;
+}
+
+}  // namespace
+
+TEST_CASE("a service is upgraded, gains a member, and is restored from a backup") {
+  Plan plan = mixed_versions();
+  plan.spares = 1;
+  plan.speaks_later = {0, 3};
+  plan.clients = 3;
+  plan.actions = {{.id = 0, .kind = ActionKind::process_stop, .at = 12s, .lasting = 100ms, .member = 1},
+                  {.id = 1, .kind = ActionKind::process_stop, .at = 14s, .lasting = 100ms, .member = 2}};
+  plan.operations.push_back({1, 0, 7s, "member voter"});
+  plan.operations.push_back({2, 0, 26s, "save 0"});
+  Counts counts = passing_run(plan).counts;
+  CHECK_EQ(counts["upgrades"], 1);
+  CHECK_EQ(counts[probe_count("Later succeeds")], 1);
+  CHECK_EQ(counts["member_voter_done"], 1);
+  CHECK_EQ(counts["backups"], 1);
+  CHECK_EQ(counts["backups_restored"], 1);
+}
+
+TEST_CASE("a cluster keeps its version while a member runs the old build") {
+  Counts counts = passing_run(mixed_versions()).counts;
+  CHECK_EQ(counts["upgrades"], 0);
+  CHECK_EQ(counts[probe_count("Write succeeds")], 1);
+  CHECK_EQ(counts[probe_count("Later succeeds")], 0);
+}
+
+TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and members accept it") {
+  const std::vector<std::unique_ptr<Scenario>> scenarios = make_scenarios(script_workload());
+  std::vector<int> drawn(scenarios.size());
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    CAPTURE(seed);
+    const Plan plan = scenarios.front()->draw_plan(seed);
+    const auto named = std::find_if(scenarios.begin() + 1, scenarios.end(), [&](const auto& one) { return one->name() == plan.scenario; });
+    REQUIRE(named != scenarios.end());
+    ++drawn[static_cast<std::size_t>(named - scenarios.begin())];
+    CHECK_EQ((*named)->draw_plan(seed).sizes, plan.sizes);
+    CHECK_GE(plan.duration - plan.faults_until, 50s);
+    CHECK_EQ(contradiction(plan), "");
+    Findings findings;
+    CHECK((*named)->make_tenant(plan, findings).has_value());
+  }
+  CHECK_EQ(std::count(drawn.begin() + 1, drawn.end(), 0), 0);
+}
+
+}  // namespace sim::service

@@ -1,0 +1,202 @@
+#include "sim/service/service_run.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/service/protocol.h"
+#include "lockstep/sessions.pb.h"
+#include "sim/node/backup/backup_clients.h"
+#include "sim/node/checks/check_clients.h"
+#include "sim/node/checks/round.h"
+#include "sim/node/client/unfinished.h"
+#include "sim/node/metrics/metrics_clients.h"
+#include "sim/node/quota/quota_operators.h"
+#include "sim/node/scenario/node_run.h"
+#include "sim/node/spans/span_clients.h"
+#include "sim/service/backups.h"
+#include "sim/service/client_program.h"
+#include "sim/service/inspection.h"
+#include "sim/service/members.h"
+#include "sim/service/oracle.h"
+#include "sim/service/teller.h"
+
+namespace sim::service {
+
+namespace {
+
+// The clients that run the workload's actions.
+class WorkloadClients final : public ClientKind {
+ public:
+  explicit WorkloadClients(ClientContext context) : context_(context), clients_(context.plan.clients) {}
+
+  void use(Machines& machines) override { context_.machines = &machines; }
+
+  base::Result<bool> take(const Operation& line) override {
+    const base::Result<std::optional<Disturbance>> disturbance = parse_disturbance(line);
+    if (!disturbance) return base::fail(disturbance.error());
+    if (*disturbance) {
+      clients_[line.client].disturbances.push_back(**disturbance);
+      return true;
+    }
+    const base::Result<std::optional<Line>> parsed = parse_line(context_.workload, machines_of(context_.plan), line.what);
+    if (!parsed) return base::fail(parsed.error());
+    if (!*parsed) return base::fail(base::Code::invalid, "`" + line.what + "` is not a line of a service's run");
+    clients_[line.client].lines.push_back(line);
+    return true;
+  }
+  bool has(std::uint32_t client) const override { return !clients_[client].lines.empty() || !clients_[client].disturbances.empty(); }
+
+  std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override {
+    context_.listener = setting.listener;
+    clients_[setting.client].memory.caller = caller_name(setting.client);
+    return std::make_unique<ClientProgram>(node, setting.client, setting.library, clients_[setting.client], context_);
+  }
+
+  void on_started(std::uint32_t machine) override { context_.oracle.on_member_started(machine); }
+
+  std::optional<Tenant::Waiting> unanswered() const override {
+    for (std::uint32_t client = 0; client < clients_.size(); ++client) {
+      const ClientState& state = clients_[client];
+      if (state.lines.empty() && !state.current) continue;
+      return Tenant::Waiting{"client " + std::to_string(client) + " has not received its last responses", {.operation = state.current}};
+    }
+    return std::nullopt;
+  }
+
+  bool has_written_after_faults() const { return context_.has_written_after_faults; }
+
+ private:
+  ClientContext context_;
+  std::vector<ClientState> clients_;
+};
+
+// A write that changes nothing, and that a follower must forward.
+RoundRequest close_no_session() {
+  lockstep::CloseSessionRequest request;
+  request.set_id(::service::session_text(1));  // IDs are random
+  return {::service::kCloseSessionPath, request.SerializeAsString()};
+}
+
+TracedApplication traced_service(const Definition& definition) {
+  TracedApplication traced;
+  for (const lockstep::detail::Method& method : definition.methods) {
+    traced.operations.push_back({definition.name + "/" + method.name, method.name, method.is_write});
+  }
+  traced.parse = [](std::string_view call) -> base::Result<SendTraced> {
+    if (call != kTracedCall)
+      return base::fail(base::Code::invalid, "a service's run traces only `status`, not `" + std::string(call) + "`");
+    return SendTraced([](OperationName /*name*/) { return TracedRequest{"/etcdserverpb.Maintenance/Status"}; });
+  };
+  return traced;
+}
+
+class ServiceRun final : public NodeRun, private StoreSpace, private ApplicationPages {
+ public:
+  ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
+      : NodeRun(plan, settings.options.config, versions_of(workload), findings),
+        workload_(workload),
+        settings_(settings),
+        oracle_(plan, workload, findings),
+        backups_(workload, oracle_, findings) {
+    const Definition& definition = workload.definition();
+    const AlarmLog& alarms = oracle_.replay().alarms();
+    const std::string path = "/" + definition.name + "/" + definition.methods.front().name;
+    add_operators();
+    add_kind<QuotaOperators>(plan, alarms, static_cast<StoreSpace&>(*this), findings);
+    add_kind<UnfinishedClients>(plan, UnfinishedPaths{path, path});
+    add_kind<BackupClients>(plan, backups_);
+    add_kind<CheckClients>(
+        plan, alarms, [](base::LogIndex /*index*/) { return std::int64_t{0}; }, roster_, findings);
+    add_kind<MetricsClients>(plan, alarms, static_cast<ApplicationPages&>(*this), roster_, findings);
+    add_kind<RoundClients>(plan, std::vector{close_no_session()});
+    spans_ = &add_kind<SpanClients>(plan, traced_service(definition), findings);
+    clients_ = &add_kind<WorkloadClients>(ClientContext{plan, workload, oracle_, findings});
+  }
+
+  std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t /*member*/, MemberHost& host,
+                                                     Findings& findings) override {
+    return std::make_unique<Inspection>(node, oracle_, findings, host);
+  }
+  Teller* teller() override { return &teller_; }
+  bool has_written_in_calm() const override { return clients_->has_written_after_faults(); }
+
+  void at_end(Findings& findings) override {
+    NodeRun::at_end(findings);
+    upgrades_.check_finished(roster_, now());
+    oracle_.at_end(now());
+  }
+
+  Counts counts() const override {
+    Counts counts = NodeRun::counts();
+    counts.insert(oracle_.counts().begin(), oracle_.counts().end());
+    if (backups_.has_restored()) counts["backups_restored"] = 1;
+    if (oracle_.replay().version() > oracle_.replay().first_version()) counts["upgrades"] = 1;
+    return counts;
+  }
+
+ private:
+  std::unique_ptr<MemberSetup> set_up(std::uint32_t member, const node::Config& config, std::uint32_t level) override {
+    Settings settings = settings_;
+    settings.options.config = config;
+    settings.options.config.tracing = spans_->tracing_of(member);
+    settings.options.tuning.peer.further_fields = further_fields_of(plan_, member);
+    return set_up_service(workload_, std::move(settings), level);
+  }
+
+  std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {
+    setting.listener = teller_.listener();
+    return NodeRun::start_with(node, std::move(setting));
+  }
+
+  void replay(const base::Entry& entry) override { oracle_.on_committed(entry, now()); }
+
+  // Each entry also writes the header, and may write a session with its response.
+  StoreGrowth growth_of(const base::Entry& entry) override {
+    const Replay::Effect& effect = *oracle_.effect_of(entry.id.index);
+    StoreGrowth growth{entry.bytes().size() + effect.answer.response.size(), effect.changes.size() + 2};
+    for (const Change& change : effect.changes) growth.bytes += change.key.size() + (change.value ? change.value->size() : 0);
+    return growth;
+  }
+
+  std::string fault_in_metrics(const MetricSamples& samples, base::LogIndex applied) const override {
+    Tables expected = *oracle_.rows_at(applied);
+    std::map<std::string, std::string> tables = {{"lockstep_service_sessions", "$sessions"}};  // by sample
+    for (const lockstep::detail::TableDefinition& table : oracle_.definition().tables) {
+      // The previous release may lack a table.
+      const std::string sample = "lockstep_service_table_rows{table=\"" + table.name + "\"}";
+      if (samples.contains(sample)) tables[sample] = table.name;
+    }
+    for (const auto& [sample, table] : tables) {
+      const auto count = static_cast<std::int64_t>(expected[table].size());
+      if (sample_of(samples, sample) == count) continue;
+      return sample + " is " + std::to_string(sample_of(samples, sample)) + ", but the log gives " + std::to_string(count) + " at entry " +
+             base::to_text(applied);
+    }
+    return {};
+  }
+
+  const Workload& workload_;
+  const Settings settings_;
+  ServiceOracle oracle_;
+  ServiceTeller teller_{oracle_};
+  ServiceBackups backups_;
+  SpanClients* spans_ = nullptr;        // one of the kinds
+  WorkloadClients* clients_ = nullptr;  // one of the kinds
+};
+
+}  // namespace
+
+base::Result<std::unique_ptr<Tenant>> make_run(const Plan& plan, const Workload& workload, Findings& findings) {
+  const base::Result<Settings> settings = settings_of(plan);
+  if (!settings) return base::fail(settings.error());
+  auto run = std::make_unique<ServiceRun>(plan, workload, *settings, findings);
+  for (const Operation& line : plan.operations) {
+    if (base::Status taken = run->take(line); !taken) return base::fail(taken.error());
+  }
+  return run;
+}
+
+}  // namespace sim::service
