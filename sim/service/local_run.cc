@@ -19,8 +19,10 @@ constexpr int kTimersPerAdvanceMax = 1000;
 
 }  // namespace
 
-LocalRun::LocalRun(const Workload& workload) : workload_(workload) {
-  reference_.moment = {1, workload.definition().version, {}, kFirstDate};
+LocalRun::LocalRun(const Workload& workload, bool is_upgrading) : workload_(workload) {
+  const std::uint32_t version = workload.definition().version;
+  const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : version - 1;
+  reference_.moment = {1, is_upgrading && previous > 0 ? previous : version, {}, kFirstDate};
 }
 
 void LocalRun::start(std::uint32_t number, Line line) {
@@ -58,6 +60,7 @@ void LocalRun::go_on(Client& client) {
 // Returns false if the call waits.
 bool LocalRun::attempt(Client& client, const Call& call) {
   reference_.end_waiting(client.memory.number);
+  if (call.method->since > reference_.moment.version) reference_.moment.version = workload_.definition().version;
   if (call.method->is_write) ++reference_.moment.index;
   const Execution execution = reference_.perform(call);
   note("client " + std::to_string(client.memory.number) + ": " + call_text(call) + " -> " + result_text(call, execution));

@@ -21,8 +21,8 @@ namespace sim::service {
 
 class LocalRun {
  public:
-  // `workload` outlives it.
-  explicit LocalRun(const Workload& workload);
+  // `workload` outlives it. With `is_upgrading`, the run has the service's previous version until a call needs the new one.
+  LocalRun(const Workload& workload, bool is_upgrading);
 
   // Runs the action until it ends, sleeps or waits. If the client's previous action has not ended, time passes until it has.
   void start(std::uint32_t client, Line line);
