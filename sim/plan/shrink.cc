@@ -19,6 +19,7 @@ constexpr base::Duration kPatience = std::chrono::seconds(1);
 constexpr std::array<std::size_t, 4> kLeapOperations = {0, 4, 16, 64};
 constexpr std::array<std::size_t, 3> kLeapActions = {0, 1, 3};
 constexpr std::uint64_t kLeapSeeds = 8;
+constexpr std::ptrdiff_t kPairedOperationsMax = 20;  // 190 pairs
 
 class Shrinker {
  public:
@@ -32,6 +33,7 @@ class Shrinker {
     reduce_and_leap();
     // What is left to chance then is little enough to be spelled out; without it more can go.
     if (pin_hits()) reduce_and_leap();
+    while (drop_pair()) reduce();
     return best_;
   }
 
@@ -216,6 +218,18 @@ class Shrinker {
   template <typename Element>
   bool drop_elements(std::vector<Element> Plan::* list) {
     return minimise(best_.plan.*list, [list](std::vector<Element> rest, Plan& plan) { plan.*list = std::move(rest); });
+  }
+  // Two operations may undo each other, like a put and the take of another client. Then neither can go alone.
+  bool drop_pair() {
+    const auto count = static_cast<std::ptrdiff_t>(best_.plan.operations.size());
+    for (std::ptrdiff_t second = 1; second < count && count <= kPairedOperationsMax; ++second) {
+      for (std::ptrdiff_t first = 0; first < second; ++first) {
+        Plan candidate = best_.plan;
+        for (const std::ptrdiff_t position : {second, first}) candidate.operations.erase(candidate.operations.begin() + position);
+        if (attempt(std::move(candidate))) return true;
+      }
+    }
+    return false;
   }
   bool drop_pins() {
     using Pin = std::pair<std::uint64_t, std::uint64_t>;

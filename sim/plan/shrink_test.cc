@@ -99,4 +99,23 @@ TEST_CASE("the number of runs is a bound") {
   CHECK_EQ(runner.runs, 10);
 }
 
+TEST_CASE("two operations that can only go together are removed") {
+  // Fails with operation 5, unless just one of the operations 1 and 9 is present.
+  struct NeedsBalance final : PlanRunner {
+    Result run(const Plan& plan, base::Duration /*until*/) override {
+      const auto has = [&plan](std::uint32_t number) {
+        return std::any_of(plan.operations.begin(), plan.operations.end(), [number](const Operation& one) { return one.number == number; });
+      };
+      return {has(5) && has(1) == has(9) ? failure : Verdict(), plan.duration};
+    }
+    std::vector<std::uint64_t> hits(const Plan& /*plan*/) override { return {}; }
+    const Verdict failure{VerdictKind::safety, "model", "it differs"};
+  } runner;
+  Plan plan;
+  plan.faults_until = std::chrono::milliseconds(10);
+  plan.duration = std::chrono::seconds(1);
+  for (const std::uint32_t number : {1U, 5U, 9U}) plan.operations.push_back({0, number, {}, "get a"});
+  CHECK_EQ(shrink(plan, runner.failure, 2000, runner, nullptr).plan.operations.size(), 1);
+}
+
 }  // namespace sim

@@ -140,7 +140,7 @@ Execution execute_reader(lockstep::Service& service, Tables& tables, const Momen
 std::string result_text(const Call& call, const Execution& execution) {
   if (execution.waits_for) return "waits";
   const std::string text = answer_text(call, execution.answer);
-  return execution.answer.code == 0 ? text : text + " " + lockstep::detail::string_text(execution.error_message);
+  return execution.error_message.empty() ? text : text + " " + lockstep::detail::string_text(execution.error_message);
 }
 
 }  // namespace sim::service
