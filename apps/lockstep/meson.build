@@ -25,6 +25,7 @@ test('snapshot', executable('snapshot_test', 'client/client_flags_test.cc', 'sna
 subdir('doctor')
 subdir('replay')
 subdir('flight')
+subdir('new')
 
 # drive/: `lockstep drive` and `lockstep check`.
 drive_deps = [bench_dep, sim_etcd_dep]
@@ -37,10 +38,12 @@ test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_includ
 
 # The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
-  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
+  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
   dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
+
+test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_exe])
 
 test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'mutation/scoreboard_test.cc', implicit_include_directories: false,
   include_directories: root_inc, dependencies: [json_dep, test_dep]))

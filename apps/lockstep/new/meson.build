@@ -1,0 +1,19 @@
+# `lockstep new`. The program contains the files of template/; in their names and texts, `@name@` stands for the project's name.
+templates = ''
+foreach template, path : {
+  'CMakeLists.txt': 'CMakeLists.txt',
+  'README.md': 'README.md',
+  'gitignore': '.gitignore',
+  'lockstep.wrap': 'subprojects/lockstep.wrap',
+  'main.cc': 'main.cc',
+  'meson.build': 'meson.build',
+  'service.h': 'service.h',
+  'service.proto': '@name@.proto',
+  'simulation.h': 'simulation.h',
+  'simulation_main.cc': 'simulation_main.cc',
+  'simulation_test.cc': 'simulation_test.cc',
+}
+  templates += '{"' + path + '", R"template(' + import('fs').read('template' / template + '.in') + ')template"},\n'
+endforeach
+new_sources = files('new_command.cc', 'project_name.cc') + [
+  configure_file(input: 'templates.cc.in', output: 'templates.cc', configuration: {'templates': templates})]

@@ -1,0 +1,102 @@
+// lockstep new: writes a project with a small service, its daemon and its simulation.
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "apps/lockstep/commands.h"
+#include "apps/lockstep/new/project_name.h"
+#include "apps/lockstep/new/templates.h"
+
+namespace lockstep {
+
+namespace {
+
+std::string with_placeholder_filled(std::string_view text, std::string_view placeholder, std::string_view value) {
+  std::string out;
+  for (std::size_t at = text.find(placeholder); at != std::string_view::npos; at = text.find(placeholder)) {
+    out.append(text.substr(0, at)).append(value);
+    text.remove_prefix(at + placeholder.size());
+  }
+  return out.append(text);
+}
+
+// Returns an empty string without the flag.
+base::Result<std::string> repository_url(const runs::Flags& flags) {
+  if (!flags.is_given("lockstep-url")) return std::string();
+  const std::string url = flags.text("lockstep-url");
+  if (std::none_of(url.begin(), url.end(), [](unsigned char c) { return c < ' '; })) {
+    // Meson runs git in another directory, so a relative path would not work.
+    std::error_code error;
+    if (std::filesystem::is_directory(url, error)) return "file://" + std::filesystem::canonical(url, error).string();
+    if (url.find(':') != std::string::npos) return url;
+  }
+  return runs::usage_error("--lockstep-url takes a git URL, or the directory of a clone");
+}
+
+base::Status create_project_directory(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::create_directory(path, error);
+  const bool is_empty = !error && std::filesystem::is_empty(path, error);
+  if (error) return base::fail(base::Code::io, "cannot create the directory " + path.string() + ": " + error.message());
+  if (!is_empty) return base::fail(base::Code::io, "the directory " + path.string() + " is not empty; choose another name");
+  return {};
+}
+
+// Fails if the file exists.
+base::Status create_project_file(const std::filesystem::path& path, std::string_view text) {
+  std::error_code ignored;  // fopen() reports a missing directory
+  std::filesystem::create_directory(path.parent_path(), ignored);
+  if (std::FILE* const file = std::fopen(path.c_str(), "wx")) {
+    const bool is_written = std::fwrite(text.data(), 1, text.size(), file) == text.size();
+    if (std::fclose(file) == 0 && is_written) return {};
+  }
+  const std::string reason = std::strerror(errno);
+  return base::fail(base::Code::io, "cannot write " + path.string() + ": " + reason + "; the project is incomplete");
+}
+
+base::Result<int> run_new(const runs::Flags& flags) {
+  if (flags.words().size() != 1) return runs::usage_error("expected one NAME");
+  const std::filesystem::path directory = flags.words().front();
+  const base::Result<std::string> name = project_identifier(directory.native());
+  if (!name) return base::fail(name.error());
+  const base::Result<std::string> url = repository_url(flags);
+  if (!url) return base::fail(url.error());
+
+  if (const base::Status created = create_project_directory(directory); !created) return base::fail(created.error());
+  for (const ProjectTemplate& file : project_templates()) {
+    if (url->empty() && file.path.ends_with(".wrap")) continue;
+    const std::string text = with_placeholder_filled(with_placeholder_filled(file.text, "@name@", *name), "@url@", *url);
+    const base::Status created = create_project_file(directory / with_placeholder_filled(file.path, "@name@", *name), text);
+    if (!created) return base::fail(created.error());
+  }
+  const char* const build = url->empty() ? "cmake -B build && cmake --build build -j2" : "meson setup build && meson compile -C build";
+  std::printf("Created %s. To build and simulate it:\n\n  cd %s\n  %s\n  build/%s_sim sim --seeds 1..20\n\n", directory.c_str(),
+              directory.c_str(), build, name->c_str());
+  std::puts("README.md there shows how to run three members.");
+  return 0;
+}
+
+}  // namespace
+
+runs::Command new_command() {
+  return {.name = "new",
+          .arguments = "NAME",
+          .summary = "create a project for your own replicated service",
+          .description =
+              "Creates the directory NAME with a small working service: its .proto file, its class, a daemon, a simulator, a property "
+              "test, and build files for CMake and Meson. The directory must be missing or empty.\n"
+              "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
+              "package and the programs.",
+          .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
+          .example = "new tally",
+          .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
+          .run = run_new};
+}
+
+}  // namespace lockstep

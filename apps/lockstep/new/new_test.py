@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+"""Checks what `lockstep new` writes and rejects. The tests in apps/packages build and run its project.
+
+usage: new_test.py LOCKSTEP
+"""
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+LOCKSTEP = Path(sys.argv[1]).resolve()
+TEMPLATES = Path(__file__).resolve().parent / 'template'
+
+
+class NewTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+
+    def new(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([LOCKSTEP, 'new', *arguments], capture_output=True, text=True, check=False, cwd=self.folder)
+
+    def files(self) -> dict[str, str]:
+        return {str(path.relative_to(self.folder)): path.read_text(encoding='utf-8') for path in self.folder.rglob('*') if path.is_file()}
+
+    def check_rejected(self, arguments: list[str], message: str) -> None:
+        before = self.files(), list(self.folder.iterdir())
+        done = self.new(*arguments)
+        self.assertEqual((done.returncode, done.stdout, done.stderr.count('\n')), (2, '', 1), arguments)
+        self.assertIn(message, done.stderr)
+        self.assertEqual((self.files(), list(self.folder.iterdir())), before)
+
+    def test_a_project_has_every_template_with_its_name(self) -> None:
+        url = 'git@example.org:lockstep.git'
+        self.assertIn('build/hit_count2_sim sim', self.new('hit-count2', '--lockstep-url', url).stdout)
+        texts = [path.read_text(encoding='utf-8').replace('@name@', 'hit_count2').replace('@url@', url) for path in TEMPLATES.iterdir()]
+        files = self.files()
+        self.assertCountEqual(files.values(), texts)
+        self.assertLessEqual({'hit-count2/.gitignore', 'hit-count2/hit_count2.proto', 'hit-count2/subprojects/lockstep.wrap'}, set(files))
+
+    def test_an_empty_directory_is_used_and_a_wrap_needs_a_url(self) -> None:
+        (self.folder / 'tally').mkdir()
+        self.assertEqual(self.new('tally').returncode, 0)
+        self.assertIn('tally/CMakeLists.txt', self.files())
+        self.assertFalse((self.folder / 'tally/subprojects').exists())
+
+    def test_a_directory_becomes_an_absolute_url(self) -> None:
+        (self.folder / 'clone').mkdir()
+        self.assertEqual(self.new('tally', '--lockstep-url=clone').returncode, 0)
+        self.assertIn(f'\nurl = file://{self.folder}/clone\n', self.files()['tally/subprojects/lockstep.wrap'])
+
+    def test_nothing_is_overwritten(self) -> None:
+        (self.folder / 'tally').mkdir()
+        for name in ('tally/main.cc', 'plain'):
+            (self.folder / name).write_text('mine', encoding='utf-8')
+        self.check_rejected(['tally'], 'the directory tally is not empty')
+        self.check_rejected(['plain'], 'cannot create the directory plain')
+
+    def test_bad_names_are_rejected(self) -> None:
+        for message, names in {
+                'must begin with a lower-case letter': ('', '2pc', '_a', 'Tally', '.'), 'only lower-case letters': ('a b', 'a.b', 'café'),
+                'is a path': ('a/b', '../a'), 'longer than': ('a' * 65,), 'two `_`': ('a--b', 'a_-b'),
+                'keyword': ('alignas', 'class', 'co-await', 'xor_eq'), 'Lockstep has': ('lockstep', 'node', 'service'),
+                'Lockstep uses': ('std', 'google'), 'system library': ('main', 'linux', 'time', 'log', 'size_t')}.items():
+            for name in names:
+                self.check_rejected([name], message)
+
+    def test_bad_command_lines_are_rejected(self) -> None:
+        self.check_rejected([], 'expected one NAME')
+        self.check_rejected(['a', 'b'], 'expected one NAME')
+        for url in ('', 'missing/clone', 'https://a\nrevision = b'):
+            self.check_rejected(['tally', f'--lockstep-url={url}'], 'takes a git URL')
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1])

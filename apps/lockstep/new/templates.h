@@ -1,0 +1,17 @@
+// apps/lockstep/new/templates.h: the files of a new project. meson.build embeds them from template/.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+namespace lockstep {
+
+// `@name@` and `@url@` are placeholders.
+struct ProjectTemplate {
+  std::string_view path;  // relative to the project's directory
+  std::string_view text;
+};
+
+std::span<const ProjectTemplate> project_templates();
+
+}  // namespace lockstep
