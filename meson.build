@@ -70,13 +70,13 @@ yaml_dep = dependency('yaml-0.1', include_type: 'system', required: not is_subpr
 absl_btree_dep = dependency('absl_btree', include_type: 'system')
 absl_hash_map_dep = dependency('absl_flat_hash_map', include_type: 'system')
 threads_dep = dependency('threads')
+rapidcheck_dep = cpp.find_library('rapidcheck', required: not is_subproject)  # for lockstep/simulation.h, and for tests
 
 # Unit tests stand beside the code they test; each folder with tests builds one program, `<library>_test`.
 # io/sim comes before everything that may use it in a test.
 if is_subproject
   test_dep = disabler()  # what depends on it is no target at all
 else
-  rapidcheck_dep = cpp.find_library('rapidcheck')
   test_main_lib = static_library('lockstep_test_main', 'property_tests/test_main.cc',
     include_directories: root_inc, implicit_include_directories: false)
   # Tests are mostly doctest's and rapidcheck's templates, which take half as long again with -O1 and twice as long with -O2; what they
@@ -118,9 +118,19 @@ if is_subproject
   if yaml_dep.found()
     subdir('apps/flight')
     subdir('apps/daemon')
-    meson.override_dependency('lockstep-service', declare_dependency(dependencies: [daemon_dep, client_dep]))
+    # The compiler searches a system directory last, so a project's own "core/..." and "io/..." headers win.
+    public_service_dep = declare_dependency(include_directories: include_directories('.', is_system: true),
+      dependencies: [protobuf_dep, declare_dependency(dependencies: [daemon_dep, client_dep]).partial_dependency(links: true, link_args: true)])
+    meson.override_dependency('lockstep-service', public_service_dep)
   else
-    message('The dependency lockstep-service is not available. Install libyaml-dev to use it.')
+    message('The dependencies lockstep-service and lockstep-simulation are not available. Install libyaml-dev to use them.')
+  endif
+  if not rapidcheck_dep.found()
+    message('The dependency lockstep-simulation is not available. Install librapidcheck-dev to use it.')
+  elif yaml_dep.found()
+    subdir('apps/simulation')
+    meson.override_dependency('lockstep-simulation',
+      declare_dependency(dependencies: [public_service_dep, simulation_dep.partial_dependency(links: true, link_args: true)]))
   endif
   meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep]))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))

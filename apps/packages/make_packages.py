@@ -40,8 +40,9 @@ PACKAGES = (
             'Saves, verifies and restores backups, benchmarks any etcd server, and runs whole clusters in a deterministic simulator.'),
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',
             'Headers and a static library that provide Raft, a WAL, snapshots, transport and a simulator for your own state machine.',
-            ['libabsl-dev', 'libcrypt-dev', 'libexpected-dev', 'libnghttp2-dev', 'libprotobuf-dev', 'libsqlite3-dev', 'libssl-dev',
-             'libxxhash-dev', 'libyaml-dev', 'protobuf-compiler', 'zlib1g-dev']),
+            ['libabsl-dev', 'libcrypt-dev', 'libexpected-dev', 'libnghttp2-dev', 'libprotobuf-dev', 'librapidcheck-dev', 'libsqlite3-dev',
+             'libssl-dev', 'libxxhash-dev', 'libyaml-dev', 'pkg-config', 'protobuf-compiler', 'zlib1g-dev'],
+            'lockstep, g++, cmake | meson, make, doctest-dev'),
 )
 
 

@@ -35,36 +35,54 @@ install_data('lockstep.sysusers', rename: 'lockstep.conf', install_dir: get_opti
 install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep')
 
 # --- the framework ------------------------------------------------------------------------------------
-framework_lib = static_library('lockstep',
-  link_whole: [base_lib, api_lib, io_lib, io_tls_lib, io_real_lib, tls_lib, io_sim_lib, io_recording_lib, redaction_lib, raft_lib, wal_lib, sqlite_backend_lib, mvcc_lib, bbolt_lib, replica_lib,
-    rpc_lib, peer_proto_lib, peer_lib, plain_server_lib, node_lib, etcd_lib, sim_lib, sim_etcd_lib, cli_lib, runs_lib,
-    sessions_lib, public_lib, service_lib, flight_files_lib, flight_lib, settings_lib, shell_lib, playback_lib, serve_lib,
-    service_protocol_lib, reflection_messages_lib, reflection_lib, service_client_lib, endpoint_lib, client_lib, sim_service_lib],
-  install: true)
+# Meson copies into an installed static library every uninstalled one that it depends on, directly or not.
+framework_lib = static_library('lockstep', install: true,
+  dependencies: [daemon_dep, client_dep, simulation_dep, peer_dep, io_real_dep, tls_dep, runs_dep, etcd_dep, sim_etcd_dep])
+framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
+  'absl_flat_hash_map']
+
+# The public headers have an include directory of their own, so that a service does not see core/, io/ and sim/.
+public_subdir = 'lockstep/public'
 fs = import('fs')
 foreach header : run_command(python, files('framework_headers.py'), meson.project_source_root(), check: true).stdout().strip().split('\n')
-  install_headers('../..' / header, subdir: 'lockstep' / fs.parent(header))
+  install_headers('../..' / header, subdir: (header.startswith('lockstep/') ? public_subdir : 'lockstep') / fs.parent(header))
 endforeach
-install_headers('../../lockstep/sessions.proto', subdir: 'lockstep/lockstep')
-import('pkgconfig').generate(
-  name: 'lockstep',
-  description: 'a framework for replicated state machines, and its simulator',
-  version: version_text,
-  subdirs: 'lockstep',
-  libraries: ['-L${libdir}', '-llockstep', '-lresolv', '-pthread'],
-  requires: ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree', 'absl_flat_hash_map'])
-# In a subproject these names select fewer libraries (see the top-level meson.build). Once installed, they are aliases of the full library.
-foreach name, what : {'lockstep-service': 'the daemon and the client of replicated services', 'lockstep-sim': 'the simulator of replicated state machines',
-    'lockstep-etcd': 'simulated clusters of etcd, and workloads on them'}
-  import('pkgconfig').generate(name: name, description: what, version: version_text, requires: ['lockstep'])
+install_headers('../../lockstep/sessions.proto', subdir: public_subdir / 'lockstep')
+
+# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their include directories.
+foreach name, what : {
+  'lockstep-service': 'the daemon and the client of replicated services',
+  'lockstep-simulation': 'the simulator and the property tests of replicated services',
+  'lockstep': 'a framework for replicated state machines, and its simulator',
+  'lockstep-sim': 'the simulator of replicated state machines',
+  'lockstep-etcd': 'simulated clusters of etcd, and workloads on them',
+}
+  import('pkgconfig').generate(name: name, description: what, version: version_text, requires: framework_requires,
+    subdirs: [public_subdir] + (name in ['lockstep-service', 'lockstep-simulation'] ? [] : ['lockstep']),
+    libraries: ['-L${libdir}', '-llockstep', '-lrapidcheck', '-lresolv', '-pthread'])
 endforeach
+
+cmake_dir = get_option('libdir') / 'cmake/Lockstep'
+foreach name : ['LockstepConfig.cmake', 'LockstepConfigVersion.cmake']
+  configure_file(input: 'cmake' / name + '.in', output: name, install_dir: cmake_dir,
+    configuration: {
+      'version': version_text,
+      'requires': ' '.join(framework_requires),
+      'libdir': get_option('prefix') / get_option('libdir'),
+      'includedir': get_option('prefix') / get_option('includedir'),
+      'public_subdir': public_subdir,
+    })
+endforeach
+install_data('cmake/LockstepProto.cmake', install_dir: cmake_dir)
+
+test('public_headers', python, args: [files('public_headers_test.py'), cpp.cmd_array()], suite: 'tree')
 
 # --- packages -----------------------------------------------------------------------------------------
 packages = run_target('packages',
   command: [python, files('make_packages.py'), meson.project_build_root(), version_text],
   depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help])
-test('packages', python, suite: 'long', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+test('packages', python, suite: 'long', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
 
 # Builds a fresh clone, and a third-party project that uses it as a subproject.
-test('source', python, suite: 'long', timeout: 2400, is_parallel: false, args: [files('source_test.py'), meson.project_source_root()])
+test('source', python, suite: 'long', timeout: 2400, is_parallel: false, args: [files('source_test.py'), meson.project_source_root(), lockstep_exe])

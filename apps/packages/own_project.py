@@ -1,10 +1,11 @@
-"""The examples as projects outside the checkout, made as docs/operating/install.md describes."""
+"""Projects outside the checkout, made as docs/operating/install.md describes."""
 import json
 import re
 import subprocess
 import sys
 import unittest
 import urllib.request
+from collections.abc import Callable
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -12,32 +13,49 @@ sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 from member import free_port  # noqa: E402
 
 TIMEOUT_SECONDS = 60
-# The files of each example, in the order of the page's Meson blocks.
-FILES = {'queue': ('jobs.proto', 'queue.h', 'main.cc'), 'seats': ('seats.h', 'seatsd.cc', 'seats_sim.cc')}
 
 
-def code_blocks(language: str) -> list[str]:
+def code_block(language: str) -> str:
     page = (ROOT / 'docs/operating/install.md').read_text(encoding='utf-8')
-    return re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL)
+    [block] = re.findall(rf'```{language}\n(.*?)```', page, re.DOTALL)
+    return str(block)
 
 
-def copy_example(example: str, project: Path) -> None:
+def copy_seats(project: Path) -> None:
     project.mkdir()
-    for name in FILES[example]:
-        text = (ROOT / 'apps/examples' / example / name).read_text(encoding='utf-8')
-        (project / name).write_text(text.replace(f'apps/examples/{example}/', ''), encoding='utf-8')
-    (project / 'meson.build').write_text(code_blocks('meson')[list(FILES).index(example)], encoding='utf-8')
+    for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):
+        text = (ROOT / 'apps/examples/seats' / name).read_text(encoding='utf-8')
+        (project / name).write_text(text.replace('apps/examples/seats/', ''), encoding='utf-8')
+    (project / 'meson.build').write_text(code_block('meson'), encoding='utf-8')
 
 
-def check_queue(test: unittest.TestCase, command: list[str]) -> None:
-    """Starts the job queue with `command`, puts a job and takes it."""
-    url = f'http://127.0.0.1:{free_port()}'
-    flags = [f'--listen-client-urls={url}', f'--listen-peer-urls=http://127.0.0.1:{free_port()}']
-    process = test.enterContext(subprocess.Popen([*command, *flags], stderr=subprocess.PIPE, text=True, cwd='/'))
-    test.addCleanup(process.terminate)
-    assert process.stderr is not None
-    test.assertTrue(any('ready to serve client requests' in line for line in process.stderr))
-    for method, body in (('Put', b'{"body": "a"}'), ('Take', b'{}')):
-        with urllib.request.urlopen(f'{url}/jobs.Queue/{method}', body, timeout=TIMEOUT_SECONDS) as response:
-            job = json.load(response)
-    test.assertEqual(job['body'], 'a')
+def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path = Path('/')) -> None:
+    """Returns when all members are ready. They stop at the end of the test."""
+    logs = []
+    for command in commands:
+        process = test.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True, cwd=cwd))
+        test.addCleanup(process.terminate)
+        assert process.stderr is not None
+        logs.append(process.stderr)
+    for log in logs:
+        test.assertTrue(any('ready to serve client requests' in line for line in log))
+
+
+def check_new_project(test: unittest.TestCase, project: Path, command: Callable[..., list[str]]) -> None:
+    """Runs what `lockstep new hit-count` has written, once it is built. `command` makes a command line that runs in the project."""
+    def output(*words: str) -> str:
+        return subprocess.check_output(command(*words), text=True, cwd=project)
+
+    test.assertRegex(output('build/hit_count_sim', 'sim', '--seeds', '1..5'), r'^5 runs of \S+: \d pass')  # a failed run sets the exit code
+    test.assertRegex(output('build/hit_count_test'), r'assertions: +1 \| +1 passed')
+    symbols = output('nm', '--demangle', 'build/hit_countd')
+    test.assertIn(' lockstep::serve(', symbols)
+    test.assertEqual(re.findall(r'^\w+ \w ((?:io::sim|sim|etcd|rc)::.*)', symbols, re.MULTILINE), [])
+
+    clients, peers = ([f'http://127.0.0.1:{free_port()}' for _ in range(3)] for _ in range(2))
+    cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))
+    start_members(test, [command('build/hit_countd', f'--name=m{i}', f'--listen-client-urls={clients[i]}', f'--listen-peer-urls={peers[i]}',
+                                 f'--initial-cluster={cluster}') for i in range(3)], project)
+    for url, method, body in zip(clients, ('Add', 'Get', 'Get'), (b'{"name": "a", "amount": 2}', b'{"name": "a"}', b'{"name": "a"}')):
+        with urllib.request.urlopen(f'{url}/hit_count.Counters/{method}', body, timeout=TIMEOUT_SECONDS) as response:
+            test.assertEqual(json.load(response), {'value': '2'})

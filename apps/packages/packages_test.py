@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Installs, runs, upgrades and purges the Debian packages of a build, and builds a service against the framework package.
+"""Installs, runs, upgrades and purges the Debian packages of a build, and builds projects against the framework package.
 
 usage: packages_test.py BUILD VERSION
 """
@@ -14,6 +14,7 @@ import subprocess
 import sys
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
@@ -21,15 +22,17 @@ import grpc
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 sys.path[:0] = [str(HERE), str(ROOT / 'property_tests/interop')]
+from framework_headers import named_headers  # noqa: E402
 from fresh_root import FreshRoot  # noqa: E402
 from member import free_port  # noqa: E402
 from mounts import enter_namespace  # noqa: E402
-from own_project import check_queue, copy_example  # noqa: E402
+from own_project import check_new_project, code_block, copy_seats, start_members  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]), sys.argv[2]
 PACKAGES = BUILD / 'packages'
 CONFIGURATION = '/etc/lockstep/lockstepd.yml'
 TIMEOUT_SECONDS = 60
+JOBS = len(os.sched_getaffinity(0))
 
 
 class Service:
@@ -127,32 +130,66 @@ class PackagesTest(unittest.TestCase):
         self.assertTrue((self.root.path / 'var/lib/lockstep/member').exists())
         self.root.run('id', 'lockstep')
 
-    def build_example(self, example: str, program: str) -> None:
+    def test_each_named_header_compiles_alone(self) -> None:
         self.install(package('liblockstep-dev'))
-        copy_example(example, self.root.path / 'run' / example)
-        self.root.run('meson', 'setup', f'/run/{example}/build', f'/run/{example}')
-        self.root.run('ninja', '-C', f'/run/{example}/build', program)
+        public, lower = (self.root.run('pkg-config', '--cflags', name).split() for name in ('lockstep-service', 'lockstep'))
+        self.assertNotIn('-I/usr/include/lockstep', public)
 
-    def test_the_job_queue_is_built_on_the_framework(self) -> None:
-        self.build_example('queue', 'queued')
-        check_queue(self, self.root.command('/run/queue/build/queued', '--data-dir=/run/queue/data'))
+        def check(header: str) -> None:
+            flags = public if header.startswith('lockstep/') else lower
+            self.root.run('g++', '-std=c++20', '-fsyntax-only', *flags, '-include', header, '-xc++', '/dev/null')
+
+        headers = named_headers(ROOT)
+        self.assertLessEqual({'lockstep/simulation.h', 'sim/plain.h', 'core/etcd/auth/jwt.h'}, headers)
+        with ThreadPoolExecutor(JOBS) as pool:
+            list(pool.map(check, sorted(headers)))
+
+    def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:
+        self.install(package('liblockstep-dev'), package('lockstep'))
+        [library] = self.root.path.glob('usr/lib/*/liblockstep.a')
+        symbols = subprocess.check_output(['nm', '--defined-only', '--extern-only', '--demangle', library], text=True)
+        namespaces = set(re.findall(r'^\w+ \w ([a-z]\w*)::', symbols, re.MULTILINE))
+        self.assertLessEqual({'lockstep', 'node', 'sim'}, namespaces)
+        for name in sorted(namespaces):
+            with self.subTest(name), self.assertRaisesRegex(RuntimeError, 'has a namespace of that name'):
+                self.root.run('env', '-C', '/run', 'lockstep', 'new', name)
+
+    def build_with_cmake(self, project: str, *options: str) -> str:
+        self.root.run('cmake', '-S', project, '-B', f'{project}/build', *options)
+        return self.root.run('cmake', '--build', f'{project}/build', f'-j{JOBS}')
+
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is not installed')
+    def test_a_new_project_is_built_with_cmake(self) -> None:
+        self.install(package('liblockstep-dev'), package('lockstep'))
+        self.root.run('env', '-C', '/run', 'lockstep', 'new', 'hit-count')
+        project = self.root.path / 'run/hit-count'
+        listed = code_block('cmake').replace('tally', 'hit_count').splitlines()
+        self.assertLessEqual(set(listed), set((project / 'CMakeLists.txt').read_text(encoding='utf-8').splitlines()))
+        self.assertNotIn('warning', self.build_with_cmake('/run/hit-count'))
+        self.assertIn('0 tests failed out of 2', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))
+        check_new_project(self, project, lambda *words: self.root.command('env', '-C', '/run/hit-count', *words))
+
+    @unittest.skipUnless(shutil.which('cmake'), 'cmake is not installed')
+    def test_cmake_finds_a_moved_package_and_follows_imports(self) -> None:
+        subprocess.run(['dpkg-deb', '-x', package('liblockstep-dev'), self.root.path / 'run/moved'], check=True)
+        project = shutil.copytree(HERE / 'cmake/test_project', self.root.path / 'run/project')
+        self.build_with_cmake('/run/project', '-DCMAKE_PREFIX_PATH=/run/moved/usr')
+        self.assertIn('--listen-client-urls', self.root.run('/run/project/build/echod', '--help'))
+        self.assertNotIn('Generating', self.root.run('cmake', '--build', '/run/project/build'))
+        (project / 'protos/types/text.proto').write_text('syntax = "proto3";\n', encoding='utf-8')
+        with self.assertRaisesRegex(RuntimeError, 'echo.proto.*"echo.Text" is not defined'):
+            self.root.run('cmake', '--build', '/run/project/build', '--target', 'echo_proto')
 
     def test_a_service_of_ones_own_is_built_on_the_framework(self) -> None:
-        self.build_example('seats', 'seatsd')
+        self.install(package('liblockstep-dev'))
+        copy_seats(self.root.path / 'run/seats')
+        self.root.run('meson', 'setup', '/run/seats/build', '/run/seats')
+        self.root.run('ninja', '-C', '/run/seats/build', 'seatsd')
         ports = [free_port() for _ in range(3)]
         members = ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports, 1))
         client_ports = [free_port() for _ in range(3)]
-        lines = []
-        for number, port in enumerate(client_ports, 1):
-            command = self.root.command('/run/seats/build/seatsd', str(number), f'127.0.0.1:{port}', members, f'/run/seats/data-{number}')
-            process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True, cwd='/')
-            self.addCleanup(process.wait, TIMEOUT_SECONDS)
-            self.addCleanup(process.terminate)
-            assert process.stderr is not None
-            self.addCleanup(process.stderr.close)
-            lines.append(process.stderr)
-        for stream in lines:
-            self.assertTrue(any('ready to serve client requests' in line for line in stream))
+        start_members(self, [self.root.command('/run/seats/build/seatsd', str(number), f'127.0.0.1:{port}', members, f'/run/data-{number}')
+                             for number, port in enumerate(client_ports, 1)])
         with grpc.insecure_channel(f'127.0.0.1:{client_ports[0]}') as channel:
             channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
         with grpc.insecure_channel(f'127.0.0.1:{client_ports[2]}') as channel:

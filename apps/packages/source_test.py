@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds from source in empty directories: a fresh clone serves requests, and another project uses the framework as a Meson subproject.
 
-usage: source_test.py SOURCE_ROOT
+usage: source_test.py SOURCE_ROOT LOCKSTEP
 """
 import json
 import os
@@ -16,9 +16,9 @@ from pathlib import Path
 
 import grpc
 
-from own_project import check_queue, code_blocks, copy_example
+from own_project import check_new_project, code_block, copy_seats
 
-ROOT = Path(sys.argv[1]).resolve()
+ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:])
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 import member  # noqa: E402
 
@@ -26,6 +26,7 @@ import member  # noqa: E402
 member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 1200
 TIMEOUT_SECONDS = 60
 COMPILATIONS_MAX = 20  # the libraries of lockstepd are not among them
+SETUP = ('meson', 'setup', 'build', '--wrap-mode=forcefallback')  # Meson would prefer an installed package
 
 
 def run(*command: str | Path, cwd: Path) -> str:
@@ -59,28 +60,26 @@ class SourceTest(unittest.TestCase):
                     said = json.load(answer)
             self.assertEqual(said['kvs'][0]['value'], 'YmFy')
 
-    def configure(self, example: str) -> Path:
-        project = self.folder / example
-        copy_example(example, project)
-        (project / 'subprojects').mkdir()
-        wrap = re.sub('^url = .*$', f'url = {self.url}', code_blocks('ini')[0], flags=re.MULTILINE)
-        (project / 'subprojects/lockstep.wrap').write_text(wrap, encoding='utf-8')
-        # An installed package would be taken first.
-        run('meson', 'setup', 'build', '--wrap-mode=forcefallback', cwd=project)
-        return project
-
     def test_a_project_has_the_framework_as_a_subproject(self) -> None:
-        project = self.configure('seats')
+        project = self.folder / 'seats'
+        copy_seats(project)
+        (project / 'subprojects').mkdir()
+        wrap = re.sub('^url = .*$', f'url = {self.url}', code_block('ini'), flags=re.MULTILINE)
+        (project / 'subprojects/lockstep.wrap').write_text(wrap, encoding='utf-8')
+        run(*SETUP, cwd=project)
         self.assertLess(run('ninja', '-C', 'build', '-n', 'seatsd', cwd=project).count('] Compiling'), COMPILATIONS_MAX)
         self.assertEqual(run('meson', 'introspect', 'build', '--tests', cwd=project).strip(), '[]')
         run('ninja', '-C', 'build', cwd=project)
         self.sit(project / 'build/seatsd')
         self.assertIn('5 runs of seats: 5 pass', run('build/seats_sim', 'sim', '--seeds', '1..5', cwd=project))
 
-    def test_a_service_has_the_framework_as_a_subproject(self) -> None:
-        project = self.configure('queue')
-        self.assertNotIn('core/etcd', run('ninja', '-C', 'build', cwd=project))
-        check_queue(self, [str(project / 'build/queued'), f'--data-dir={self.folder / "data"}'])
+    def test_a_new_project_has_the_framework_as_a_subproject(self) -> None:
+        run(LOCKSTEP, 'new', 'hit-count', '--lockstep-url', self.url, cwd=self.folder)
+        project = self.folder / 'hit-count'
+        run(*SETUP, cwd=project)
+        self.assertNotRegex(run('ninja', '-C', 'build', '-n', 'hit_countd', cwd=project), '/sim/')
+        self.assertNotRegex(run('ninja', '-C', 'build', cwd=project), '(core|sim)/etcd')
+        check_new_project(self, project, lambda *words: list(words))
 
     def sit(self, program: Path) -> None:
         port = member.free_port()

@@ -1,0 +1,38 @@
+# lockstep_add_proto(TARGET [ROOT DIRECTORY] FILE.proto...)
+#
+# Creates the library TARGET from the files. Imports and generated headers are relative to ROOT, by default the current source directory:
+# ROOT/a/b.proto is imported as "a/b.proto", and included as "a/b.pb.h". List the imported files too, or link TARGET to the library that
+# has them.
+function(lockstep_add_proto target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" ROOT "")
+  if(TARGET "${target}" OR NOT arg_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "lockstep_add_proto() takes the name of a new library and .proto files. Link your programs to that library.")
+  endif()
+  find_program(LOCKSTEP_PROTOC protoc REQUIRED)
+  get_filename_component(root "${arg_ROOT}" ABSOLUTE)
+  set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}.generated")
+  file(MAKE_DIRECTORY "${out}")
+
+  set(sources)
+  foreach(file IN LISTS arg_UNPARSED_ARGUMENTS)
+    get_filename_component(file "${file}" ABSOLUTE)
+    file(RELATIVE_PATH name "${root}" "${file}")
+    if(name MATCHES "^\\.\\./" OR NOT name MATCHES "\\.proto$" OR NOT EXISTS "${file}")
+      message(FATAL_ERROR "lockstep_add_proto(): ${file} is not a .proto file in ${root}. Correct its path, or set ROOT.")
+    endif()
+    string(REGEX REPLACE "\\.proto$" ".pb" stem "${name}")
+    add_custom_command(
+      OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
+      COMMAND "${LOCKSTEP_PROTOC}" "--proto_path=${root}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
+      DEPENDS "${file}" "${LOCKSTEP_PROTOC}"
+      DEPFILE "${out}/${stem}.d"
+      VERBATIM)
+    list(APPEND sources "${out}/${stem}.cc" "${out}/${stem}.h")
+  endforeach()
+
+  add_library(${target} STATIC ${sources})
+  target_compile_options(${target} PRIVATE -w)
+  target_include_directories(${target} SYSTEM PUBLIC "${out}")
+  # A member finds its service by name, so no code may refer to the file that declares it. From an archive the linker would drop that file.
+  target_link_libraries(${target} PUBLIC PkgConfig::LockstepProtobuf INTERFACE $<TARGET_OBJECTS:${target}>)
+endfunction()
