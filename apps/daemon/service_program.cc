@@ -43,6 +43,9 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                   {{"admin-names", Kind::text, Support::used, "",
                     "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
                     "--client-cert-auth and --trusted-ca-file; default: every client may"}});
+  add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
+                                    "let administrators read the replicated log, which holds every write request; the simulator's "
+                                    "`drive` command needs it; uses up to 256 MiB of memory"}});
   set_help("data-dir", "path of the data directory; default: <name>." + service);
   set_default("initial-cluster-token", service);
   set_default("distributed-tracing-service-name", service);
@@ -67,8 +70,9 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   Parsed<std::vector<std::string>> admins = read_admins(settings, member);
   if (!admins) return tl::unexpected(admins.error());
-  member.make_application = [this, names = std::move(*admins)](const io::World& world, const node::Config& config) {
-    return service::make_application(world, make_service_(), {.config = config, .admins = names});
+  const bool has_log_api = boolean_of(settings, "enable-log-api");
+  member.make_application = [this, has_log_api, names = std::move(*admins)](const io::World& world, const node::Config& config) {
+    return service::make_application(world, make_service_(), {.config = config, .admins = names, .has_log_api = has_log_api});
   };
   return member;
 }

@@ -16,7 +16,9 @@ class ServiceApplication final : public node::Application {
       : observer_(world.observer),
         options_(std::move(options)),
         schema_(std::move(service)),
-        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level) {}
+        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level) {
+    if (options_.has_log_api) machine_.keep_applied_log();
+  }
 
   std::string_view name() const override { return schema_.definition().name; }
   const node::Config& config() const override { return options_.config; }

@@ -15,6 +15,7 @@ struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
   std::vector<std::string> admins;  // see admins.h
+  bool has_log_api = false;         // see log_api.h
 
   // Without a quota, unless the operator sets one.
   static node::Tuning default_tuning();

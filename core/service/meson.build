@@ -8,7 +8,7 @@ service_lib = static_library('lockstep_service',
   'application.cc', 'backup.cc', 'change_history.cc', 'command.cc', 'divergence_search.cc', 'header.cc', 'machine.cc', 'methods.cc',
   'read_call.cc', 'running_service.cc', 'schema.cc', 'sessions.cc', 'store.cc', 'tables.cc', 'ticker.cc', 'transaction.cc',
   'waiters.cc', 'write_call.cc',
-  'restore/backup_file.cc',
+  'log_api.cc', 'restore/backup_file.cc',
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
 

@@ -6,6 +6,7 @@
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup.h"
+#include "core/service/log_api.h"
 #include "core/service/methods.h"
 #include "core/service/reflection/reflection.h"
 
@@ -56,6 +57,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
 
 void RunningService::add_to(node::ClientPort& port) {
   port.add<Methods>(context_);
+  if (context_.machine.keeps_applied_log()) port.add<LogApi>(context_);
   port.add<Reflection>(context_.world.loop.budget());
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
