@@ -10,11 +10,9 @@
 #include <limits>
 
 #include "apps/client/client_world.h"
-#include "apps/client/endpoint.h"
+#include "apps/client/setup.h"
 #include "core/service/client/client.h"
 #include "core/service/protocol.h"
-#include "io/real/tls/credentials.h"
-#include "io/real/tls/settings.h"
 
 namespace lockstep {
 
@@ -49,21 +47,6 @@ std::optional<Error> check_method(const std::string& name, const std::string& me
   if (!request.IsInitialized()) return bad_use("the request lacks required fields: " + request.InitializationErrorString());
   if (request.ByteSizeLong() > std::numeric_limits<int>::max()) return bad_use("the request is larger than 2 GiB");
   return std::nullopt;
-}
-
-Result<std::vector<io::Address>> read_endpoints(const Client::Options& options) {
-  if (options.endpoints.empty()) return bad_use("the client has no endpoints; give at least one, such as http://localhost:2379");
-  if (options.cert_file.empty() != options.key_file.empty()) return bad_use("a client certificate and its key must be given together");
-  const bool has_files = !options.ca_file.empty() || !options.cert_file.empty();
-  std::vector<io::Address> addresses;
-  for (const std::string& endpoint : options.endpoints) {
-    const std::optional<io::Address> address = parse_address(endpoint, has_files);
-    if (!address) return bad_use("an endpoint must be https://HOST:PORT, http://HOST:PORT or HOST:PORT, not \"" + endpoint + "\"");
-    if (has_files && address->security == io::Security::none)
-      return bad_use(endpoint + " would not use TLS although certificate files are given; write https://, or omit the files");
-    addresses.push_back(*address);
-  }
-  return addresses;
 }
 
 }  // namespace
@@ -149,17 +132,12 @@ class Client::Impl {
   }
 
   std::optional<Error> start() {
-    Result<std::vector<io::Address>> members = read_endpoints(options_);
-    if (!members) return members.error();
-    std::shared_ptr<io::real::tls::Credentials> credentials;
-    if (std::any_of(members->begin(), members->end(), [](const io::Address& member) { return member.security != io::Security::none; })) {
-      credentials = std::make_shared<io::real::tls::Credentials>(
-          io::real::tls::Settings{.own = {options_.cert_file, options_.key_file}, .trusted_ca_file = options_.ca_file});
-      if (const base::Status checked = credentials->check(); !checked) return bad_use(checked.error().detail);
+    base::Result<client::Setup> setup = client::set_up(options_);
+    if (!setup) {
+      return client_error(setup.error().code == base::Code::invalid ? Code::invalid_argument : Code::resource_exhausted,
+                          setup.error().detail);
     }
-    base::Result<std::unique_ptr<client::ClientWorld>> world = client::ClientWorld::make(std::move(credentials));
-    if (!world) return client_error(Code::resource_exhausted, world.error().detail);
-    client_ = std::make_unique<BlockingClient>(std::move(*world), std::move(*members));
+    client_ = std::make_unique<BlockingClient>(std::move(setup->world), std::move(setup->members));
     return std::nullopt;
   }
 

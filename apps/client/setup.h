@@ -1,0 +1,22 @@
+// apps/client/setup.h: turns a client's endpoints and certificate files into addresses, and a world that can reach them.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "apps/client/client_world.h"
+#include "core/base/result.h"
+#include "io/network.h"
+#include "lockstep/client.h"
+
+namespace client {
+
+struct Setup {
+  std::unique_ptr<ClientWorld> world;
+  std::vector<io::Address> members;
+};
+
+// Fails with `invalid` if the options are wrong.
+base::Result<Setup> set_up(const lockstep::Client::Options& options);
+
+}  // namespace client
