@@ -27,6 +27,14 @@ playback_lib = static_library('lockstep_playback',
   kwargs: judge_settings, cpp_args: build_args, dependencies: playback_deps)
 playback_dep = declare_dependency(link_with: playback_lib, include_directories: root_inc, dependencies: playback_deps)
 
+# Turns recordings into timelines and simulator plans, for the tool and for a service's simulator. No daemon links it.
+incident_deps = [playback_dep, runs_dep, sim_node_dep]
+incident_lib = static_library('lockstep_incident',
+  'incident/command_line.cc', 'incident/incident.cc', 'incident/incident_log.cc', 'incident/replay_observer.cc',
+  'incident/stage_command.cc', 'incident/staged_plan.cc',
+  kwargs: judge_settings, dependencies: incident_deps)
+incident_dep = declare_dependency(link_with: incident_lib, include_directories: root_inc, dependencies: incident_deps)
+
 # lockstep::serve().
 serve_deps = [shell_dep, playback_dep, service_dep]
 serve_lib = static_library('lockstep_serve', 'serve.cc', 'service_program.cc',

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "apps/lockstep/client/client_flags.h"
-#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/doctor/bundle.h"
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "apps/lockstep/bench/options.h"
-#include "apps/lockstep/client/shell_word.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

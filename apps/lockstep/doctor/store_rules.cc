@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "apps/lockstep/client/format.h"
-#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/doctor/rules.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

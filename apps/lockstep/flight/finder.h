@@ -7,13 +7,14 @@
 #include <string>
 #include <utility>
 
-#include "apps/lockstep/flight/replay_observer.h"
+#include "apps/daemon/incident/replay_observer.h"
+#include "apps/lockstep/flight/etcd_hooks.h"
 
 namespace lockstep {
 
 class Finder final : public ReplayObserver {
  public:
-  explicit Finder(std::string wanted) : wanted_(std::move(wanted)) {}
+  explicit Finder(std::string wanted) : ReplayObserver(etcd_wording()), wanted_(std::move(wanted)) {}
 
   void on_event(const io::Event& event) override;
   void on_process(sim::StoryKind what, std::string_view text) override;

@@ -3,9 +3,9 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "apps/daemon/incident/command_line.h"
 #include "apps/flight/recording_directory.h"
 #include "apps/lockstep/client/value_output.h"
-#include "apps/lockstep/flight/command_line.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/copies.h"
 #include "io/real/log_line.h"

@@ -1,9 +1,11 @@
 // lockstep report RECORDING...
 #include <cstdio>
 
-#include "apps/lockstep/flight/command_line.h"
+#include "apps/daemon/incident/command_line.h"
+#include "apps/daemon/incident/incident.h"
 #include "apps/lockstep/flight/commands.h"
-#include "apps/lockstep/flight/incident.h"
+#include "apps/lockstep/flight/etcd_hooks.h"
+#include "apps/lockstepd/program.h"
 #include "apps/runs/report_data.h"
 #include "apps/runs/report_page.h"
 #include "io/real/log_line.h"
@@ -14,7 +16,7 @@ namespace {
 base::Result<int> report_with(const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   if (!to) return base::fail(to.error());
-  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
+  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(lockstepd::program(), etcd_wording(), flags);
   if (!incident_logs) return base::fail(incident_logs.error());
   const IncidentLog& first = incident_logs->front();
   std::string about;

@@ -3,20 +3,12 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <string>
 #include <vector>
 
-#include "apps/lockstep/flight/incident_log.h"
-#include "sim/plan/plan.h"
+#include "apps/daemon/incident/incident_log.h"
+#include "apps/daemon/incident/staged_plan.h"
 
 namespace lockstep {
-
-struct StagedRequests {
-  std::vector<sim::Operation> operations;  // by client and time
-  std::uint32_t clients = 0;
-  std::map<std::string, std::uint64_t> left_out;  // requests without a matching operation, by method
-};
 
 // Converts the requests from time `from`, which becomes `begin` in the plan. Values keep only their lengths. Keys keep their order, and
 // also their names if every key is a plain word.

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lockstep/client/shell_word.h"
+#include "apps/runs/shell_word.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/scoreboard.h"

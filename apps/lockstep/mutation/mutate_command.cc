@@ -17,11 +17,11 @@
 #include <utility>
 #include <vector>
 
-#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/mutation/mutants.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/source_copy.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

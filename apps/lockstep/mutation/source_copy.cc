@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "apps/lockstep/client/shell_word.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 

@@ -8,8 +8,8 @@
 
 #include "apps/daemon/markers.h"
 #include "apps/daemon/volume_names.h"
-#include "apps/lockstep/client/shell_word.h"
 #include "apps/lockstepd/etcd_files.h"
+#include "apps/runs/shell_word.h"
 #include "core/etcd/restore/restore.h"
 
 namespace lockstep {

@@ -1,13 +1,13 @@
-// apps/lockstep/flight/command_line.h: argument handling that the commands for flight recordings share.
+// apps/daemon/incident/command_line.h: argument handling that the commands for flight recordings share.
 #pragma once
 
 #include <span>
 #include <string>
 #include <vector>
 
+#include "apps/daemon/incident/incident_log.h"
 #include "apps/daemon/replay/arguments.h"
 #include "apps/flight/recording.h"
-#include "apps/lockstep/flight/incident_log.h"
 #include "apps/runs/arguments.h"
 
 namespace lockstep {
@@ -16,7 +16,7 @@ namespace lockstep {
 bool is_about_recording(std::span<const std::string> arguments);
 
 // Replays the named recordings up to --until, and aligns their clocks.
-base::Result<std::vector<IncidentLog>> incident_named(const runs::Flags& flags);
+base::Result<std::vector<IncidentLog>> incident_named(const shell::Program& daemon, const Wording& wording, const runs::Flags& flags);
 base::Result<std::string> output_flag(const runs::Flags& flags);
 
 }  // namespace lockstep

@@ -1,4 +1,4 @@
-// apps/lockstep/flight/replay_observer.h: decodes the traffic of a replayed member into gRPC calls and raft messages.
+// apps/daemon/incident/replay_observer.h: decodes the traffic of a replayed member into gRPC calls and raft messages.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +15,16 @@
 
 namespace lockstep {
 
+// Describes an application's messages. Without a function, or if it returns an empty string, a call is shown by its method and size.
+struct Wording {
+  std::string (*request)(std::string_view path, std::string_view message) = nullptr;
+  std::string (*answer)(std::string_view path, std::string_view message) = nullptr;
+  std::string (*command)(std::string_view bytes) = nullptr;
+};
+
 class ReplayObserver : public shell::ReplayListener {
  public:
-  ReplayObserver();
+  explicit ReplayObserver(const Wording& wording);
   ~ReplayObserver() override;
 
   // Return false to end the replay before this turn.
@@ -51,13 +58,14 @@ class ReplayObserver : public shell::ReplayListener {
   virtual void on_peer_lost(base::MemberId /*other*/) {}
 
   const sim::StoryMoment& now() const { return now_; }
-  static std::string request_words(const Call& call, std::string_view message);
-  static std::string answer_words(const Call& call, std::string_view message);
+  std::string request_words(const Call& call, std::string_view message) const;
+  std::string answer_words(const Call& call, std::string_view message) const;
   // Describes a log entry. Returns an empty string if the entry is not a command.
-  static std::string entry_words(const io::Appended& entry);
+  std::string entry_words(const io::Appended& entry) const;
 
  private:
   class Connection;
+  const Wording wording_;
   sim::StoryMoment now_;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
 };

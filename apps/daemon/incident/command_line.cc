@@ -1,8 +1,8 @@
-#include "apps/lockstep/flight/command_line.h"
+#include "apps/daemon/incident/command_line.h"
 
 #include <algorithm>
 
-#include "apps/lockstep/flight/incident.h"
+#include "apps/daemon/incident/incident.h"
 
 namespace lockstep {
 
@@ -12,11 +12,11 @@ bool is_about_recording(std::span<const std::string> arguments) {
   });
 }
 
-base::Result<std::vector<IncidentLog>> incident_named(const runs::Flags& flags) {
+base::Result<std::vector<IncidentLog>> incident_named(const shell::Program& daemon, const Wording& wording, const runs::Flags& flags) {
   const base::Result<std::vector<flight::Recording>> recordings = shell::recordings_named(flags);
   const base::Result<std::uint64_t> until = shell::positive_flag(flags, "until");
   if (!recordings || !until) return base::fail(recordings ? until.error() : recordings.error());
-  base::Result<std::vector<IncidentLog>> incident_logs = incident_logs_of(*recordings, *until);
+  base::Result<std::vector<IncidentLog>> incident_logs = incident_logs_of(daemon, wording, *recordings, *until);
   if (incident_logs) align_clocks(*incident_logs);
   return incident_logs;
 }

@@ -1,4 +1,4 @@
-#include "apps/lockstep/flight/incident.h"
+#include "apps/daemon/incident/incident.h"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,8 +1,12 @@
-#include "apps/lockstep/client/shell_word.h"
+// apps/runs/shell_word.h: quotes any text as one shell word.
+#pragma once
+
+#include <string>
+#include <string_view>
 
 namespace lockstep {
 
-std::string shell_word(std::string_view word) {
+inline std::string shell_word(std::string_view word) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:,=@%+";
   if (!word.empty() && word.find_first_not_of(kPlain) == std::string_view::npos) {
     return std::string(word);

@@ -1,4 +1,4 @@
-#include "apps/lockstep/flight/incident_log.h"
+#include "apps/daemon/incident/incident_log.h"
 
 #include <deque>
 #include <map>
@@ -6,8 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "apps/lockstep/flight/replay_observer.h"
-#include "apps/lockstepd/program.h"
 #include "sim/report/described_event.h"
 #include "sim/report/words.h"
 
@@ -26,8 +24,9 @@ constexpr base::Duration kGapMin = std::chrono::milliseconds(500);
 
 class IncidentLogger final : public ReplayObserver {
  public:
-  // Both are in nanoseconds since 1970.
-  IncidentLogger(std::int64_t began, std::int64_t incident) : began_(began), incident_(incident) {}
+  // Both times are in nanoseconds since 1970.
+  IncidentLogger(const Wording& wording, std::int64_t began, std::int64_t incident)
+      : ReplayObserver(wording), began_(began), incident_(incident) {}
 
   bool on_turn(const sim::StoryMoment& turn) override {
     if (began_ + turn.at.count() - kClockErrorMax > incident_ || notes_.size() > 3 * kNotesMax) return false;
@@ -110,7 +109,8 @@ class IncidentLogger final : public ReplayObserver {
 
 }  // namespace
 
-base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight::Recording>& recordings, std::uint64_t until_turn) {
+base::Result<std::vector<IncidentLog>> incident_logs_of(const shell::Program& daemon, const Wording& wording,
+                                                        const std::vector<flight::Recording>& recordings, std::uint64_t until_turn) {
   std::vector<IncidentLog> all;
   for (const flight::Recording& recording : recordings) {
     const std::int64_t began = recording.head.began.nanoseconds;
@@ -122,9 +122,9 @@ base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight
     for (const IncidentLog& other : all) {
       if (other.recording.head.began == recording.head.began) return base::fail(base::Code::invalid, recording.path + " is listed twice");
     }
-    IncidentLogger incident_logger(began, incident);
+    IncidentLogger incident_logger(wording, began, incident);
     base::Result<shell::Played> played =
-        shell::play(lockstepd::program(), recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
+        shell::play(daemon, recording, {.until_turn = all.empty() ? until_turn : 0, .replay_observer = &incident_logger});
     if (!played) return base::fail(played.error());
     const nlohmann::json found = nlohmann::json::from_cbor(std::exchange(played->findings, {}));
     all.push_back(

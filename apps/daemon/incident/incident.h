@@ -1,9 +1,9 @@
-// apps/lockstep/flight/incident.h: merges the incident logs of several members into one timeline.
+// apps/daemon/incident/incident.h: merges the incident logs of several members into one timeline.
 #pragma once
 
 #include <vector>
 
-#include "apps/lockstep/flight/incident_log.h"
+#include "apps/daemon/incident/incident_log.h"
 #include "sim/report/story.h"
 
 namespace lockstep {

@@ -1,12 +1,11 @@
-#include "apps/lockstep/flight/staged_plan.h"
+#include "apps/daemon/incident/staged_plan.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "apps/lockstep/flight/incident.h"
-#include "apps/lockstep/flight/staged_requests.h"
+#include "apps/daemon/incident/incident.h"
 #include "core/base/mark.h"
-#include "sim/etcd/sizes/sizes.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/plan/swarm.h"
 
 namespace lockstep {
@@ -60,7 +59,7 @@ void stage_faults(const IncidentLog& one, const std::vector<std::uint64_t>& memb
 
 }  // namespace
 
-Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerConfig& config) {
+Staged stage(const std::vector<IncidentLog>& incident_logs, const node::Config& config, const StageRequests& stage_requests) {
   const std::int64_t end = incident_logs.front().end;
   std::int64_t from = end;
   for (const IncidentLog& one : incident_logs) {
@@ -87,12 +86,12 @@ Staged stage(const std::vector<IncidentLog>& incident_logs, const etcd::ServerCo
   return {std::move(plan), std::move(requests.left_out)};
 }
 
-sim::Plan varied(sim::Plan plan, std::uint64_t seed) {
+sim::Plan varied(sim::Plan plan, std::uint64_t seed, DrawSizes draw_sizes) {
   plan.seed = seed;
   if (seed % 3 == 1) return plan;
   io::sim::Decisions decisions(seed);
-  sim::etcd::draw_sizes(decisions, plan);
-  if (plan.members > 1) sim::etcd::draw_group_sizes(decisions, plan);
+  draw_sizes(decisions, plan);
+  if (plan.members > 1) sim::draw_group_sizes(decisions, plan);
   if (seed % 3 == 2) return plan;
   const std::vector<sim::Action> recorded = std::exchange(plan.actions, {});
   sim::draw_faults(decisions, sim::Budget::within, plan);

@@ -1,13 +1,11 @@
-// lockstep stage RECORDING...
+#include "apps/daemon/incident/stage_command.h"
+
 #include <cstdio>
 
-#include "apps/lockstep/client/shell_word.h"
-#include "apps/lockstep/flight/command_line.h"
-#include "apps/lockstep/flight/commands.h"
-#include "apps/lockstep/flight/staged_plan.h"
-#include "apps/lockstepd/options.h"
+#include "apps/daemon/incident/command_line.h"
 #include "apps/runs/commands.h"
 #include "apps/runs/isolated_run.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 namespace {
@@ -33,30 +31,30 @@ void print_staged(const std::vector<IncidentLog>& incident_logs, const Staged& s
   std::fflush(stdout);
 }
 
-base::Result<int> stage_with(const runs::Program& program, const runs::Flags& flags) {
+base::Result<int> stage_with(const runs::Program& program, const StageHooks& hooks, const runs::Flags& flags) {
   const base::Result<std::string> to = output_flag(flags);
   const base::Result<std::uint64_t> seeds = shell::positive_flag(flags, "seeds");
   if (!to || !seeds) return base::fail(to ? seeds.error() : to.error());
-  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(flags);
+  const base::Result<std::vector<IncidentLog>> incident_logs = incident_named(hooks.daemon, hooks.wording, flags);
   if (!incident_logs) return base::fail(incident_logs.error());
-  const base::Result<etcd::ServerConfig> config = lockstepd::config_of(incident_logs->front().recording.head);
+  const base::Result<node::Config> config = hooks.config_of(incident_logs->front().recording.head);
   if (!config) return base::fail(config.error());
-  const Staged staged = stage(*incident_logs, *config);
+  const Staged staged = stage(*incident_logs, *config, hooks.stage_requests);
   print_staged(*incident_logs, staged);
   const sim::Scenario& scenario = runs::scenario_named(program, staged.plan.scenario);
   sim::Findings unused;
   if (const auto service = scenario.make_tenant(staged.plan, unused); !service) return base::fail(service.error());
 
   for (std::uint64_t seed = 1; seed <= *seeds; ++seed) {
-    const sim::Plan plan = varied(staged.plan, seed);
+    const sim::Plan plan = varied(staged.plan, seed, hooks.draw_sizes);
     const sim::Outcome outcome = runs::run_isolated(scenario, plan).outcome;
     const bool is_found = fails_like(incident_logs->front(), outcome.verdict);
     if (seed > 1 && !is_found) continue;
     const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, program.build}));
     if (!written) return base::fail(written.error());
     if (!is_found) continue;
-    std::printf("seed %s fails: %s\nshrink it with: lockstep shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),
-                outcome.verdict.message.c_str(), shell_word(*to).c_str());
+    std::printf("seed %s fails: %s\nshrink it with: %s shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),
+                outcome.verdict.message.c_str(), shell_word(program.name).c_str(), shell_word(*to).c_str());
     return 0;
   }
   std::printf("none of %s runs reproduces the failure; %s is the trace of the first run\n", std::to_string(*seeds).c_str(), to->c_str());
@@ -65,7 +63,7 @@ base::Result<int> stage_with(const runs::Program& program, const runs::Flags& fl
 
 }  // namespace
 
-runs::Command stage_command(const runs::Program& program) {
+runs::Command stage_command(const runs::Program& program, const StageHooks& hooks) {
   return {.name = "stage",
           .arguments = "RECORDING... -o FILE",
           .summary = "reproduce a recorded incident in the simulator",
@@ -79,7 +77,7 @@ runs::Command stage_command(const runs::Program& program) {
           .example = "stage incident -o incident.trace.json",
           .exit_codes =
               "0 a run reproduced the failure, and its trace was written; 1 none did, and the trace is the first run's; 2 any other error.",
-          .run = [&program](const runs::Flags& flags) { return stage_with(program, flags); }};
+          .run = [&program, hooks](const runs::Flags& flags) { return stage_with(program, hooks, flags); }};
 }
 
 }  // namespace lockstep

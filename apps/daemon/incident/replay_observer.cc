@@ -1,14 +1,11 @@
-#include "apps/lockstep/flight/replay_observer.h"
+#include "apps/daemon/incident/replay_observer.h"
 
 #include <optional>
 #include <variant>
 
-#include "core/etcd/command.h"
 #include "core/peer/hello.h"
 #include "core/peer/packet.h"
 #include "core/replica/command.h"
-#include "sim/etcd/text/answer_text.h"
-#include "sim/etcd/text/command_text.h"
 
 namespace lockstep {
 
@@ -77,7 +74,7 @@ class ReplayObserver::Connection final : private rpc::OverheardListener {
   std::uint64_t count_ = 0;
 };
 
-ReplayObserver::ReplayObserver() = default;
+ReplayObserver::ReplayObserver(const Wording& wording) : wording_(wording) {}
 ReplayObserver::~ReplayObserver() = default;
 
 bool ReplayObserver::on_turn(const sim::StoryMoment& turn) {
@@ -104,22 +101,17 @@ void ReplayObserver::on_gone(std::uint64_t stream) {
   if (const base::MemberId other = connections_.extract(stream).mapped()->other(); other != base::MemberId::none) on_peer_lost(other);
 }
 
-std::string ReplayObserver::request_words(const Call& call, std::string_view message) {
-  return or_method(sim::etcd::request_words(call.path, message), call.path, message);
+std::string ReplayObserver::request_words(const Call& call, std::string_view message) const {
+  return or_method(wording_.request != nullptr ? wording_.request(call.path, message) : "", call.path, message);
 }
-std::string ReplayObserver::answer_words(const Call& call, std::string_view message) {
-  return or_method(sim::etcd::answer_words(call.path, message), call.path, message);
+std::string ReplayObserver::answer_words(const Call& call, std::string_view message) const {
+  return or_method(wording_.answer != nullptr ? wording_.answer(call.path, message) : "", call.path, message);
 }
 
-std::string ReplayObserver::entry_words(const io::Appended& entry) {
-  if (entry.kind != base::EntryKind::command) return {};
+std::string ReplayObserver::entry_words(const io::Appended& entry) const {
+  if (entry.kind != base::EntryKind::command || wording_.command == nullptr) return {};
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes);
-  const std::optional<etcd::CommandView> command = record ? etcd::decode_command(record->bytes) : std::nullopt;
-  if (!command) return {};
-  // The keys attached to the lease are not known here.
-  if (command->kind == etcd::CommandKind::lease_revoke)
-    return sim::etcd::request_words("/etcdserverpb.Lease/LeaseRevoke", command->message);
-  return sim::etcd::command_words(*command, {});
+  return record ? wording_.command(record->bytes) : "";
 }
 
 }  // namespace lockstep

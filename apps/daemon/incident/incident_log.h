@@ -1,10 +1,11 @@
-// apps/lockstep/flight/incident_log.h: collects the last events in the recordings of one cluster, for a report or a simulator plan.
+// apps/daemon/incident/incident_log.h: collects the last events in the recordings of one cluster, for a report or a simulator plan.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "apps/daemon/incident/replay_observer.h"
 #include "apps/daemon/replay/player.h"
 #include "apps/flight/recording.h"
 #include "sim/report/story.h"
@@ -46,6 +47,7 @@ struct IncidentLog {
 };
 
 // The incident is the end of the first recording, or its turn `until_turn`. The others are replayed to that time.
-base::Result<std::vector<IncidentLog>> incident_logs_of(const std::vector<flight::Recording>& recordings, std::uint64_t until_turn);
+base::Result<std::vector<IncidentLog>> incident_logs_of(const shell::Program& daemon, const Wording& wording,
+                                                        const std::vector<flight::Recording>& recordings, std::uint64_t until_turn);
 
 }  // namespace lockstep
