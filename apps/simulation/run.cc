@@ -3,9 +3,11 @@
 #include <cstdio>
 #include <string>
 
+#include "apps/daemon/service_program.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
+#include "apps/simulation/commands.h"
 #include "lockstep/simulation.h"
 #include "sim/service/scenario.h"
 #include "sim/service/workload.h"
@@ -21,7 +23,11 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   }
   const runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
-  const runs::CommandTable table{name, about, {runs::simulator_commands(program)}};
+  const shell::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
+  const runs::CommandGroup real{
+      "Test real members",
+      {simulation::drive_command(*workload), simulation::check_command(*workload), simulation::stage_command(*workload, program, daemon)}};
+  const runs::CommandTable table{name, about, {runs::simulator_commands(program), real}};
   return runs::dispatch(table, {argv + std::min(argc, 1), argv + argc});
 }
 

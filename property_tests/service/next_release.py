@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Writes version 2 of the job queue, as its author would: with a new method, Peek, which crashes if no job is ready.
+It also writes a simulator for that version.
 
 usage: next_release.py QUEUE_FOLDER OUTPUT_FOLDER
 """
@@ -13,6 +14,19 @@ PEEK = '''  TakeResponse peek(const SizeRequest& /*request*/) const {
     return response;
   }
 
+'''
+
+# The action's check is wrong on purpose.
+SIMULATOR = '''#include <lockstep/simulation.h>
+
+int main(int argc, char** argv) {
+  lockstep::Simulation<jobs::Queue> simulation;
+  simulation.action("put", 1, [](lockstep::TestClient& client) {
+    const auto put = client.call<jobs::PutResponse>("Put", jobs::PutRequest());
+    if (put) client.check(put->id() == 0, "the ID is zero");
+  });
+  return simulation.run(argc, argv);
+}
 '''
 
 
@@ -32,6 +46,7 @@ def main(queue: Path, output: Path) -> None:
     (output / 'jobs2.proto').write_text(proto, encoding='utf-8')
     main_function = 'int main(int argc, char** argv) { return lockstep::serve<jobs::Queue>(argc, argv); }\n'
     (output / 'queue2.cc').write_text(code + main_function, encoding='utf-8')
+    (output / 'queue2_sim.cc').write_text(code + SIMULATOR, encoding='utf-8')
 
 
 if __name__ == '__main__':

@@ -90,9 +90,11 @@ TABLE = {
                           'core/etcd/redaction'],
     'apps/flight': ['io/real', 'io/recording', 'core/node/server'],
     'apps/daemon': ['apps/flight', 'apps/runs', 'core/service'],  # of apps/runs, only the command table and the child's stderr
-    'apps': ['apps/daemon', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
+    'apps/daemon/incident': ['apps/daemon', 'sim/node'],
+    'apps': ['apps/client', 'apps/daemon/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
-    'apps/simulation': ['apps/daemon', 'sim/service'],
+    'apps/client': ['core/service', 'io/real'],
+    'apps/simulation': ['apps/client', 'apps/daemon/incident', 'sim/service'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
@@ -112,16 +114,17 @@ OUTSIDE = {
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
     'xxhash.h': ['core/base'],
-    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'property_tests'],
+    'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests', 'test'],
+    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/daemon/incident', 'apps/flight', 'apps/runs',
+                  'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/simulation', 'property_tests'],
+                         'sim/service', 'apps/client', 'apps/simulation', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/client', 'apps/daemon', 'apps/flight', 'apps/runs', 'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

@@ -1,0 +1,16 @@
+// apps/simulation/commands.h: the commands of a service's simulator that work on real members and on their records.
+#pragma once
+
+#include "apps/daemon/program.h"
+#include "apps/runs/command_table.h"
+#include "apps/runs/program.h"
+#include "sim/service/workload.h"
+
+namespace simulation {
+
+// All arguments must outlive the entries.
+runs::Command drive_command(const sim::service::Workload& workload);
+runs::Command check_command(const sim::service::Workload& workload);
+runs::Command stage_command(const sim::service::Workload& workload, const runs::Program& program, const shell::Program& daemon);
+
+}  // namespace simulation
