@@ -123,7 +123,7 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
     sources = sorted(path for path in root.glob('core/service/*.cc') if not path.name.endswith('_test.cc'))
-    sources += [root / name for name in ('core/service/client/client.cc', *VARIABLES, BANK, 'apps/examples/bank/simulation.h',
+    sources += [root / name for name in ('core/service/restore/backup_file.cc', 'core/service/client/client.cc', *VARIABLES, BANK, 'apps/examples/bank/simulation.h',
                                          'apps/examples/queue/simulation.h')]
     # The examples' headers are part of the text.
     texts = {path: re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8')) for path in sources}

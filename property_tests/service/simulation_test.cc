@@ -1,4 +1,4 @@
-// lockstep::Simulation without a cluster: its checks, and its errors for mistakes in a workload. apps/examples/planted has more.
+// lockstep::Simulation without a cluster: its checks, and its errors for bugs in a workload. apps/examples/planted has more.
 #include <doctest/doctest.h>
 
 #include <chrono>
@@ -75,7 +75,7 @@ TEST_CASE("an action gets the same choices and results each time it runs, and it
   CHECK(with_action(act).find_counterexample() == "");
 }
 
-TEST_CASE("a mistake in an action is reported with what to do") {
+TEST_CASE("a bug in an action is reported with what to do") {
   int outside = 0;
   const std::pair<std::function<void(TestClient&)>, std::string> cases[] = {
       {[&](TestClient& client) { std::ignore = put(client, std::to_string(++outside)); }, "keep state only in client.memory()"},
