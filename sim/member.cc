@@ -233,6 +233,7 @@ void Member::fail() {
   tell(StoryKind::stopped, error.detail);
   const Subject subject{{}, name(), {}};
   if (error.code == base::Code::damaged && !course_.oracles.ledger().is_whole(name())) {
+    course_.oracles.calm().on_late_fault();
     if (!is_ready_ || course_.is_calm) return go(error.detail);
   } else if (error.code == base::Code::damaged || error.code == base::Code::invalid) {
     const std::string who = machines_of(course_.plan) == 1 ? "the member" : "member " + name();

@@ -39,6 +39,14 @@ TEST_CASE("idle members are stable, and so are members that do routine work") {
   CHECK_EQ(resting.found(), "");
 }
 
+// A service's timers write while its clients are idle, so a member may first read a corrupt page long after the faults.
+TEST_CASE("an election is allowed after a member has stopped at a corrupt page") {
+  Resting resting;
+  resting.oracle.on_late_fault();
+  resting.oracle.on_event("m2", io::PartTaken{});
+  CHECK_EQ(resting.found(), "");
+}
+
 TEST_CASE("elections, snapshots and restarts in an idle cluster are reported") {
   struct Case {
     std::string_view name;

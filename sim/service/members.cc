@@ -15,8 +15,8 @@ namespace {
 
 class ServiceMember final : public MemberSetup {
  public:
-  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version)
-      : workload_(workload), settings_(std::move(settings)), version_(version) {}
+  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::function<void()> on_damaged)
+      : workload_(workload), settings_(std::move(settings)), version_(version), on_damaged_(std::move(on_damaged)) {}
 
   std::unique_ptr<node::Application> make_application(const io::World& world) const override {
     const bool is_previous = version_ < workload_.definition().version && workload_.make_previous;
@@ -31,11 +31,13 @@ class ServiceMember final : public MemberSetup {
   }
 
   CertificateOf certificates() const override { return caller_name; }
+  void on_damaged() override { on_damaged_(); }
 
  private:
   const Workload& workload_;
   const Settings settings_;
   const std::uint32_t version_;
+  const std::function<void()> on_damaged_;
 };
 
 }  // namespace
@@ -57,8 +59,9 @@ Levels versions_of(const Workload& workload) {
   return {oldest, definition.version, use_of, "run a later build"};
 }
 
-std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version) {
-  return std::make_unique<ServiceMember>(workload, std::move(settings), version);
+std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
+                                            std::function<void()> on_damaged) {
+  return std::make_unique<ServiceMember>(workload, std::move(settings), version, std::move(on_damaged));
 }
 
 std::string caller_name(std::uint32_t client) { return "c" + std::to_string(client); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -17,7 +18,8 @@ namespace sim::service {
 Levels versions_of(const Workload& workload);
 
 // `version` is the oldest or the newest. Client N has a certificate with the name `cN`. `workload` outlives the result.
-std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version);
+std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
+                                            std::function<void()> on_damaged);
 
 std::string caller_name(std::uint32_t client);
 

@@ -13,6 +13,7 @@
 //   - After the faults, a call does not go on waiting while its handler would succeed.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -58,6 +59,8 @@ class ServiceOracle {
   void on_client_gone(std::uint32_t client);
   // The member's process starts.
   void on_member_started(std::uint32_t member);
+  // A fault has its effect now, perhaps in the recovery phase. The time limits count from here.
+  void on_late_fault(base::Duration now) { faults_until_ = std::max(faults_until_, now); }
   void at_end(base::Duration now);
 
   const Definition& definition() const { return definition_; }
@@ -121,7 +124,7 @@ class ServiceOracle {
   std::map<std::uint32_t, OpenCall> calls_;  // by client
   std::map<WriteKey, EqualWrites> writes_;
   bool had_corrupt_alarm_ = false;
-  base::Duration faults_until_ = plan_.faults_until;  // or the last moment at which an alarm was active, if that is later
+  base::Duration faults_until_ = plan_.faults_until;  // or the last late fault or moment with an active alarm
   std::optional<Stall> stall_;                        // reported at the end, when the engine knows whether the cluster had to recover
 };
 

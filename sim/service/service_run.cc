@@ -143,7 +143,7 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config = config;
     settings.options.config.tracing = spans_->tracing_of(member);
     settings.options.tuning.peer.further_fields = further_fields_of(plan_, member);
-    return set_up_service(workload_, std::move(settings), level);
+    return set_up_service(workload_, std::move(settings), level, [this] { oracle_.on_late_fault(now()); });
   }
 
   std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {

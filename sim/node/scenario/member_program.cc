@@ -61,6 +61,7 @@ void MemberProgram::on_ready() {
 
 // A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
 void MemberProgram::on_failed(const base::Error& error) {
+  if (error.code == base::Code::damaged) setup_->on_damaged();
   if (context_.upgrades.is_too_old(machine_, error)) return host_.on_failed({base::Code::unavailable, error.detail});
   const Roster& roster = context_.roster;
   const bool is_joining = roster.group_to_join(machine_) && !roster.has_served(machine_);

@@ -27,6 +27,8 @@ class MemberSetup {
 
   virtual void on_starting(const node::Server& /*server*/) {}
   virtual void on_ready() {}
+  // The member has found its files damaged, and stops.
+  virtual void on_damaged() {}
 };
 
 }  // namespace sim
