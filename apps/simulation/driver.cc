@@ -57,6 +57,7 @@ struct DriveContext {
   const io::World& world;
   History history = {};
   std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
+  bool has_response = false;  // from a handler
   bool is_stopping = false;
 };
 
@@ -101,6 +102,7 @@ class DriveClient {
     const base::Duration next_call_at = context_.elapsed() + context_.options.call_interval;
     const auto on_result = [this, next_call_at](const rpc::Status& status, const std::string& response) {
       context_.record(CallEnded{memory_.number, status, response});
+      context_.has_response = context_.has_response || is_from_handler(status);
       run_->on_result(status, response, is_from_handler(status));
       go_on_after(next_call_at - context_.elapsed());
     };
@@ -191,7 +193,10 @@ class Driver {
       std::rotate(members.begin(), members.begin() + 1, members.end());
     }
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, on_interrupt);
-    run_until([this] { return context_.is_stopping || is_interrupted != 0 || !file_; }, context_.options.duration);
+    const auto must_stop = [this] { return context_.is_stopping || is_interrupted != 0 || !file_; };
+    run_until(must_stop, context_.options.duration);
+    // In a short run all clients may still be connecting or waiting, and there would be nothing to check.
+    run_until([&] { return must_stop() || context_.has_response; }, context_.options.settle_timeout);
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, SIG_DFL);
     context_.is_stopping = true;
     run_until([&] { return std::none_of(clients.begin(), clients.end(), std::mem_fn(&DriveClient::is_busy)); }, kLastCallsTimeout);
