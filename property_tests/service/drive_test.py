@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The commands `drive`, `check` and `stage` of a service's simulator, on the job queue.
 
-usage: drive_test.py QUEUED JOBS_SIM PLANTED_SIM QUEUED_VERSION_2 SIMULATOR_OF_VERSION_2 [TEST...]
+usage: drive_test.py QUEUED JOBS_SIM PLANTED_SIM QUEUED_VERSION_2 SIMULATOR_OF_VERSION_2 LOCKSTEP [TEST...]
 """
 import json
 import os
@@ -22,7 +22,7 @@ from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from member import environment, metric, wait_until  # noqa: E402
 
-QUEUED, JOBS_SIM, PLANTED_SIM, QUEUED_2, QUEUE_2_SIM = sys.argv[1:6]
+QUEUED, JOBS_SIM, PLANTED_SIM, QUEUED_2, QUEUE_2_SIM, LOCKSTEP = sys.argv[1:7]
 GOLDEN = ROOT / 'traces/formats/service-history-v1.jsonl'
 Line = dict[str, Any]
 
@@ -207,8 +207,13 @@ class DriveTest(Fixture):
         self.assertFalse(self.history.exists())
         self.assertIn('different clusters', self.drive(2, f'{cluster.endpoints},{newer.endpoints}'))
         self.assertIn('cannot be written', self.drive(2, cluster.endpoints, '-o', str(self.folder)))
-        cluster.processes['m0'].terminate()
-        cluster.processes['m0'].wait(60)
+
+        # A restored member has no log from before its backup.
+        cluster.kill('m0')
+        directory, url = os.path.join(cluster.directory, 'm0'), cluster.peer_url('m0')
+        shutil.rmtree(directory)
+        self.expect(0, LOCKSTEP, 'snapshot', 'restore', ROOT / 'traces/formats/service-backup-v1.bin', '--name=m0', '--data-dir', directory,
+                    f'--initial-cluster=m0={url}', '--initial-advertise-peer-urls', url)
         cluster.start('m0')
         self.assertIn('start a new cluster', self.drive(2, cluster.endpoints))
 
@@ -237,4 +242,4 @@ class StageTest(Fixture):
 
 
 if __name__ == '__main__':
-    unittest.main(argv=sys.argv[:1] + sys.argv[6:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[7:])
