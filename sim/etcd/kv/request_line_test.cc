@@ -28,7 +28,7 @@ struct Broken final : rpc::ChannelListener {
   int disconnected = 0;
 };
 
-struct Answer final : rpc::ClientCall {
+struct LineAnswer final : rpc::ClientCall {
   void on_message(std::string_view bytes) override { message = bytes; }
   void on_status(const rpc::Status& with) override { status = with; }
   std::string message;
@@ -62,7 +62,7 @@ struct Lines final : ::etcd::ServerListener {
     WireRequest request;
     request.path = path;
     request.bytes = message.SerializeAsString();
-    Answer call;
+    LineAnswer call;
     line.ask(request, client.world().clock.now() + patience, call);
     REQUIRE(simulation.run_until([&] { return call.status.has_value(); }, 30s));
     return call.status->code == rpc::StatusCode::ok ? call.message : "!" + rpc::to_text(*call.status);
@@ -131,7 +131,7 @@ TEST_CASE("a line like Go's cancels some calls and stays usable, but cancels non
   request.path = "/etcdserverpb.KV/Put";
   request.bytes = put.SerializeAsString();
   for (const base::Duration cancels_until : {base::Duration::max(), base::Duration()}) {
-    Answer call;
+    LineAnswer call;
     const auto line = make_grpc_line(lines.client.world(), lines.place, lines.broken, {Library::go, cancels_until});
     int cancelled = 0;
     for (int i = 0; i < 200; ++i) {
