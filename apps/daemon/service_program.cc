@@ -45,7 +45,7 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                     "--client-cert-auth and --trusted-ca-file; default: every client may"}});
   add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
                                     "let administrators read the replicated log, which holds every write request; the simulator's "
-                                    "`drive` command needs it; uses up to 256 MiB of memory"}});
+                                    "`drive` command needs it"}});
   set_help("data-dir", "path of the data directory; default: <name>." + service);
   set_default("initial-cluster-token", service);
   set_default("distributed-tracing-service-name", service);

@@ -165,6 +165,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // The store of a leader's snapshot is taking the place of this member's.
   bool is_installing() const { return incoming_.is_installing(); }
   base::LogIndex applied() const { return applied_.index; }    // within Proposal::on_applied(): the entry that decided it
+  const raft::Log& log() const { return raft_->log(); }        // the entries in memory; after on_started()
   const Timeline& timeline() const { return timeline_; }       // when the log got how far
   base::MemberId voted_for() const { return raft_ == nullptr ? base::MemberId::none : raft_->hard_state().voted_for; }  // in this term
   // How far a member of the group is, for whoever looks; null unless this one leads.

@@ -16,9 +16,7 @@ class ServiceApplication final : public node::Application {
       : observer_(world.observer),
         options_(std::move(options)),
         schema_(std::move(service)),
-        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level) {
-    if (options_.has_log_api) machine_.keep_applied_log();
-  }
+        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level) {}
 
   std::string_view name() const override { return schema_.definition().name; }
   const node::Config& config() const override { return options_.config; }
@@ -41,7 +39,7 @@ class ServiceApplication final : public node::Application {
   }
 
   std::unique_ptr<node::RunningApplication> run(const node::MemberParts& parts) override {
-    return std::make_unique<RunningService>(parts, machine_, options_.admins);
+    return std::make_unique<RunningService>(parts, machine_, options_.admins, options_.has_log_api);
   }
 
  private:

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <utility>
 
@@ -52,19 +51,19 @@ void LogApi::handle(rpc::UnaryCall& call, std::string_view request) {
   if (!in.ok() || !in.at_end()) return call.fail(failure(rpc::StatusCode::invalid_argument, "the request must be a log index of 8 bytes"));
 
   const Machine& machine = context_.machine;
-  const std::deque<base::Entry>& entries = machine.applied_log().entries();
-  const base::LogIndex first = entries.empty() ? machine.applied().next() : entries.front().id.index;
+  const raft::Log& log = context_.replica.log();
+  const base::LogIndex first = log.first_index();
   std::string page;
   base::ByteWriter out(page);
   out.bytes(machine.schema().definition().name);
   out.u64(machine.cluster().value());
   out.bytes(call.verified_identity());
   out.u64(first.value());
-  for (; index >= first && index.since(first) < entries.size() && page.size() < kLogPageBytes; index = index.next()) {
-    const base::Entry& entry = entries[index.since(first)];
+  for (; index >= first && index <= context_.replica.applied() && page.size() < kLogPageBytes; index = index.next()) {
+    const base::Entry& entry = log.at(index);
     out.u64(entry.id.term.value());
     out.u64(index.value());
-    out.bytes(entry.bytes());
+    out.bytes(entry.kind == base::EntryKind::command ? entry.bytes() : std::string_view());
   }
   context_.loop.budget().pay(io::Work::kilobyte, page.size() / 1024);
   call.respond(page);

@@ -31,7 +31,6 @@ std::optional<LogPage> decode_log_page(std::string_view bytes);
 
 class LogApi final : private rpc::UnaryHandler {
  public:
-  // Requires: the machine keeps its applied log.
   explicit LogApi(CallContext& context) : context_(context) {}
   void add_to(rpc::Server& server) { server.add_unary(kReadLogPath, *this); }
 

@@ -9,7 +9,6 @@
 #include "core/node/state/cluster_change_log.h"
 #include "core/node/state/node_commands.h"
 #include "core/node/state/response_header.h"
-#include "core/replica/command.h"
 #include "core/service/protocol.h"
 #include "core/service/sessions.h"
 #include "lockstep/sessions.pb.h"
@@ -52,7 +51,6 @@ std::optional<lockstep::Time> Machine::next_deadline() const {
 
 void Machine::on_store_replaced() {
   history_.restart(applied());
-  if (applied_log_) applied_log_.emplace();
   if (listener_ != nullptr) listener_->on_replaced();
   node::Machine::on_store_replaced();
 }
@@ -275,10 +273,6 @@ base::Status Machine::apply_for_node(std::string_view command, std::string* resp
 
 base::Result<replica::Effect> Machine::apply(const replica::Command& command, std::string* response) {
   if (!std::exchange(has_history_, true)) history_.restart(applied());
-  if (applied_log_) {
-    auto record = std::make_shared<const std::string>(replica::encode_command(command.requester, command.bytes));
-    applied_log_->add({command.id, base::EntryKind::command, std::move(record)});
-  }
   begin_command(command);
   unwanted_answer_.clear();
   std::string& answer = response != nullptr ? *response : unwanted_answer_;
@@ -298,7 +292,6 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
 
 // Each leader begins its term with an empty entry, and its clock has nothing to do with its predecessor's.
 replica::Effect Machine::apply_empty(base::EntryId id) {
-  if (applied_log_) applied_log_->add({id, base::EntryKind::empty, nullptr});
   if (std::exchange(store().header().last_stamp, std::nullopt)) store().write_header();
   const replica::Effect effect = node::Machine::apply_empty(id);
   if (listener_ != nullptr) listener_->on_applied();

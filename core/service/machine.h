@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/node/state/machine.h"
-#include "core/service/applied_log.h"
 #include "core/service/change_history.h"
 #include "core/service/command.h"
 #include "core/service/store.h"
@@ -46,10 +45,6 @@ class Machine final : public node::Machine {
   // nullopt if no timer is set, or if an alarm keeps timers from firing.
   std::optional<lockstep::Time> next_deadline() const;
   std::string recent_changes(base::LogIndex after) const { return history_.excerpt(after, applied(), schema_, tables()); }
-  // Call it before the first entry is applied.
-  void keep_applied_log() { applied_log_.emplace(); }
-  bool keeps_applied_log() const { return applied_log_.has_value(); }
-  const AppliedLog& applied_log() const { return *applied_log_; }
 
   // Errors of the next three are the disk's, and the member must stop.
 
@@ -102,7 +97,6 @@ class Machine final : public node::Machine {
   std::string unwanted_answer_;
   ChangeHistory history_;
   bool has_history_ = false;
-  std::optional<AppliedLog> applied_log_;
   std::optional<base::Instant> warned_at_;
 };
 

@@ -44,8 +44,9 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
 
 std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
 
-RunningService::RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins)
-    : admins_(std::move(admins)),
+RunningService::RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins, bool has_log_api)
+    : has_log_api_(has_log_api),
+      admins_(std::move(admins)),
       context_(parts, machine, admins_),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
@@ -57,7 +58,7 @@ RunningService::RunningService(const node::MemberParts& parts, Machine& machine,
 
 void RunningService::add_to(node::ClientPort& port) {
   port.add<Methods>(context_);
-  if (context_.machine.keeps_applied_log()) port.add<LogApi>(context_);
+  if (has_log_api_) port.add<LogApi>(context_);
   port.add<Reflection>(context_.world.loop.budget());
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());

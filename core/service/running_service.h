@@ -20,7 +20,7 @@ std::string version_path(const Schema& schema);
 class RunningService final : public node::RunningApplication, private MachineListener {
  public:
   // `machine` outlives it.
-  RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins);
+  RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins, bool has_log_api);
   ~RunningService() override { context_.machine.set_listener(nullptr); }
 
  private:
@@ -53,6 +53,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_replaced() override { context_.waiters.notify_all(); }
   void on_leader(base::MemberId leader) override { ticker_.on_leader(leader); }
 
+  const bool has_log_api_;
   Admins admins_;
   CallContext context_;
   const std::string version_path_;

@@ -181,7 +181,10 @@ class DriveTest(Fixture):
         self.assertEqual(self.expect(0, JOBS_SIM, 'check', self.history, '--json'), output)
         self.assertLessEqual({tuple(line) for line in lines_of(self.history)}, {tuple(line) for line in lines_of(GOLDEN)})
 
-        # Another run begins with the jobs and timers of the first.
+        # Another run begins with the jobs and timers of the first, and the log survives a restart of all members.
+        for name in cluster.names:
+            cluster.kill(name)
+        cluster.heal()
         self.assertGreaterEqual(json.loads(self.drive(0, cluster.endpoints, '--json'))['earlier_entries'], json.loads(output)['entries'])
 
     def test_a_failed_check_of_an_action_is_part_of_the_history(self) -> None:
