@@ -21,6 +21,15 @@ def code_block(language: str) -> str:
     return str(block)
 
 
+def follow_tutorial(project: Path, section: str) -> None:
+    """Makes the changes that a section of docs/your-simulation.md shows to the project of `lockstep new`."""
+    text = (ROOT / 'docs/your-simulation.md').read_text(encoding='utf-8').partition(f'## {section}\n')[2].partition('\n## ')[0]
+    for diff in re.findall(r'```diff\n(.*?)```', text, re.DOTALL):
+        old, new = (''.join(line[1:] for line in diff.splitlines(keepends=True) if line[0] != sign) for sign in '+-')
+        [file] = [path for path in project.glob('*.h') if old in path.read_text(encoding='utf-8')]
+        file.write_text(file.read_text(encoding='utf-8').replace(old, new), encoding='utf-8')
+
+
 def copy_seats(project: Path) -> None:
     project.mkdir()
     for name in ('seats.h', 'seatsd.cc', 'seats_sim.cc'):

@@ -26,7 +26,7 @@ from framework_headers import named_headers  # noqa: E402
 from fresh_root import FreshRoot  # noqa: E402
 from member import free_port  # noqa: E402
 from mounts import enter_namespace  # noqa: E402
-from own_project import check_new_project, code_block, copy_seats, start_members  # noqa: E402
+from own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members  # noqa: E402
 
 BUILD, VERSION = Path(sys.argv[1]), sys.argv[2]
 PACKAGES = BUILD / 'packages'
@@ -168,6 +168,17 @@ class PackagesTest(unittest.TestCase):
         self.assertNotIn('warning', self.build_with_cmake('/run/hit-count'))
         self.assertIn('0 tests failed out of 2', self.root.run('ctest', '--test-dir', '/run/hit-count/build'))
         check_new_project(self, project, lambda *words: self.root.command('env', '-C', '/run/hit-count', *words))
+
+        def rebuild_and_run(*words: str) -> str:
+            self.root.run('cmake', '--build', '/run/hit-count/build', '--target', 'hit_count_sim')
+            return self.root.run('env', '-C', '/run/hit-count', 'build/hit_count_sim', *words)
+
+        follow_tutorial(project, 'Add a feature')
+        with self.assertRaisesRegex(RuntimeError, 'seed 1 failed .*"all counters expire" does not become true'):
+            rebuild_and_run('sim', '--seeds', '1..20', '--stop-at-failure')
+        self.assertIn('-> 2 operations', rebuild_and_run('shrink', 'mixed-1.trace.json', '-o', 'small.trace.json'))
+        follow_tutorial(project, 'Fix it')
+        self.assertIn('replayed: pass', rebuild_and_run('replay', 'small.trace.json'))
 
     @unittest.skipUnless(shutil.which('cmake'), 'cmake is not installed')
     def test_cmake_finds_a_moved_package_and_follows_imports(self) -> None:
