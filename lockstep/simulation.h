@@ -112,7 +112,7 @@ class Simulation {
   int run(int argc, char** argv) const { return detail::run_simulation(workload_, argc, argv); }
 
   // Runs the actions and checks as a rapidcheck state test, without a cluster and without faults. Returns an empty string if all tests
-  // pass, and otherwise the smallest failing one. In doctest: `CHECK(simulation.find_counterexample() == "");`
+  // pass, and otherwise a failing one, shrunk. In doctest: `CHECK(simulation.find_counterexample() == "");`
   [[nodiscard]] std::string find_counterexample(int test_count = 100) const { return detail::find_counterexample(workload_, test_count); }
 
   // Not public API.

@@ -120,6 +120,7 @@ class Ordered : protected RawTable {
   Iterator begin() const { return all().begin(); }
   std::default_sentinel_t end() const { return {}; }
   Scan all() const { return {*this, {}}; }
+  Scan reversed() const { return all().reversed(); }
   Scan from(const Key& first_key) const { return {*this, {encode(first_key), std::nullopt}}; }
   // Without `end_key` itself.
   Scan range(const Key& first_key, const Key& end_key) const { return {*this, {encode(first_key), encode(end_key)}}; }

@@ -177,6 +177,8 @@ class PackagesTest(unittest.TestCase):
         with self.assertRaisesRegex(RuntimeError, 'seed 1 failed .*"all counters expire" does not become true'):
             rebuild_and_run('sim', '--seeds', '1..20', '--stop-at-failure')
         self.assertIn('-> 2 operations', rebuild_and_run('shrink', 'mixed-1.trace.json', '-o', 'small.trace.json'))
+        with self.assertRaisesRegex(RuntimeError, r'(?s)(client \d+: add: Add \{name: .*){2}'):  # it exits with 1
+            rebuild_and_run('report', 'small.trace.json', '-o', 'report.html')
         follow_tutorial(project, 'Fix it')
         self.assertIn('replayed: pass', rebuild_and_run('replay', 'small.trace.json'))
 

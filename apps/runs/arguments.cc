@@ -167,7 +167,7 @@ CommandGroup simulator_commands(const Program& program) {
        with(run_shrink, Needs::trace_and_output)});
   commands.push_back(
       {"report", "TRACE -o FILE", "draw a simulation as an HTML page",
-       "Replays a trace and writes its timeline as one HTML page, which needs no network access.",
+       "Replays a trace and writes its timeline as one HTML page, which needs no network access. It also prints the faults and operations of a short run.",
        {{"output", "FILE", "file for the HTML page", "", 'o'}, kIgnoredJsonFlag, kFilesFlag},
        "report small.trace.json -o report.html",
        "0 the run passed; 1 the run failed; 2 invalid command line or file.",

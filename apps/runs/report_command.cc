@@ -6,6 +6,7 @@
 #include "apps/runs/isolated_run.h"
 #include "apps/runs/report_data.h"
 #include "apps/runs/report_page.h"
+#include "apps/runs/report_text.h"
 #include "apps/runs/up_to_crash.h"
 #include "sim/report/words.h"
 
@@ -22,12 +23,13 @@ int write_page(const Program& program, const Arguments& arguments, const sim::Tr
     outcome->verdict = *attempt.died;
     recording.story.promise = sim::promise_of(attempt.died->oracle);
   }
-  const std::string title = program.name + " " + trace.plan.scenario + " " + std::to_string(trace.plan.seed) + ": " + std::string(sim::to_text(outcome->verdict.kind));
+  const std::string title = program.name + ", scenario " + trace.plan.scenario + ", seed " + std::to_string(trace.plan.seed) + ": " + std::string(sim::to_text(outcome->verdict.kind));
   const std::string json = report_json({program.name, program.build, arguments.file, trace, *outcome, recording.story, page_assets::kGlossary});
   const std::string page = report_page(title, json);
   if (const base::Status written = write_file(arguments.output, page); !written) return refuse(program, written.error());
   std::printf("%s: %s%s%s\n%s: %zu bytes\n", std::string(sim::to_text(outcome->verdict.kind)).c_str(), outcome->verdict.oracle.c_str(),
               outcome->verdict.oracle.empty() ? "no oracle reported a violation" : ": ", outcome->verdict.message.c_str(), arguments.output.c_str(), page.size());
+  std::fputs(report_text(recording.story).c_str(), stdout);
   std::fflush(stdout);
   return outcome->verdict.is_failure() ? 1 : 0;
 }

@@ -272,6 +272,19 @@ class Totals final : public ReportListener {
     return out + "\n" + marks_.to_text();
   }
 
+  std::string workload_probes() const {
+    std::size_t all = 0;
+    std::size_t reached = 0;
+    std::string missed;
+    for (const auto& [name, count] : counts_) {
+      if (!name.starts_with(sim::kProbePrefix)) continue;
+      ++all;
+      if (count > 0) ++reached;
+      else missed += "  no run reached \"" + name.substr(sim::kProbePrefix.size()) + "\"\n";
+    }
+    return all == 0 ? "" : "probes of the workload reached: " + std::to_string(reached) + " of " + std::to_string(all) + "\n" + missed;
+  }
+
   void print() const {
     const auto wide = [](std::uint64_t value) { return static_cast<unsigned long long>(value); };
     std::string line = std::to_string(runs_) + (runs_ == 1 ? " run of " : " runs of ") + arguments_.scenario + ":";
@@ -286,17 +299,14 @@ class Totals final : public ReportListener {
       std::uint64_t faults = 0;
       for (std::size_t kind = 0; kind < io::sim::kFaultKindCount; ++kind) faults += faults_[static_cast<io::sim::FaultKind>(kind)];
       const std::size_t probes = marks_.wanted().size();
-      std::printf("faults: %llu, crashes: %llu, coverage probes reached: %zu of %zu (--verbose prints the details)\n", wide(faults),
-                  wide(crashes_.total), probes - marks_.never().size(), probes);
+      std::printf("faults: %llu, crashes: %llu, %s probes reached: %zu of %zu (--verbose prints the details)\n", wide(faults),
+                  wide(crashes_.total), program_.runs_etcd ? "coverage" : "Lockstep's internal", probes - marks_.never().size(), probes);
       if (budget_.beyond > 0) {
         std::printf("%llu of the runs lost more data than the cluster tolerates; in %llu of those a member refused to start, as it may\n",
                     wide(budget_.beyond), wide(budget_.refused));
       }
     }
-    for (const auto& [name, count] : counts_) {
-      if (count > 0 || !name.starts_with(sim::kProbePrefix) || !failures_.empty()) continue;
-      std::printf("no run reached the probe \"%s\"\n", name.substr(sim::kProbePrefix.size()).c_str());
-    }
+    if (failures_.empty()) std::fputs(workload_probes().c_str(), stdout);
     // One line for each mistake, as far as one can tell.
     std::map<std::string, std::vector<const Failure*>> kinds;
     for (const Failure& failure : failures_) {

@@ -156,15 +156,13 @@ base::Result<CheckResult> check_history(const sim::service::Workload& workload, 
       if (++result.entries >= history.earlier_entries) terms.insert(entry->id.term);
     } else if (const auto* const began = std::get_if<CallBegan>(&event.what)) {
       open[began->client] = &result.calls[began->call.method->name];
-      ++open[began->client]->unknown;
-    } else if (const auto* const ended = std::get_if<CallEnded>(&event.what); ended != nullptr && !is_from_handler(ended->status)) {
-      last_error = "; the last error was " + to_text(ended->status);
-    } else {
-      has_outcome = true;
-      if (ended == nullptr) continue;
+    } else if (const auto* const ended = std::get_if<CallEnded>(&event.what)) {
       CallCounts& counts = *open.at(ended->client);
-      --counts.unknown;
-      ++(ended->status.code == rpc::StatusCode::ok ? counts.succeeded : counts.refused);
+      const std::string code(rpc::to_text(ended->status.code));
+      if (ended->status.code == rpc::StatusCode::ok) ++counts.succeeded;
+      else ++(is_from_handler(ended->status) ? counts.handler_errors : counts.other_errors)[code];
+      has_outcome = has_outcome || is_from_handler(ended->status);
+      last_error = "; the last error was " + to_text(ended->status);
     }
   }
   result.terms = terms.size();

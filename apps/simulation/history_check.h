@@ -17,8 +17,9 @@ namespace simulation {
 
 struct CallCounts {
   std::uint64_t succeeded = 0;
-  std::uint64_t refused = 0;  // by the handler
-  std::uint64_t unknown = 0;
+  // By the name of the code.
+  std::map<std::string, std::uint64_t> handler_errors;
+  std::map<std::string, std::uint64_t> other_errors;  // a write may have taken effect all the same
 };
 
 struct CheckResult {

@@ -27,7 +27,8 @@ std::string result_json(const History& history, const CheckResult& result) {
                              {"earlier_entries", history.earlier_entries}, {"terms", result.terms},
                              {"calls", nlohmann::ordered_json::object()},  {"probes", nlohmann::ordered_json::object()}};
   for (const auto& [method, counts] : result.calls) {
-    all["calls"][method] = {{"succeeded", counts.succeeded}, {"refused", counts.refused}, {"unknown", counts.unknown}};
+    all["calls"][method] = {
+        {"succeeded", counts.succeeded}, {"handler_errors", counts.handler_errors}, {"other_errors", counts.other_errors}};
   }
   for (const auto& [name, count] : result.probes) all["probes"][name.substr(sim::kProbePrefix.size())] = count;
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
@@ -36,8 +37,10 @@ std::string result_json(const History& history, const CheckResult& result) {
 std::string result_text(const History& history, const CheckResult& result) {
   std::ostringstream out;
   for (const auto& [method, counts] : result.calls) {
-    out << method << ": " << counts.succeeded << " succeeded, " << counts.refused << " refused, " << counts.unknown
-        << " with an unknown outcome\n";
+    out << method << ": " << counts.succeeded << " succeeded";
+    for (const auto& [code, count] : counts.handler_errors) out << ", " << count << " " << code;
+    for (const auto& [code, count] : counts.other_errors) out << ", " << count << " " << code << " (not from the handler)";
+    out << "\n";
   }
   out << "log entries: " << result.entries << " (" << history.earlier_entries << " before the first call); leader terms: " << result.terms
       << "\n";

@@ -21,6 +21,9 @@ int run_simulation(const Workload& given, int argc, char** argv) {
     std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
     return 2;
   }
+  if (argc > 1 && std::string(argv[1]) == "sim" && workload->definition().version > 1 && !given.make_previous) {
+    std::fputs("note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`\n", stderr);
+  }
   const runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
   const shell::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);

@@ -142,7 +142,7 @@ TEST_CASE("a new release must wait for its version before it changes a write") {
   CHECK(careful.find_counterexample() == "");
   auto hasty = with_action<Tally<2, false>>();
   hasty.upgrade_from<Tally<1>>();
-  check_fails(hasty, "versions: a handler differs from the previous release");
+  check_fails(hasty, "adopted the new version (Put {} gives {id: 2} instead of {id: 1})");
 }
 
 TEST_CASE("values have a short text without parentheses") {

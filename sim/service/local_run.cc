@@ -102,7 +102,8 @@ void LocalRun::run_until(lockstep::Time end, bool are_timers_late) {
       ++fired;
       set_time(timer->deadline);
       ++reference_.moment.index;
-      note("the timer " + row_name(workload_.definition(), timer->table, timer->key) + " fires");
+      const std::string late = timer->deadline < reference_.moment.now ? ", late for " + lockstep::detail::value_text(timer->deadline) : "";
+      note("the timer " + row_name(workload_.definition(), timer->table, timer->key) + " fires" + late);
       notify(reference_.fire(timer->table, timer->key).notified);
       continue;
     }

@@ -102,8 +102,10 @@ Execution Reference::perform(const Step& step) {
   if (!own.changes.empty()) check_state(step, own);
   for (const Call* const call : sleepers) {
     if (trial(*call).waits_for || first_timer()) continue;  // a timer may notify it later
-    report(kWaitingCalls, "a handler lets a waiting call continue, but does not notify its condition (" + step_text(step) + ": " +
-                              effect_text(step, own) + "; " + call_text(*call) + " waits)");
+    report(kWaitingCalls, "a waiting call (" + call_text(*call) +
+                              ") could now go on, but the handler that made this possible did not notify its "
+                              "condition (" +
+                              step_text(step) + ": " + effect_text(step, own) + ")");
   }
   return own;
 }
@@ -113,15 +115,14 @@ bool Reference::runs_previous() const { return previous_ != nullptr && moment.ve
 void Reference::compare_with_copies(const Step& step, const Execution& own) {
   const Execution again = *run(*workload_.make_service(), tables_, step);
   if (!is_same_effect(own, again)) {
-    report(kDeterminism, "a handler did different things with the same tables and arguments (" + step_text(step) + ": first " +
-                             effect_text(step, own) + "; then in a new object of the service " + effect_text(step, again) +
-                             "); it must not use clocks, random numbers, addresses or variables outside the tables");
+    report(kDeterminism, "a handler did something else in a new object of the service, with the same tables and arguments (" +
+                             contrast_text(step, again, own) + "); it must not use clocks, random numbers or variables outside the tables");
   }
   if (!runs_previous() || (step.call != nullptr && !step.call->method->is_write)) return;
   const std::optional<Execution> old = run(*previous_, tables_, step);
   if (!old || is_same_effect(own, *old)) return;
-  report(kVersions, "a handler differs from the previous release before the cluster has adopted the new version (" + step_text(step) +
-                        ": " + effect_text(step, own) + "; previously " + effect_text(step, *old) + "); test `at.version` in the handler");
+  report(kVersions, "a handler differs from the previous release before the cluster has adopted the new version (" +
+                        contrast_text(step, own, *old) + "); test `at.version` in the handler");
 }
 
 // Requires: the service's changes are applied.
@@ -200,6 +201,20 @@ void Reference::check_conditions() {
 
 std::string Reference::step_text(const Step& step) const {
   return step.call != nullptr ? call_text(*step.call) : "the timer " + row_name(workload_.definition(), step.table, step.key);
+}
+
+// Names only the first difference.
+std::string Reference::contrast_text(const Step& step, const Execution& one, const Execution& other) const {
+  if (step.call != nullptr && result_text(*step.call, one) != result_text(*step.call, other)) {
+    return step_text(step) + " gives " + result_text(*step.call, one) + " instead of " + result_text(*step.call, other);
+  }
+  const auto [first, second] = std::mismatch(one.changes.begin(), one.changes.end(), other.changes.begin(), other.changes.end());
+  if (first == one.changes.end() && second == other.changes.end()) return step_text(step) + " gives results that differ near their end";
+  const auto text = [this](Changes::const_iterator change, const Changes& all) {
+    return change == all.end() ? "nothing" : changes_text(workload_.definition(), {*change});
+  };
+  return "change " + std::to_string(first - one.changes.begin() + 1) + " of " + step_text(step) + " is " + text(first, one.changes) +
+         " instead of " + text(second, other.changes);
 }
 
 std::string Reference::effect_text(const Step& step, const Execution& execution) const {

@@ -7,7 +7,8 @@
 //   versions       So does the previous release, until the cluster has adopted the new version.
 //   model          The model gives the same result, and has the same rows in the tables that it shares.
 //   waiting calls  When a waiting call could go on, its condition is notified.
-//   invariants, liveness conditions    The user's.
+//   invariants     The user's invariants hold.
+//   eventually     The user's liveness conditions become true.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +37,7 @@ class Reference {
   static constexpr std::string_view kModel = "model";
   static constexpr std::string_view kWaitingCalls = "waiting calls";
   static constexpr std::string_view kInvariants = "invariants";
-  static constexpr std::string_view kConditions = "liveness conditions";
+  static constexpr std::string_view kConditions = "eventually";
   // What one of these oracles guarantees; empty for another name.
   static std::string_view promise(std::string_view oracle);
 
@@ -89,6 +90,7 @@ class Reference {
   void check_conditions();
   bool holds(const lockstep::detail::Check& check);
   std::string step_text(const Step& step) const;
+  std::string contrast_text(const Step& step, const Execution& one, const Execution& other) const;
   std::string effect_text(const Step& step, const Execution& execution) const;
   void report(std::string_view oracle, std::string message) { findings_.safety(oracle, std::move(message), {.index = entry}); }
 
