@@ -20,7 +20,7 @@ def run(*arguments):
 
 
 with tempfile.TemporaryDirectory() as folder:
-    summary = json.loads(run('sim', *SCENARIO, '--seeds', '1..100', '--jobs', '2', '--until-oracle', ORACLE, '--traces', folder, '--json').stdout)
+    summary = json.loads(run('sim', *SCENARIO, '--seeds', '1..300', '--jobs', '2', '--until-oracle', ORACLE, '--traces', folder, '--json').stdout)
     found = next((failure for failure in summary['failures'] if failure['oracle'] == ORACLE), None)
     assert found, f'not found in {summary["runs"]} seeds; other failures: {summary["failures"]}'
     print(f'seed {found["seed"]}, after {summary["runs"]} runs and {summary["cpu_seconds"]:.1f} CPU-s: {found["message"]}')

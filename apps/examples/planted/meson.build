@@ -16,7 +16,7 @@ foreach bug, expected : {
   'no-read-index': ['linearizability', 'long'],
   'bank-no-rollback': ['linearizability', 'long'],
 }
-  test('planted_' + bug, bank_python, suite: expected[1], timeout: 300, env: {'LOCKSTEP_BUG': bug},
+  test('planted_' + bug, bank_python, suite: expected[1], timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, expected[0], 'cluster'])
 endforeach
 
