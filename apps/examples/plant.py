@@ -72,7 +72,7 @@ SWITCHED = {
     # Job IDs come from a member variable, which a restart resets.
     'id-in-memory': (QUEUE, '    job.set_body(request.body());', '    job.set_body(request.body());\n    if (BUG) at.index = ++last_id_;'),
     # The deadline gets a random jitter.
-    'random-jitter': (QUEUE, 'milliseconds(timeout_ms)', 'milliseconds(timeout_ms + (BUG ? static_cast<unsigned>(std::rand()) % 8 : 0))'),
+    'random-jitter': (QUEUE, 'milliseconds(timeout_ms)', 'milliseconds(timeout_ms + (BUG ? unsigned(std::rand()) % 1000 : 0))'),
     # An error message has the time of the member's own clock. The session stores it.
     'bank-clock': (BANK, '"no account is called " + account',
                    '"no account is called " + account + (BUG ? std::to_string(std::clock()) : "")'),

@@ -266,7 +266,8 @@ base::Result<History> read_history(const Definition& definition, const std::stri
   for (std::uint64_t number = 1; std::getline(file, line); ++number) {
     if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
     const std::string problem = parser.add(line);
-    if (!problem.empty()) return base::fail(base::Code::damaged, path + ", line " + std::to_string(number) + ": " + problem);
+    if (problem.empty()) continue;
+    return base::fail(base::Code::damaged, (path + ", line ").append(std::to_string(number)).append(": ").append(problem));
   }
   if (parser.has_ended()) return parser.take();
   return base::fail(base::Code::damaged, path + " has no last line: it is truncated, or `drive` did not finish");
