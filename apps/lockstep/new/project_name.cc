@@ -22,7 +22,7 @@ constexpr std::string_view kCppKeywords =
 // The top-level namespaces of liblockstep.a. apps/packages/packages_test.py compares the two.
 constexpr std::string_view kLibraryNamespaces =
     " authpb base bbolt client etcd etcdserverpb flight io leasepb lockstep membershippb mvcc mvccpb node peer raft replica rpc runs"
-    " service shell sim sqlite v3electionpb v3lockpb wal ";
+    " service shell sim simulation sqlite v3electionpb v3lockpb wal ";
 
 constexpr std::string_view kDependencyNamespaces = " absl cxxopts doctest google nlohmann posix rc std tl ";
 

@@ -43,10 +43,10 @@ void draw_version_client(io::sim::Decisions& decisions, Plan& plan) {
   std::vector<Operation> lines;
   lines.reserve(kLines);
   for (std::uint64_t i = 0; i < kLines; ++i) {
-    constexpr std::array<VersionVerb, 8> kVerbs = {VersionVerb::validate, VersionVerb::enable, VersionVerb::enable, VersionVerb::cancel,
+    constexpr std::array<VersionVerb, 8> kDrawn = {VersionVerb::validate, VersionVerb::enable, VersionVerb::enable, VersionVerb::cancel,
                                                    VersionVerb::look,     VersionVerb::look,   VersionVerb::look,   VersionVerb::look};
     VersionLine line;
-    line.verb = kVerbs[decisions.below("plan-version-verb", {i}, kVerbs.size())];
+    line.verb = kDrawn[decisions.below("plan-version-verb", {i}, kDrawn.size())];
     // Usually the minor version before the current one.
     line.minor =
         decisions.happens("plan-version-fits", {i}, 800'000) ? 6 : 4 + static_cast<int>(decisions.below("plan-version-minor", {i}, 5));

@@ -30,6 +30,7 @@ class StoreSpace {
   // Whether an operator can compact and defragment. If not, it only handles the alarms.
   virtual bool keeps_history() const { return false; }
   // Requires: keeps_history().
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): an override keeps the callback
   virtual void compact(Caller& /*caller*/, OperationName /*name*/, Caller::Then /*then*/) {}
 
  protected:
