@@ -286,8 +286,9 @@ class Engine final : private Truth, private Machines {
       });
       // A fault is not over while bytes that it has delayed are on their way.
       if (!is_over || sim_.now() < sim_.network().backlog_until()) return look_again();
-      sim_.after(kRestsAfter, [this] {
-        if (!course_->is_inspecting) begin_rest();
+      // A member may meanwhile stop at an earlier corruption of its disk. The cluster is then not free of faults.
+      sim_.after(kRestsAfter, [this, gone = gone_count()] {
+        if (!course_->is_inspecting && gone_count() == gone) begin_rest();
       });
     });
   }
@@ -365,6 +366,10 @@ class Engine final : private Truth, private Machines {
     return !has_undialled_ && !findings_.is_progress_excused() && std::all_of(members_.begin(), members_.end(), [](const std::unique_ptr<Member>& member) {
       return !member->is_in_use() || (member->is_ready() && !member->ailment() && !member->is_gone());
     });
+  }
+
+  std::ptrdiff_t gone_count() const {
+    return std::count_if(members_.begin(), members_.end(), [](const std::unique_ptr<Member>& member) { return member->is_gone().has_value(); });
   }
 
   void begin_rest() {
