@@ -102,10 +102,10 @@ TEST_CASE("bit rot must be detected, unless the data was overwritten") {
   CheckedRun unnoticed;
   unnoticed.corruption.at_end(std::chrono::seconds(60));
   CHECK_FALSE(unnoticed.findings.is_clean());
-  CheckedRun mended;
-  mended.machines.rotten = 99;
-  mended.corruption.at_end(std::chrono::seconds(60));
-  CHECK(mended.findings.is_clean());
+  CheckedRun repaired;
+  repaired.machines.rotten = 99;
+  repaired.corruption.at_end(std::chrono::seconds(60));
+  CHECK(repaired.findings.is_clean());
 }
 
 TEST_CASE("responses about downgrades must match the log") {
