@@ -205,7 +205,7 @@ class WrongAnswer(unittest.TestCase):
             row = page.run("document.getElementById('guilty-operation').innerText")
             self.assertIn('first invalid response', row)
             self.assertIn('Invariant: ' + page.run('raw.verdict.promise'), page.run("document.getElementById('detail').innerText"))
-            self.assertIn('takes effect', page.run('raw.verdict.promise'))
+            self.assertIn('single copy of the service', page.run('raw.verdict.promise'))
             self.assertLess(file.stat().st_size, BYTES_MAX)
 
 
