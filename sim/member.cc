@@ -57,6 +57,7 @@ Member::Member(Course& course, std::uint32_t number) : course_(course), number_(
 // --- its process ------------------------------------------------------------------------------------
 
 void Member::start() {
+  if (const std::vector<io::sim::StoredFile> files = course_.tenant.initial_files(number_); !files.empty()) node_.fill_disk(files);
   is_in_use_ = true;
   has_run_ = true;
   node_.run(*this);

@@ -468,6 +468,7 @@ class Engine final : private Truth, private Machines {
   // The core has one leader, and knows it, and that leader serves: one whose disk hangs, too, must have handed over, once somebody
   // wanted something written.
   Tenant::Waiting obstacle_to_leader() const {
+    if (!tenant_->reports_raft_events()) return {};
     const RaftOracle& raft = oracles_->raft();
     for (const Member* const one : core()) {
       // Who joins asks each of those that it was told of first, and waits for those that are broken: the bound `changed` is for it.

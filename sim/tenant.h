@@ -79,6 +79,11 @@ class Tenant {
   // For how long a member that gave its vote does not campaign, on its own clock, at least; zero: the tenant does not say.
   virtual base::Duration election_timeout() const { return {}; }
 
+  // What lies on a member's disk before its first start; parents before their entries.
+  virtual std::vector<io::sim::StoredFile> initial_files(std::uint32_t /*member*/) const { return {}; }
+  // False: the members keep their Raft events from the engine, whose oracles can follow only a log that begins empty.
+  virtual bool reports_raft_events() const { return true; }
+
   // What a store of this generation consists of when it has come as a snapshot.
   virtual std::vector<std::string> store_files(base::StoreGeneration generation) const = 0;
 

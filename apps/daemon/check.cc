@@ -44,14 +44,16 @@ base::Status look_at_certificates(const TlsOptions& tls) {
 
 }  // namespace
 
-Parsed<std::string> check(const Settings& settings, const Member& member) {
+Parsed<std::string> check(const Settings& settings, const Member& member, const std::string& import_text) {
   const ProcessOptions& options = member.options;
-  base::Result<std::vector<std::string>> directory = look_at_data_directory(settings, member);
+  const bool imports = !import_text.empty();
+  base::Result<std::vector<std::string>> directory = imports ? std::vector<std::string>() : look_at_data_directory(settings, member);
   if (!directory) return refuse(ExitCode::failed, directory.error().detail);
   if (const base::Status looked = look_at_certificates(options.tls); !looked) return refuse(ExitCode::failed, looked.error().detail);
   if (const base::Status looked = look_at_log(options.log); !looked) return refuse(ExitCode::failed, looked.error().detail);
 
-  const base::Result<LogPlace> place = look_at_log_directory(*settings.program, options.data_directory, options.log_directory);
+  const base::Result<LogPlace> place = imports ? LogPlace{options.log_directory, true, false}
+                                               : look_at_log_directory(*settings.program, options.data_directory, options.log_directory);
   if (!place) return refuse(ExitCode::failed, place.error().detail);
   for (const bool is_log : {false, true}) {
     const base::Status usable =
@@ -67,6 +69,7 @@ Parsed<std::string> check(const Settings& settings, const Member& member) {
   std::string text = "member: " + config.name + "\n";
   text +=
       "data directory: " + options.data_directory + (has_log ? " (has data, so the initial cluster settings are ignored)\n" : " (new)\n");
+  text += import_text;
   if (!options.log_directory.empty()) text += "WAL directory: " + place->directory + "\n";
   text += "client URLs: listens on " + joined_urls(config.listen_client) + ", advertises " + joined(config.advertise_client_urls) + "\n";
   if (!config.listen_http.empty()) text += "client HTTP URLs: " + joined_urls(config.listen_http) + "\n";

@@ -10,7 +10,7 @@
 namespace shell {
 
 // Returns a report with one fact per line. Inspects the data directory and the certificate files, and changes nothing. Fails wherever a
-// real start would fail.
-Parsed<std::string> check(const Settings& settings, const Member& member);
+// real start would fail. If the start would import another server's directory, `import_text` describes that directory instead.
+Parsed<std::string> check(const Settings& settings, const Member& member, const std::string& import_text);
 
 }  // namespace shell

@@ -66,8 +66,7 @@ Daemon::Daemon(const Program& program, const io::real::DataDirectory& directory,
   for (const std::string& warning : options_.warnings) world_.world().observer.log(io::Level::warn, warning);
 }
 
-base::Status Daemon::secure() {
-  const TlsOptions& tls = options_.tls;
+base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::tls::SecureNetwork& network) {
   for (const SelfSigned& wanted : tls.self_signed) {
     if (base::Status made = io::real::tls::provide_self_signed(wanted.directory, wanted.hosts, wanted.years); !made) return made;
   }
@@ -75,14 +74,19 @@ base::Status Daemon::secure() {
     const std::optional<io::real::tls::Settings>& settings = is_for_members ? tls.members : tls.clients;
     if (!settings) continue;
     const std::string text = to_text(*settings);
-    world_.world().observer.log(io::Level::info, is_for_members ? "starting with peer TLS" : "starting with client TLS",
-                                {{"tls-info", std::string_view(text)}});
+    observer.log(io::Level::info, is_for_members ? "starting with peer TLS" : "starting with client TLS",
+                 {{"tls-info", std::string_view(text)}});
     auto credentials = std::make_shared<io::real::tls::Credentials>(*settings);
     if (base::Status checked = credentials->check(); !checked) return checked;
-    if (is_for_members) network_.secure_members(std::move(credentials));
-    else network_.secure_clients(std::move(credentials));
+    if (is_for_members) network.secure_members(std::move(credentials));
+    else network.secure_clients(std::move(credentials));
   }
-  if (tls.monitors) network_.secure_monitors(std::make_shared<io::real::tls::Credentials>(*tls.monitors));
+  if (tls.monitors) network.secure_monitors(std::make_shared<io::real::tls::Credentials>(*tls.monitors));
+  return {};
+}
+
+base::Status Daemon::secure() {
+  if (base::Status secured = secure_network(options_.tls, world_.world().observer, network_); !secured) return secured;
   return discovery_.secure();
 }
 

@@ -21,6 +21,9 @@
 
 namespace shell {
 
+// Loads the certificates, and generates those that must be self-signed.
+base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::tls::SecureNetwork& network);
+
 class Daemon final : private node::ServerListener, private io::real::SignalHandler, private io::Completion {
  public:
   // The first three outlive the daemon; `head` is for its flight recording.

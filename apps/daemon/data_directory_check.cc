@@ -15,6 +15,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// Where lockstepd keeps etcd's files after an import: in the data directory, and after a dot in that of --wal-dir.
+constexpr std::string_view kKeptByImport = "before-import";
+
 // The files and directories that the member's settings name, and the files that its stdout and stderr go to.
 class OwnPaths {
  public:
@@ -104,14 +107,14 @@ base::Status check_etcd_directory(const Program& program, const ProcessOptions& 
   if (!program.is_etcd()) return belongs_to(program, options.data_directory, "etcd (it contains \"member\")");
   return base::fail(base::Code::invalid,
                     "data directory " + options.data_directory +
-                        " contains \"member\", which looks like etcd's own data; restore its snap/db into a new directory with "
-                        "`lockstep snapshot restore`, or move it elsewhere if you do not need it");
+                        " contains \"member\", which looks like etcd's own data but has no snap/db to import; copy etcd's whole data "
+                        "directory, or move it elsewhere if you do not need it");
 }
 
 void warn_of_volume(const Program& program, const std::string& path, const std::vector<std::string>& names,
                     std::vector<std::string>& warnings) {
   for (const std::string& name : names) {
-    if (is_of_volume(name))
+    if (is_of_volume(name) && name.substr(1) != kKeptByImport)
       warnings.push_back(("data directory " + path + " contains \"").append(name) + "\", which " + program.name() +
                          " did not create and ignores");
   }
@@ -131,7 +134,9 @@ base::Status check_entries(const Settings& settings, const Member& member, std::
   if (!names) return base::fail(names.error().code, "data directory " + names.error().detail);
   if (base::Status checked = check_owner(program, path, *names); !checked) return checked;
   if (base::Status checked = check_etcd_directory(program, options); !checked) return checked;
-  const bool has_log = std::binary_search(names->begin(), names->end(), "wal");  // a log of ours, or the log says that it is not
+  // A log of ours, or the log says that it is not. After an import, the link to --wal-dir may still be missing.
+  const bool has_log =
+      std::binary_search(names->begin(), names->end(), "wal") || std::binary_search(names->begin(), names->end(), kKeptByImport);
   const OwnPaths own(settings, member);
   for (const std::string& name : *names) {
     const fs::path entry = fs::path(path) / name;

@@ -310,7 +310,8 @@ Parsed<bool> read_member(const Settings& settings, const std::string& default_ho
     options.data_directory = config.name + "." + (settings.program->is_etcd() ? "etcd" : settings.program->service());
   options.log_directory = settings.get("wal-dir");
   std::error_code error;
-  options.has_log = is_replay || std::filesystem::exists(options.data_directory + "/wal", error);
+  options.has_log = is_replay || std::filesystem::exists(options.data_directory + "/wal", error) ||
+                    std::filesystem::exists(options.data_directory + "/member/snap", error);  // etcd's, which lockstepd imports
 
   // In this order: the initial cluster's default is what the member advertises.
   if (const auto filled = fill_addresses(settings, default_host, config); !filled) return tl::unexpected(filled.error());

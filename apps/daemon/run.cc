@@ -14,6 +14,7 @@
 #include "apps/daemon/config_file.h"
 #include "apps/daemon/daemon.h"
 #include "apps/daemon/data_directory_check.h"
+#include "apps/daemon/importer.h"
 #include "apps/daemon/log_directory.h"
 #include "apps/daemon/machine.h"
 #include "apps/daemon/machine_memory.h"
@@ -63,7 +64,7 @@ std::vector<std::string> environment() {
 
 }  // namespace
 
-int run(const Program& program, const std::vector<std::string>& arguments) {
+int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
   open_missing_descriptors();
   Parsed<Settings> settings = parse_arguments(program, arguments);
   if (!settings) return report_refusal(program, settings.error());
@@ -84,8 +85,11 @@ int run(const Program& program, const std::vector<std::string>& arguments) {
   Parsed<Member> member = program.make_member(*settings, host, false);
   if (!member) return refused_settings(located(member.error(), *settings), *settings, is_check);
   ProcessOptions& options = member->options;
+  const bool imports = importer != nullptr && importer->is_needed(options);
   if (is_check) {
-    const Parsed<std::string> text = check(*settings, *member);
+    const base::Result<std::string> import_text = imports ? importer->describe(*settings, host) : std::string();
+    if (!import_text) return report_refusal(program, {ExitCode::failed, import_text.error().detail});
+    const Parsed<std::string> text = check(*settings, *member, *import_text);
     if (!text) return report_refusal(program, text.error());
     std::fputs(text->c_str(), stdout);
     if (settings->has_unknown_keys)
@@ -97,6 +101,19 @@ int run(const Program& program, const std::vector<std::string>& arguments) {
   if (!log) return report_failure(program, log.error());
   options.log.writer = std::move(*log);
   std::optional<io::real::FatalLog> fatal_log(std::in_place, options.log.writer, options.log.format, program.name());
+  // Everything in the log is written before the process ends.
+  const auto close_log = [&] {
+    fatal_log.reset();
+    options.log.writer.reset();
+  };
+  if (imports) {
+    const base::Result<int> interrupted = importer->run(*settings, host, options.log);
+    if (!interrupted) return report_failure(program, interrupted.error());
+    if (*interrupted != 0) {
+      close_log();
+      end_by_signal(*interrupted);
+    }
+  }
   const base::Result<std::vector<std::string>> warnings = prepare_data_directory(*settings, *member);
   if (!warnings) return report_failure(program, warnings.error());
   options.warnings.insert(options.warnings.end(), warnings->begin(), warnings->end());
@@ -123,8 +140,7 @@ int run(const Program& program, const std::vector<std::string>& arguments) {
     was_ready = daemon.was_ready();
   }
   if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
-  fatal_log.reset();
-  options.log.writer.reset();  // all that it has is written first
+  close_log();
   if (!signal) return report_refusal(program, {ExitCode::failed, signal.error().detail});
   if (*signal == 0) return static_cast<int>(ExitCode::success);
   end_by_signal(*signal);

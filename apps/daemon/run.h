@@ -8,8 +8,10 @@
 
 namespace shell {
 
+class Importer;
+
 // Runs one member until it stops, or does what --help, --version or --check request. `arguments` is argv without the program. Returns the
 // exit code, unless a signal stopped the member: then the process ends by that signal.
-int run(const Program& program, const std::vector<std::string>& arguments);
+int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer = nullptr);
 
 }  // namespace shell

@@ -10,6 +10,7 @@
 #include "apps/runs/arguments.h"
 #include "apps/runs/program.h"
 #include "sim/etcd/discovery/newcomers.h"
+#include "sim/etcd/import/import_scenario.h"
 #include "sim/etcd/scenario/checks.h"
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
@@ -25,6 +26,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_cluster());
   program.scenarios.push_back(sim::etcd::make_membership());
   program.scenarios.push_back(sim::etcd::make_discovery());
+  program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));
@@ -36,7 +38,7 @@ runs::CommandTable command_table(const runs::Program& program) {
   return {program.name,
           "Diagnoses, backs up, measures and simulates etcd v3 clusters. `lockstep --version` prints the version.",
           {{"Operate a cluster",
-            {doctor_command(), snapshot_save_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
+            {doctor_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
            // A recording is a directory too, so its forms of `replay` and `report` come before those for data directories.
            {"Investigate an incident",
             {flight_list_command(), flight_save_command(), flight_export_command(), replay_recording_command(), report_recording_command(),

@@ -14,7 +14,7 @@ test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lea
 snapshot_deps = [bench_dep, etcd_dep, service_dep, flags_dep, json_dep]
 snapshot_lib = static_library('lockstep_snapshot', 'snapshot/part_file.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
   'snapshot/advertised_check.cc', 'snapshot/backup_source.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
-  'snapshot/status.cc', 'client/value_output.cc',
+  'snapshot/status.cc', 'snapshot/export.cc', 'client/value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
 
@@ -40,7 +40,7 @@ test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_includ
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
-  dependencies: [runs_dep, drive_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
+  dependencies: [runs_dep, drive_dep, sim_import_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
 
 test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_exe])
@@ -78,6 +78,10 @@ test('membership_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel:
   args: ['sim', '--scenario', 'membership', '--seeds', '401..640', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_import_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--scenario', 'import', '--seeds', '1001..2000', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sim_discovery_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'discovery', '--seeds', '1001..1040', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('compare', lockstep_exe, suite: 'long', timeout: 1800,

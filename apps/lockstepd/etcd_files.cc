@@ -9,6 +9,7 @@
 
 #include "apps/daemon/paths.h"
 #include "apps/daemon/volume_names.h"
+#include "core/etcd/import/import_record.h"
 #include "storage/bbolt/page.h"
 
 namespace lockstepd {
@@ -42,11 +43,12 @@ std::optional<fs::path> find_etcd_file(const fs::path& path, int depth) {
 }  // namespace
 
 base::Status check_no_etcd_data(const fs::path& path) {
+  if (path.filename() == etcd::kBeforeImport) return {};
   const std::optional<fs::path> found = find_etcd_file(path, kSearchDepth);
   if (!found) return {};
   return base::fail(base::Code::invalid, found->string() +
-                                             " looks like etcd's own data, which lockstepd cannot serve; restore the backup (or "
-                                             "member/snap/db) into a new directory with `lockstep snapshot restore`, or move " +
+                                             " looks like etcd's own data, which lockstepd imports only from \"member\" directly in "
+                                             "--data-dir; correct that flag, restore a backup with `lockstep snapshot restore`, or move " +
                                              path.string() + " elsewhere if you do not need it");
 }
 

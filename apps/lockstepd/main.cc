@@ -3,6 +3,10 @@
 #include <vector>
 
 #include "apps/daemon/run.h"
+#include "apps/lockstepd/etcd_importer.h"
 #include "apps/lockstepd/program.h"
 
-int main(int count, char** arguments) { return shell::run(lockstepd::program(), std::vector<std::string>(arguments + 1, arguments + count)); }
+int main(int count, char** arguments) {
+  const lockstepd::EtcdImporter importer;
+  return shell::run(lockstepd::program(), std::vector<std::string>(arguments + 1, arguments + count), &importer);
+}

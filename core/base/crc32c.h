@@ -8,6 +8,9 @@ namespace base {
 
 class Crc32c {
  public:
+  Crc32c() = default;
+  // Continues the checksum that had this value().
+  explicit Crc32c(std::uint32_t value) : state_(~value) {}
   void add(std::string_view bytes);
   // The same by a table, on machines whose instructions do not know it.
   void add_by_table(std::string_view bytes);

@@ -31,6 +31,7 @@ etcd_sources = files(
   'ui/ui_page.cc',
   'watch/catch_up.cc', 'watch/pending_events.cc', 'watch/watch_events.cc', 'watch/watch_hub.cc', 'watch/watch_index.cc',
   'watch/watch_service.cc', 'watch/watch_stream.cc',
+  'import/import_record.cc',  # the rest of that folder is a library of its own
 )
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
 ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_files,

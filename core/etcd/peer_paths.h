@@ -12,5 +12,6 @@ inline constexpr std::string_view kPeerVersionPath = "/lockstep.etcd.Peers/Versi
 inline constexpr std::string_view kPeerRenewPath = "/lockstep.etcd.Peers/RenewLease";
 inline constexpr std::string_view kPeerHashPath = "/lockstep.etcd.Peers/HashKV";
 inline constexpr std::string_view kPeerTimeToLivePath = "/lockstep.etcd.Peers/LeaseTimeToLive";
+inline constexpr std::string_view kPeerImportPath = "/lockstep.etcd.Peers/Import";
 
 }  // namespace etcd

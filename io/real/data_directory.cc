@@ -37,9 +37,7 @@ int sync_names_above(const Descriptor& directory) {
   return 0;
 }
 
-base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
-  if (::mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST) return base::fail(refused(errno, path, "cannot be created"));
-
+base::Result<DataDirectory> DataDirectory::open_unlocked(const std::string& path) {
   DataDirectory result;
   result.path_ = path;
   result.directory_ = Descriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -47,6 +45,14 @@ base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
     if (errno == ENOTDIR) return base::fail(base::Code::invalid, "data directory " + path + " is not a directory");
     return base::fail(refused(errno, path, "cannot be opened"));
   }
+  return result;
+}
+
+base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
+  if (::mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST) return base::fail(refused(errno, path, "cannot be created"));
+  base::Result<DataDirectory> opened = open_unlocked(path);
+  if (!opened) return opened;
+  DataDirectory& result = *opened;
 
   const std::string lock_name(kLockFileName);
   result.lock_ = Descriptor(::openat(result.descriptor(), lock_name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kFileMode));
@@ -60,7 +66,7 @@ base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
   if (const int error_number = sync_names_above(result.directory_); error_number != 0) {
     return base::fail(refused(error_number, path, "cannot be synced"));
   }
-  return result;
+  return opened;
 }
 
 }  // namespace io::real

@@ -27,6 +27,8 @@ class DataDirectory {
   // Creates the directory (0700) when there is none, its parent must exist; then takes the lock, and makes the directory's name durable.
   // Refuses, in one line that names the path: another process has it, it is not a directory, it is not writable.
   static base::Result<DataDirectory> open(const std::string& path);
+  // Opens an existing directory without creating or locking anything.
+  static base::Result<DataDirectory> open_unlocked(const std::string& path);
   // For tools that need a world and no files: every disk call on it fails.
   static DataDirectory none() { return DataDirectory(); }
 

@@ -7,6 +7,7 @@ fuzzers = {
   'backup': [[etcd_dep, bbolt_dep, service_dep], ['--runs', '50000']],
   'redaction': [[redaction_dep], ['--runs', '200000']],
   'command': [[etcd_dep, replica_dep], ['--runs', '300000']],
+  'etcd_wal': [[import_dep], ['--runs', '30000']],
   'grpc': [[rpc_dep, io_sim_dep], ['--runs', '3000']],
   'history': [[sim_etcd_dep], ['--runs', '20000']],
   'http': [[rpc_dep], ['--runs', '200000']],

@@ -10,6 +10,7 @@
 #include "core/base/bytes.h"
 #include "core/base/mark.h"
 #include "io/retrying_disk.h"
+#include "storage/wal/create.h"
 #include "storage/wal/judge.h"
 #include "storage/wal/replay.h"
 #include "storage/wal/segments.h"
@@ -115,13 +116,12 @@ base::Result<Recovered> create(io::Disk& disk, io::Random& random, const Options
   if (initial.identity == Identity{}) {
     return base::fail(base::Code::invalid, options.directory + ": there is no WAL to read the member's identity from");
   }
-  ASSERT(initial.entries.empty());
   if (base::Status status = disk.create_directory(options.directory); !status) return base::fail(status.error());
   if (base::Status status = disk.sync_directory(parent_of(options.directory)); !status) return base::fail(status.error());
   if (base::Status status = remove_all(disk, options.directory, junk); !status) return base::fail(status.error());
-  const Segments::Tail tail = {initial.start, initial.hard_state, initial.store_mark, initial.start.last_dropped};
+  const Segments::Tail tail = {initial.start, initial.hard_state, initial.store_mark, initial.last()};
   base::Result<std::unique_ptr<Segments>> segments =
-      begin(disk, random, options, initial.identity, tail, {SegmentNumber(1), BatchNumber(1), SegmentNumber(1), {}});
+      begin(disk, random, options, initial.identity, tail, {SegmentNumber(1), BatchNumber(1), SegmentNumber(1), initial.entries});
   if (!segments) return base::fail(segments.error());
   Recovered recovered;
   recovered.state = initial;
@@ -298,6 +298,15 @@ base::Result<Recovered> recover(io::Disk& disk_now, io::Random& random, const Op
   if (!listing->is_log()) return create(disk, random, options, initial, listing->junk);
   if (listing->segments.empty()) return damaged(options.directory, "all segments are missing");
   return reopen(disk, random, options, initial, *listing);
+}
+
+base::Status create(io::Disk& disk_now, io::Random& random, const Options& options, const State& state) {
+  io::RetryingDisk disk(disk_now);
+  const base::Result<Listing> listing = list_log(disk, options.directory);
+  if (!listing) return base::fail(listing.error());
+  if (listing->is_log()) return base::fail(base::Code::invalid, options.directory + ": there is a WAL already");
+  const base::Result<Recovered> created = create(disk, random, options, state, listing->junk);
+  return created ? base::Status() : base::fail(created.error());
 }
 
 base::Result<bool> exists(io::Disk& disk_now, const Options& options) {

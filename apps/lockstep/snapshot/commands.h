@@ -27,6 +27,7 @@ inline int snapshot_error(SnapshotExit code, std::string_view text) {
 inline int snapshot_usage_error(std::string_view text) { return snapshot_error(kSnapshotBadArguments, text); }
 
 runs::Command snapshot_save_command();
+runs::Command snapshot_export_command();
 runs::Command snapshot_restore_command();
 runs::Command snapshot_status_command();
 runs::Command snapshot_hashkv_command();

@@ -55,7 +55,7 @@ constexpr GatewayRoute kRoutes[] = {
 std::span<const GatewayRoute> gateway_routes() {
   static const std::vector<GatewayRoute> kAll = [] {
     std::vector<GatewayRoute> all(std::begin(kRoutes), std::end(kRoutes));
-    all.insert(all.end(), admin_routes().begin(), admin_routes().end());
+    for (const GatewayRoute& route : admin_routes()) all.push_back(route);  // insert() trips a false -Warray-bounds in GCC 12 for arm64.
     return all;
   }();
   return kAll;

@@ -17,7 +17,8 @@ BackupRows rows_of(const BackupFile& file, std::uint64_t revision_bump, Restored
 
 base::Status check_restorable(const BackupFile& file) {
   RestoredRows ignored;
-  return check_rows(rows_of(file, 0, ignored));
+  const base::Result<RowTotals> totals = check_rows(rows_of(file, 0, ignored));
+  return totals ? base::Status() : base::fail(totals.error());
 }
 
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,

@@ -32,7 +32,7 @@ struct SmallThings {
   std::string cluster_version;
 
   base::Status read(const BackupFile& file);
-  base::Status write_members(RowConsumer& taker) const;
+  base::Status write_members(RowConsumer& taker, const ClusterRows& cluster) const;
   base::Status write_alarms(RowConsumer& taker) const;
 };
 
@@ -61,7 +61,7 @@ base::Status SmallThings::read(const BackupFile& file) {
 }
 
 // The level is what the rows need, and no higher: members of the new cluster agree on more by themselves.
-base::Status SmallThings::write_members(RowConsumer& taker) const {
+base::Status SmallThings::write_members(RowConsumer& taker, const ClusterRows& cluster) const {
   const std::optional<Version> version = parse_version(cluster_version);
   if (version && *version <= *parse_version(kClusterVersion)) {
     membershippb::ClusterVersionSetRequest record;
@@ -69,7 +69,14 @@ base::Status SmallThings::write_members(RowConsumer& taker) const {
     const std::string value = record.SerializeAsString();
     if (base::Status taken = taker.take({sqlite::Bucket::members, 0, 0, 0, value}); !taken) return taken;
   }
-  const Level level = !auth.is_empty() ? Level::users : !alarms.empty() ? Level::alarms : Level::first;
+  std::uint64_t row = 0;
+  for (const base::MemberId id : cluster.removed) {
+    membershippb::Member removed;
+    removed.set_id(id.value());
+    const std::string value = removed.SerializeAsString();
+    if (base::Status taken = taker.take({sqlite::Bucket::members, ++row, 0, 0, value}); !taken) return taken;
+  }
+  const Level level = std::max(cluster.level, !auth.is_empty() ? Level::users : !alarms.empty() ? Level::alarms : Level::first);
   if (level == Level::first) return {};
   lockstep::FeatureLevel record;
   record.set_level(to_number(level));
@@ -88,7 +95,7 @@ base::Status SmallThings::write_alarms(RowConsumer& taker) const {
 
 }  // namespace
 
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker) {
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker, const ClusterRows& cluster) {
   SmallThings small;
   if (base::Status read = small.read(file); !read) return base::fail(read.error());
   KeyRows keys(small.leases.ids(), taker);
@@ -116,7 +123,7 @@ base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revi
   restored.missing_lease_count = *missing;
   if (base::Status written = small.auth.write(taker); !written) return base::fail(written.error());
   restored.user_count = small.auth.user_count();
-  if (base::Status written = small.write_members(taker); !written) return base::fail(written.error());
+  if (base::Status written = small.write_members(taker, cluster); !written) return base::fail(written.error());
   if (base::Status written = small.write_alarms(taker); !written) return base::fail(written.error());
   if (restored.compacted == 0) return restored;
   const sqlite::Row compaction = mvcc::make_compacted_row(mvcc::revision_from(restored.compacted));

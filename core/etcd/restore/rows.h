@@ -4,11 +4,14 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
+#include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/key_rows.h"
+#include "core/node/level.h"
 
 namespace etcd {
 
@@ -20,8 +23,15 @@ struct RestoredRows {
   std::uint64_t missing_lease_count = 0;  // that keys hang on
 };
 
+// What a store needs besides, if the old cluster goes on with it.
+struct ClusterRows {
+  Level level = Level::first;  // at least
+  std::set<base::MemberId> removed = {};
+};
+
 // With `revision_bump` above 0 the revision is raised by that much and marked as compacted. A watcher that has seen a later revision
 // of the old cluster then gets an error instead of waiting.
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker);
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker,
+                                      const ClusterRows& cluster = {});
 
 }  // namespace etcd

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "core/etcd/auth/password_queue.h"
+#include "core/etcd/import/import_record.h"
+#include "core/etcd/peer_paths.h"
 #include "core/etcd/server/options.h"
 #include "core/etcd/server/peer_methods.h"
 #include "core/etcd/server/running_etcd.h"
@@ -34,7 +36,10 @@ class Etcd final : public Application {
                         {{"etcd-version", kEtcdVersion}, {"name", std::string_view(config_.name)}});
   }
 
-  void add_to(PeerService& peers) override { peer_methods_.add_to(peers, config_.understood_level); }
+  void add_to(PeerService& peers) override {
+    peer_methods_.add_to(peers, config_.understood_level);
+    peers.server().add_unary(kPeerImportPath, import_record_);
+  }
 
   base::Status check_opened() override {
     const std::string& cluster_version = machine_.members().cluster_version();
@@ -64,6 +69,7 @@ class Etcd final : public Application {
   const ServerConfig config_;
   StateMachine machine_;
   PeerMethods peer_methods_;
+  ImportRecord import_record_{world_.disk};
   PasswordQueue passwords_;
 };
 

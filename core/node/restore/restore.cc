@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/group.h"
+#include "storage/sqlite/directory.h"
 #include "storage/sqlite/snapshot_builder.h"
 #include "storage/sqlite/snapshot_format.h"
 
@@ -13,7 +14,6 @@ namespace node {
 
 namespace {
 
-constexpr base::StoreGeneration kGeneration{1};
 constexpr base::Term kTerm{1};
 constexpr std::size_t kTransactionBytes = 1U << 20U;
 
@@ -22,23 +22,21 @@ tl::unexpected<base::Error> impatient() { return base::fail(base::Code::unavaila
 // The first look at the backup: whether all of it can be read, and what stands at the head of a snapshot.
 class Sum final : public RowConsumer {
  public:
-  explicit Sum(RestoreTimeouts& patience) : patience_(patience) {}
+  explicit Sum(RestoreTimeouts* timeouts) : timeouts_(timeouts) {}
 
   base::Status take(const sqlite::RowView& row) override {
     if (row.value.size() > sqlite::kRowValueBytesMax)
       return base::fail(base::Code::invalid, "the backup has a record that is too large for a store");
-    rows.add(hash(row));
-    bytes += row.value.size();
+    totals.hash.add(hash(row));
+    totals.bytes += row.value.size();
     constexpr std::uint64_t kRowsBetweenLooks = 4096;
-    return ++count % kRowsBetweenLooks == 0 && patience_.is_over() ? impatient() : base::Status();
+    return ++totals.count % kRowsBetweenLooks == 0 && timeouts_ != nullptr && timeouts_->is_over() ? impatient() : base::Status();
   }
 
-  base::Hash128 rows;
-  std::uint64_t count = 0;
-  std::uint64_t bytes = 0;
+  RowTotals totals;
 
  private:
-  RestoreTimeouts& patience_;
+  RestoreTimeouts* const timeouts_;
 };
 
 // The second one: what members send each other.
@@ -54,8 +52,8 @@ class Pieces final : public RowConsumer {
     sqlite::append_row(piece_, row);
     return piece_.size() < kTransactionBytes ? base::Status() : pass_on();
   }
-  base::Status end(const Sum& expected) {
-    if (rows_ != expected.rows || count_ != expected.count) return base::fail(base::Code::damaged, "the backup changed while it was read");
+  base::Status end(const RowTotals& expected) {
+    if (rows_ != expected.hash || count_ != expected.count) return base::fail(base::Code::damaged, "the backup changed while it was read");
     sqlite::append_end(piece_, count_);
     return pass_on();
   }
@@ -77,42 +75,22 @@ class Pieces final : public RowConsumer {
 
 std::string megabytes(std::uint64_t bytes) { return std::to_string((bytes >> 20U) + 1) + " MiB"; }
 
-// A store takes a little more than its rows do, and its own log on top of that while it is made.
-base::Status check_room(io::Disk& disk, const Sum& sum, const RestoreTarget& plan) {
-  constexpr std::uint64_t kRowOverheadBytes = 24;
-  const std::uint64_t rows = sum.bytes + kRowOverheadBytes * sum.count;
-  const std::uint64_t wanted = rows + rows / 16 + plan.store.wal_bytes_max + 2 * plan.log.segment_bytes;
-  const base::Result<std::uint64_t> free = disk.free_bytes();
-  if (!free) return base::fail(free.error());
-  if (*free >= wanted) return {};
-  return base::fail(base::Code::no_space,
-                    "the disk has only " + megabytes(*free) + " free, but the restored member needs " + megabytes(wanted));
-}
-
 class Restore {
  public:
   Restore(io::Disk& disk, io::Random& random, const RestoreTarget& plan)
-      : disk_(disk),
-        random_(random),
-        plan_(plan),
-        last_{kTerm, base::LogIndex(plan.ids.members.size())},
-        builder_(disk, random, plan.store, {kGeneration, last_.index}) {}
+      : disk_(disk), random_(random), plan_(plan), last_{kTerm, base::LogIndex(plan.ids.members.size())} {}
 
-  base::Status run(const BackupRows& rows, const Sum& sum, RestoreTimeouts& patience) {
-    base::Status restored = build(rows, sum, patience);
+  base::Status run(const BackupRows& rows, const RowTotals& totals, RestoreTimeouts& patience) {
+    base::Status restored = build(rows, totals, patience);
     if (!restored) clear_away();
     return restored;
   }
 
  private:
-  base::Status build(const BackupRows& rows, const Sum& sum, RestoreTimeouts& patience) {
+  base::Status build(const BackupRows& rows, const RowTotals& totals, RestoreTimeouts& patience) {
     if (base::Status made = disk_.create_directory(kUnfinishedRestore); !made) return base::fail(made.error());
     if (base::Status synced = disk_.sync_directory(""); !synced) return base::fail(synced.error());
-    Pieces pieces(builder_, sum.count, patience);
-    pieces.begin({last_, sum.rows, sum.rows});
-    if (base::Status visited = rows(pieces); !visited) return visited;
-    if (base::Status ended = pieces.end(sum); !ended) return base::fail(ended.error());
-    if (base::Status finished = builder_.finish(); !finished) return base::fail(finished.error());
+    if (base::Status written = write_store(disk_, random_, rows, totals, plan_.store, last_, patience); !written) return written;
     return make_log();
   }
 
@@ -121,7 +99,7 @@ class Restore {
     initial.identity = {plan_.ids.cluster, plan_.ids.self};
     initial.start = {last_, raft::encode(initial_configuration(plan_.ids))};
     initial.hard_state = {kTerm, base::MemberId::none, last_.index};
-    initial.store_mark = {kGeneration, last_.index};
+    initial.store_mark = {kRestoredGeneration, last_.index};
     wal::Options options = plan_.log;
     const std::string name = std::exchange(options.directory, std::string(kUnfinishedLog));
     {
@@ -144,7 +122,7 @@ class Restore {
 
   // As far as the disk lets it: what stays is refused by every start.
   void clear_away() {
-    static_cast<void>(builder_.remove().has_value());
+    static_cast<void>(sqlite::remove_generation(disk_, plan_.store.directory_prefix, kRestoredGeneration).has_value());
     if (const base::Result<std::vector<std::string>> segments = disk_.list(kUnfinishedLog)) {
       for (const std::string& name : *segments) static_cast<void>(disk_.remove(std::string(kUnfinishedLog) + "/" + name).has_value());
     }
@@ -156,25 +134,47 @@ class Restore {
   io::Random& random_;
   const RestoreTarget& plan_;
   const base::EntryId last_;  // as etcd has it: one entry for each member
-  sqlite::SnapshotBuilder builder_;
 };
 
 }  // namespace
 
-base::Status check_rows(const BackupRows& rows) {
-  struct Endless final : RestoreTimeouts {
-    bool is_over() override { return false; }
-  } endless;
-  Sum sum(endless);
-  return rows(sum);
+base::Result<RowTotals> check_rows(const BackupRows& rows, RestoreTimeouts* timeouts) {
+  Sum sum(timeouts);
+  if (base::Status seen = rows(sum); !seen) return base::fail(seen.error());
+  return sum.totals;
+}
+
+// A store takes a little more than its rows do, and its own log on top of that while it is made.
+std::uint64_t bytes_needed(const RowTotals& totals, const sqlite::BackendOptions& store, const wal::Options& log) {
+  constexpr std::uint64_t kRowOverheadBytes = 24;
+  const std::uint64_t rows = totals.bytes + kRowOverheadBytes * totals.count;
+  return rows + rows / 16 + store.wal_bytes_max + 2 * log.segment_bytes;
+}
+
+base::Status check_free_bytes(io::Disk& disk, std::uint64_t needed) {
+  const base::Result<std::uint64_t> free = disk.free_bytes();
+  if (!free) return base::fail(free.error());
+  if (*free >= needed) return {};
+  return base::fail(base::Code::no_space,
+                    "the disk has only " + megabytes(*free) + " free, but the restored member needs " + megabytes(needed));
+}
+
+base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& rows, const RowTotals& totals,
+                         const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts) {
+  sqlite::SnapshotBuilder builder(disk, random, options, {kRestoredGeneration, last.index});
+  Pieces pieces(builder, totals.count, timeouts);
+  pieces.begin({last, totals.hash, totals.hash});
+  if (base::Status visited = rows(pieces); !visited) return visited;
+  if (base::Status ended = pieces.end(totals); !ended) return ended;
+  return builder.finish();
 }
 
 base::Status restore_rows(io::Disk& disk, io::Random& random, const BackupRows& rows, const RestoreTarget& target,
                           RestoreTimeouts& timeouts) {
-  Sum sum(timeouts);
-  if (base::Status seen = rows(sum); !seen) return seen;
-  if (base::Status room = check_room(disk, sum, target); !room) return room;
-  return Restore(disk, random, target).run(rows, sum, timeouts);
+  const base::Result<RowTotals> totals = check_rows(rows, &timeouts);
+  if (!totals) return base::fail(totals.error());
+  if (base::Status room = check_free_bytes(disk, bytes_needed(*totals, target.store, target.log)); !room) return room;
+  return Restore(disk, random, target).run(rows, *totals, timeouts);
 }
 
 }  // namespace node

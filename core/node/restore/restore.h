@@ -11,6 +11,7 @@
 #include <functional>
 #include <string_view>
 
+#include "core/base/hash.h"
 #include "core/base/result.h"
 #include "core/node/ids.h"
 #include "core/node/restore/row_consumer.h"
@@ -46,8 +47,24 @@ class RestoreTimeouts {
 // Passes all rows of a backup to the consumer, in store order. A restore calls it twice.
 using BackupRows = std::function<base::Status(RowConsumer&)>;
 
+struct RowTotals {
+  base::Hash128 hash;
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0;  // of the values
+};
+
 // Fails for each backup whose content restore_rows() rejects, and writes nothing.
-base::Status check_rows(const BackupRows& rows);
+base::Result<RowTotals> check_rows(const BackupRows& rows, RestoreTimeouts* timeouts = nullptr);
+
+// The disk space that a member needs for these rows.
+std::uint64_t bytes_needed(const RowTotals& totals, const sqlite::BackendOptions& store, const wal::Options& log);
+// Fails with `no_space` if the disk has less.
+base::Status check_free_bytes(io::Disk& disk, std::uint64_t needed);
+
+// Writes a durable store of generation kRestoredGeneration, whose last applied entry is `last`. An error may leave a part of it.
+inline constexpr base::StoreGeneration kRestoredGeneration{1};
+base::Status write_store(io::Disk& disk, io::Random& random, const BackupRows& rows, const RowTotals& totals,
+                         const sqlite::BackendOptions& options, base::EntryId last, RestoreTimeouts& timeouts);
 
 // Call it in a job, or where nothing else runs. `disk` is the new member's, and is empty. `no_space` is reported before anything is
 // written, if possible; `unavailable` means that `timeouts` ended the restore.

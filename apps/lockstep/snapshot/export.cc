@@ -1,0 +1,196 @@
+// lockstep snapshot export: writes the data directory of a stopped member as a backup that etcd restores.
+//
+// A store lags behind its WAL. So the command applies the WAL to a copy of the store, and leaves the member's own files as they are.
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "apps/daemon/markers.h"
+#include "apps/daemon/paths.h"
+#include "apps/daemon/volume_names.h"
+#include "apps/lockstep/snapshot/commands.h"
+#include "apps/lockstep/snapshot/part_file.h"
+#include "core/etcd/backup/backup_writer.h"
+#include "core/etcd/config.h"
+#include "core/etcd/state/state_machine.h"
+#include "core/node/server/options.h"
+#include "core/replica/command.h"
+#include "io/real/world.h"
+#include "storage/wal/wal.h"
+
+namespace lockstep {
+
+namespace {
+
+struct Exported {
+  base::EntryId last;  // of the member's log
+  std::int64_t revision = 0;
+};
+
+// Runs etcd's state machine on the files of one directory, without Raft.
+class OfflineMember final : private replica::StateMachineListener,
+                            private io::Completion,
+                            private node::CommitWait,
+                            private sqlite::RowWork {
+ public:
+  OfflineMember(const io::real::DataDirectory& directory, PartFile& file)
+      : world_(directory, {.level = io::Level::error}),
+        file_(file),
+        machine_(world_.world(), node::store_options(etcd::ServerConfig().tuning)) {
+    world_.disk().skip_syncs();  // the files are a temporary copy
+  }
+  OfflineMember(const OfflineMember&) = delete;
+  OfflineMember& operator=(const OfflineMember&) = delete;
+  ~OfflineMember() override { world_.abandon(); }
+
+  base::Result<Exported> write_backup() {
+    const base::Result<wal::Recovered> log = wal::recover(world_.disk(), world_.world().random, {}, {});
+    if (!log) return base::fail(log.error());
+    const wal::State& state = log->state;
+    if (state.last() == base::EntryId())
+      return base::fail(base::Code::invalid, "this member has received no data yet; export another member");
+    machine_.set_identity(state.identity.cluster, state.identity.member);
+    machine_.open(state.store_mark, state.start.last_dropped.index.next(), *this, *this);
+    wait();
+    for (const base::Entry& entry : state.entries) {
+      if (status_ && entry.id.index > machine_.applied()) apply(entry);
+    }
+    if (status_ && machine_.wait_for_commit(*this)) wait();
+    if (!status_) return base::fail(status_.error());
+
+    base::Result<std::unique_ptr<sqlite::RowSnapshot>> rows = machine_.take_rows(2);
+    if (!rows) return base::fail(rows.error());
+    rows_ = std::move(*rows);
+    writer_.emplace(machine_.backend(), etcd::BackupMoment{rows_->applied(), machine_.cleared()});
+    if (base::Status submitted = rows_->submit(*this); !submitted) return base::fail(submitted.error());
+    wait();
+    if (!status_) return base::fail(status_.error());
+    return Exported{state.last(), machine_.revision()};
+  }
+
+ private:
+  // The whole log counts, because the commit index on disk lags behind what clients have seen.
+  void apply(const base::Entry& entry) {
+    base::Result<replica::Effect> effect;
+    if (entry.kind == base::EntryKind::command) {
+      const base::Result<replica::DecodedCommand> command = replica::decode_command(entry.bytes());
+      effect = command ? machine_.apply({entry.id, command->requester, command->bytes}, nullptr) : base::fail(command.error());
+    } else if (entry.kind == base::EntryKind::configuration) {
+      const base::Result<raft::Configuration> members = raft::decode_configuration(entry.bytes());
+      effect = members ? base::Result<replica::Effect>(machine_.apply_configuration(entry.id, *members)) : base::fail(members.error());
+    } else {
+      machine_.apply_empty(entry.id);
+    }
+    for (world_.run_turn({}); effect && machine_.is_within_entry(); world_.run_turn({})) effect = machine_.go_on(nullptr);
+    if (!effect) complete(base::fail(effect.error()));
+  }
+
+  base::Status run(sqlite::Rows& rows) override {
+    constexpr std::size_t kPieceBytes = 1U << 20U;
+    base::Result<bool> has_more = true;
+    while (has_more && *has_more) has_more = writer_->measure_some(rows);
+    if (has_more) has_more = true;
+    for (std::string piece; has_more && *has_more; piece.clear()) {
+      has_more = writer_->write_some(rows, kPieceBytes, piece);
+      if (base::Status written = file_.write(piece); !written) return written;
+    }
+    return has_more ? file_.write(writer_->checksum()) : base::fail(has_more.error());
+  }
+
+  // Until the next completion.
+  void wait() {
+    while (!std::exchange(is_complete_, false)) world_.run_turn(std::chrono::seconds(1));
+  }
+  void complete(base::Status status) override {
+    if (status_) status_ = std::move(status);
+    is_complete_ = true;
+  }
+  void finished(const base::Status& done) override { complete(done); }
+  void on_committed() override { complete({}); }
+  void on_failed(const base::Error& error) override { complete(base::fail(error)); }
+  void on_durable(const base::StoreMark& /*mark*/) override {}
+  void on_room() override {}
+
+  io::real::RealWorld world_;
+  PartFile& file_;
+  etcd::StateMachine machine_;
+  std::unique_ptr<sqlite::RowSnapshot> rows_;
+  std::optional<etcd::BackupWriter> writer_;
+  base::Status status_;  // the first error
+  bool is_complete_ = false;
+};
+
+base::Status copy_member_files(const std::filesystem::path& from, const std::filesystem::path& to) {
+  std::error_code error;
+  for (const std::string& directory : shell::list_directory(from).value_or(std::vector<std::string>())) {
+    if (directory != "wal" && !directory.starts_with("store-")) continue;
+    const base::Result<std::vector<std::string>> names = shell::list_directory(from / directory);
+    if (!names) return base::fail(names.error());
+    std::filesystem::create_directory(to / directory, error);
+    for (const std::string& name : *names) {
+      if (!error && !shell::is_of_volume(name)) std::filesystem::copy_file(from / directory / name, to / directory / name, error);
+    }
+    if (error) return base::fail(base::Code::io, "cannot make a temporary copy in " + to.string() + ": " + error.message());
+  }
+  return {};
+}
+
+base::Result<Exported> export_member(const std::string& path, const std::string& target) {
+  std::error_code error;
+  if (std::filesystem::is_directory(path + "/member/snap", error)) return base::fail(base::Code::invalid, "it holds etcd's data already");
+  if (!std::filesystem::is_directory(path + "/wal", error))
+    return base::fail(base::Code::invalid, "it has no WAL; pass lockstepd's --data-dir, with the disk of its --wal-dir mounted");
+  if (!shell::service_of(path).empty()) return base::fail(base::Code::invalid, "it belongs to a service, whose data etcd cannot restore");
+  const base::Result<io::real::DataDirectory> member = io::real::DataDirectory::open(path);
+  if (!member && member.error().code == base::Code::unavailable)
+    return base::fail(base::Code::unavailable, "its member is running; stop it, or use `lockstep snapshot save`");
+  if (!member) return base::fail(member.error());
+  base::Result<PartFile> file = PartFile::create(target);  // its lock also covers the copy
+  if (!file) return base::fail(file.error());
+
+  const std::string copy_path = target + ".part-copy";
+  std::filesystem::remove_all(copy_path, error);  // from an export that was killed
+  const base::Result<io::real::DataDirectory> copy = io::real::DataDirectory::open(copy_path);
+  const base::Status copied = copy ? copy_member_files(path, copy_path) : base::fail(copy.error());
+  base::Result<Exported> exported = copied ? OfflineMember(*copy, *file).write_backup() : base::fail(copied.error());
+  std::filesystem::remove_all(copy_path, error);
+  if (const base::Status finished = exported ? file->finish() : base::Status(); !finished) return base::fail(finished.error());
+  return exported;
+}
+
+int export_snapshot(const runs::Flags& flags) {
+  if (flags.words().size() != 1 || flags.words()[0].empty() || flags.text("data-dir").empty())
+    return snapshot_usage_error("snapshot export expects one argument <filename>, and --data-dir");
+  const base::Result<Exported> exported = export_member(flags.text("data-dir"), flags.words()[0]);
+  if (!exported) return snapshot_error(kSnapshotFailed, "cannot export " + flags.text("data-dir") + ": " + exported.error().detail);
+  std::printf("Snapshot saved at %s\nRevision %s; the member's log ends at term %s, index %s\n", flags.words()[0].c_str(),
+              std::to_string(exported->revision).c_str(), base::to_text(exported->last.term).c_str(),
+              base::to_text(exported->last.index).c_str());
+  return kSnapshotGood;
+}
+
+}  // namespace
+
+runs::Command snapshot_export_command() {
+  return {.name = "snapshot export",
+          .arguments = "FILE",
+          .summary = "save a backup from the directory of a stopped member",
+          .description =
+              "Writes everything in a stopped lockstepd member's store and WAL as a backup that etcdutl and `lockstep snapshot restore` "
+              "read. Of a stopped cluster, only the voting member with the highest term, and then the highest index, is certain to have "
+              "every acknowledged write. The command needs space for a temporary copy of the member beside FILE.",
+          .flags = {{"data-dir", "DIR", "the member's data directory"}},
+          .example = "snapshot export backup.db --data-dir /var/lib/etcd",
+          .exit_codes = "0 the backup was saved; 1 it failed; 128 invalid command line.",
+          .run = export_snapshot,
+          .print_error = snapshot_usage_error};
+}
+
+}  // namespace lockstep

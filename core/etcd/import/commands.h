@@ -1,0 +1,23 @@
+// core/etcd/import/commands.h: translates the entries of etcd's log into commands of ours (docs/formats/etcd-command.md).
+//
+// Both logs hold the client's request and its user, and both servers decide the outcome when they apply the entry. So the state machine
+// replays the translated entries like any others.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/etcd/config.h"
+#include "core/etcd/import/wal_reader.h"
+#include "core/etcd/restore/backup_file.h"
+#include "io/random.h"
+
+namespace etcd {
+
+// Returns a command record for each entry that may change `database`. Fails if etcd and this server might decide an entry differently.
+// In jobs only: it may hash passwords.
+base::Result<std::vector<std::string>> translate_entries(const std::vector<EtcdEntry>& entries, const BackupFile& database,
+                                                         const ServerConfig& config, io::Random& random);
+
+}  // namespace etcd

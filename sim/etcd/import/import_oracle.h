@@ -1,0 +1,47 @@
+// sim/etcd/import/import_oracle.h: checks a cluster that has started on etcd's data directories.
+//
+// All members serve one state, which has every write that etcd acknowledged, under etcd's IDs. Later writes are kept. etcd's files stay
+// complete, and etcd can start on a directory only if it finds them there.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/api/kv.pb.h"
+#include "io/sim/volume.h"
+#include "sim/etcd/import/stopped_etcd.h"
+#include "sim/verdict.h"
+
+namespace sim::etcd {
+
+class ImportOracle {
+ public:
+  static constexpr std::string_view kName = "import";
+  // New keys begin with this, and are written once each.
+  static constexpr std::string_view kNewKeyPrefix = "n";
+
+  // Both outlive it.
+  ImportOracle(const StoppedEtcd& etcd, Findings& findings) : etcd_(etcd), findings_(findings) {}
+
+  void on_acknowledged(const std::string& key) { acknowledged_.insert(key); }
+  // The response to a Range of all keys. A linearizable one began after all acknowledgements so far.
+  void on_range(std::uint32_t member, const etcdserverpb::RangeResponse& response, bool is_linearizable);
+  // `may_have_changed` is false while some voter has not yet been started in etcd's place.
+  void on_files(std::uint32_t member, const std::vector<io::sim::FileStanding>& files, bool may_have_changed);
+
+  std::uint64_t acknowledged_count() const { return acknowledged_.size(); }
+
+ private:
+  void report(std::uint32_t member, const std::string& what);
+
+  const StoppedEtcd& etcd_;
+  Findings& findings_;
+  std::optional<std::string> imported_;  // the state that a member served first
+  std::set<std::string> acknowledged_;
+};
+
+}  // namespace sim::etcd

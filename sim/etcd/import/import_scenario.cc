@@ -1,0 +1,270 @@
+#include "sim/etcd/import/import_scenario.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/etcd/import/directory_switch.h"
+#include "core/etcd/import/import.h"
+#include "core/etcd/server/server.h"
+#include "core/rpc/client.h"
+#include "io/forwarding_disk.h"
+#include "sim/addresses.h"
+#include "sim/etcd/import/import_oracle.h"
+#include "sim/plan/swarm.h"
+
+namespace sim::etcd {
+
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+// The size that says when the operator replaces etcd on the first member. The others are replaced at once.
+constexpr const char* kEtcdRunsUntil = "etcd_runs_until_ms";
+
+// The devices of a member's process. As in the daemon, listings omit the directory of etcd's WAL files.
+class ImportDevices final : private io::ForwardingDisk, private io::Observer {
+ public:
+  explicit ImportDevices(const io::World& machine)
+      : ForwardingDisk(machine.disk), machine_(machine), world_{machine.clock,  machine.loop,    *this, machine.network,
+                                                                machine.random, machine.workers, *this} {}
+  const io::World& world() const { return world_; }
+
+ private:
+  base::Result<std::vector<std::string>> list(std::string_view directory) override {
+    base::Result<std::vector<std::string>> names = ForwardingDisk::list(directory);
+    if (names) std::erase(*names, ::etcd::kWalBeforeImport);
+    return names;
+  }
+  void on_event(const io::Event& /*event*/) override {}  // see Tenant::reports_raft_events()
+  void reached(base::Mark mark) override { machine_.observer.reached(mark); }
+  void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
+    machine_.observer.log(level, message, fields);
+  }
+
+  const io::World& machine_;
+  const io::World world_;
+};
+
+// Does what lockstepd does: it imports if there is something to import, and then runs the server.
+class ImportingMember final : public io::sim::Program,
+                              private io::Timer,
+                              private io::Completion,
+                              private node::RestoreTimeouts,
+                              private node::ServerListener {
+ public:
+  ImportingMember(io::sim::Node& node, ::etcd::ServerConfig config, bool has_wal_directory, base::Duration delay, MemberHost& host)
+      : devices_(node.world()), config_(std::move(config)), etcd_wal_(has_wal_directory ? "wal" : "member/wal"), host_(host) {
+    world().clock.arm(*this, world().clock.now() + delay);
+  }
+  ImportingMember(const ImportingMember&) = delete;
+  ImportingMember& operator=(const ImportingMember&) = delete;
+  ~ImportingMember() override { world().clock.disarm(*this); }
+
+ private:
+  const io::World& world() const { return devices_.world(); }
+
+  void on_timer() override {
+    import_.reset();
+    bool is_needed = false;
+    for (const std::string_view path : {::etcd::kEtcdDatabase, ::etcd::kUnfinishedImport}) {
+      const base::Result<bool> exists = world().disk.exists(path);
+      if (!exists) return host_.on_failed(exists.error());
+      is_needed |= *exists;
+    }
+    node::ServerListener& listener = *this;
+    if (!is_needed) return server_.emplace(world(), config_, listener).start();
+    node::RestoreTimeouts& timeouts = *this;
+    io::Completion& done = *this;
+    import_.emplace(world(), ::etcd::ImportDisks{world().disk, world().disk, etcd_wal_}, config_, timeouts, done).start();
+  }
+  void complete(base::Status status) override { status ? world().clock.arm(*this, world().clock.now()) : host_.on_failed(status.error()); }
+  bool is_over() override { return false; }
+  void on_ready() override { host_.on_ready(); }
+  void on_failed(const base::Error& error) override { host_.on_failed(error); }
+
+  ImportDevices devices_;
+  const ::etcd::ServerConfig config_;
+  const std::string etcd_wal_;
+  MemberHost& host_;
+  std::optional<::etcd::Import> import_;
+  std::optional<::etcd::Server> server_;
+};
+
+// Sends each member in turn a serializable read, a write and a linearizable read.
+class ImportClient final : public io::sim::Program, private io::Timer, private rpc::ClientCall {
+ public:
+  // `verified` gets each member that has served a current read after the faults.
+  ImportClient(io::sim::Node& node, const Plan& plan, ImportOracle& oracle, std::set<std::uint32_t>& verified)
+      : node_(node), plan_(plan), oracle_(oracle), verified_(verified) {
+    on_timer();
+  }
+  ImportClient(const ImportClient&) = delete;
+  ImportClient& operator=(const ImportClient&) = delete;
+  ~ImportClient() override { node_.world().clock.disarm(*this); }
+
+ private:
+  std::uint32_t member() const { return count_ / 3 % plan_.members; }
+  bool is_write() const { return count_ % 3 == 1; }
+  bool is_linearizable() const { return count_ % 3 == 2; }
+  std::string key() const { return std::string(ImportOracle::kNewKeyPrefix) + std::to_string(count_); }
+
+  void on_timer() override {
+    etcdserverpb::PutRequest put;
+    put.set_key(key());
+    etcdserverpb::RangeRequest range;
+    range.set_key("a");
+    range.set_range_end("z");
+    range.set_serializable(!is_linearizable());
+    rpc::CallOptions options;
+    options.deadline = node_.world().clock.now() + milliseconds(300);
+    channel_.emplace(node_.world(), client_address(member()), rpc::ChannelOptions(), nullptr);
+    if (is_write()) channel_->unary("/etcdserverpb.KV/Put", put.SerializeAsString(), options, *this);
+    else channel_->unary("/etcdserverpb.KV/Range", range.SerializeAsString(), options, *this);
+  }
+  void on_message(std::string_view message) override {
+    if (is_write()) return oracle_.on_acknowledged(key());
+    etcdserverpb::RangeResponse response;
+    static_cast<void>(response.ParseFromString(std::string(message)));  // the oracle reports an empty response
+    oracle_.on_range(member(), response, is_linearizable());
+    const bool is_learner = member() >= voters_of(plan_);  // it serves only serializable reads
+    if ((is_linearizable() || is_learner) && node_.host().now().since_start() > plan_.faults_until) verified_.insert(member());
+  }
+  void on_status(const rpc::Status& /*status*/) override {
+    ++count_;
+    if (verified_.size() < plan_.members) node_.world().clock.arm(*this, node_.world().clock.now() + milliseconds(20));
+  }
+
+  io::sim::Node& node_;
+  const Plan& plan_;
+  ImportOracle& oracle_;
+  std::set<std::uint32_t>& verified_;
+  std::uint32_t count_ = 0;
+  std::optional<rpc::Channel> channel_;
+};
+
+class ImportRun final : public Tenant {
+ public:
+  ImportRun(const Plan& plan, Findings& findings)
+      : plan_(plan),
+        etcd_(draw_stopped_etcd(plan)),
+        oracle_(etcd_, findings),
+        etcd_runs_until_(milliseconds(plan.sizes.contains(kEtcdRunsUntil) ? plan.sizes.at(kEtcdRunsUntil) : 0)) {}
+
+  std::vector<io::sim::StoredFile> initial_files(std::uint32_t member) const override {
+    std::vector<io::sim::StoredFile> files = {{"member", {}}, {"member/snap", {}}, {etcd_.has_wal_directory ? "wal" : "member/wal", {}}};
+    for (const auto& [path, bytes] : etcd_.files[member]) {
+      files.push_back({path, io::sim::FileImage()});
+      files.back().bytes->write(0, base::as_bytes(bytes));
+    }
+    return files;
+  }
+
+  std::unique_ptr<io::sim::Program> start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) override {
+    const base::Duration now = node.host().now().since_start();
+    // The first member's clock may run fast.
+    oracle_.on_files(member, node.files(), now >= etcd_runs_until_ / 2);
+    ::etcd::ServerConfig config;
+    config.name = member_name(member);
+    config.listen_client = {client_address(member)};
+    config.listen_peer = {peer_address(member)};
+    config.advertise_client_urls = {client_url(member)};
+    config.max_learners = plan_.members;
+    config.tuning.log_segment_bytes = 64U << 10U;
+    const base::Duration delay = member == 0 ? std::max(etcd_runs_until_ - now, base::Duration()) : base::Duration();
+    return std::make_unique<ImportingMember>(node, std::move(config), etcd_.has_wal_directory, delay, host);
+  }
+  std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t client) override {
+    if (client > 0) return std::make_unique<io::sim::Program>();
+    return std::make_unique<ImportClient>(node, plan_, oracle_, verified_);
+  }
+  std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t member, MemberHost& host,
+                                                     Findings& /*findings*/) override {
+    oracle_.on_files(member, node.files(), true);
+    host.on_ready();
+    return std::make_unique<io::sim::Program>();
+  }
+
+  std::optional<Waiting> unanswered() const override {
+    if (verified_.size() == plan_.members) return std::nullopt;
+    return Waiting{"the client has not been served by every member"};
+  }
+  bool reports_raft_events() const override { return false; }
+  CommittedListener* committed_listener() override { return nullptr; }
+  std::vector<std::string> store_files(base::StoreGeneration /*generation*/) const override { return {}; }
+  std::string store_wal_file(base::StoreGeneration /*generation*/) const override { return {}; }
+  std::map<std::string, std::uint64_t> counts() const override { return {{"acknowledged", oracle_.acknowledged_count()}}; }
+
+ private:
+  const Plan& plan_;
+  const StoppedEtcd etcd_;
+  ImportOracle oracle_;
+  const base::Duration etcd_runs_until_;
+  std::set<std::uint32_t> verified_;
+};
+
+// An import takes milliseconds, and repeats after each crash. So each member crashes several times, soon after it has started.
+void draw_import_crashes(io::sim::Decisions& decisions, base::Duration from, Plan& plan) {
+  constexpr std::array<base::Duration, 3> kUptimes = {milliseconds(3), milliseconds(15), milliseconds(120)};
+  for (std::uint32_t member = 0; member < plan.members; ++member) {
+    const base::Duration uptime = kUptimes.at(decisions.below("import-uptime", {member}, kUptimes.size()));
+    Action crash;
+    crash.member = member;
+    crash.at = from;
+    for (std::uint32_t left = static_cast<std::uint32_t>(decisions.below("import-crashes", {member}, 12)); left > 0; --left) {
+      crash.id = 1000 * (member + 1) + left;
+      crash.kind = decisions.below("import-crash-kind", {crash.id}, 3) == 0 ? ActionKind::process_kill : ActionKind::power_loss;
+      crash.at += crash.lasting + decisions.between("import-crash-at", {crash.id}, {}, uptime);
+      crash.lasting = decisions.between("import-crash-down", {crash.id}, milliseconds(1), uptime);
+      plan.actions.push_back(crash);
+    }
+  }
+  sort_by_time(plan.actions);
+}
+
+class ImportScenario final : public Scenario {
+ public:
+  std::string_view name() const override { return "import"; }
+
+  Plan draw_plan(std::uint64_t seed) const override {
+    constexpr std::array<std::uint32_t, 6> kVoters = {1, 2, 3, 3, 3, 5};
+    io::sim::Decisions decisions(seed);
+    Plan plan;
+    plan.scenario = name();
+    plan.seed = seed;
+    plan.learners = decisions.below("import-learner", {}, 4) == 0 ? 1 : 0;
+    plan.members = kVoters.at(decisions.below("import-voters", {}, kVoters.size())) + plan.learners;
+    plan.faults_until = seconds(8);
+    plan.duration = seconds(30);
+    draw_faults(decisions, Budget::within, plan);
+    plan.broken.clear();  // an import needs every voter
+    const std::uint64_t etcd_runs_ms = decisions.below("import-is-late", {}, 3) == 0 ? 1000 : 0;
+    if (etcd_runs_ms > 0) plan.sizes[kEtcdRunsUntil] = etcd_runs_ms;
+    draw_import_crashes(decisions, milliseconds(decisions.below("import-crashes-late", {}, 2) * etcd_runs_ms), plan);
+    return plan;
+  }
+
+  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+    const bool has_other_sizes = plan.sizes.size() > plan.sizes.count(kEtcdRunsUntil);
+    const auto corrupts = [](const Action& action) { return spoils_a_disk(action.kind); };
+    if (has_other_sizes || plan.spares > 0 || !plan.broken.empty() || !plan.operations.empty() ||
+        std::any_of(plan.actions.begin(), plan.actions.end(), corrupts))
+      return base::fail(base::Code::invalid, "the scenario `import` takes no operations, sizes, spares, broken members or corrupt disks");
+    return std::make_unique<ImportRun>(plan, findings);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Scenario> make_import() { return std::make_unique<ImportScenario>(); }
+
+}  // namespace sim::etcd

@@ -1,0 +1,36 @@
+// sim/etcd/import/stopped_etcd.h: draws the data directories of an etcd cluster whose members were killed.
+//
+// The members share a history of writes, elections and member changes. A majority has all of its committed part. Otherwise each log ends
+// anywhere, perhaps in entries of a deposed leader or in a torn record, and each database lags behind its log.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "sim/plan/plan.h"
+
+namespace sim::etcd {
+
+inline constexpr base::ClusterId kStoppedCluster{0xc1};
+inline base::MemberId stopped_member_id(std::uint32_t member) { return base::MemberId(0xa1 + member); }
+
+struct StoppedEtcd {
+  using Files = std::map<std::string, std::string>;  // by path
+  std::vector<Files> files;                          // by member
+  bool has_wal_directory = false;                    // etcd ran with --wal-dir DATA/wal
+  std::uint64_t term = 0;                            // the highest of any voter
+  // The states that keep every acknowledged write: after the committed entries, or after any that follow them in some voter's log.
+  std::set<std::string> valid_states;
+};
+
+StoppedEtcd draw_stopped_etcd(const Plan& plan);
+
+// `revision 9: k1=v4@7`, from the text of each key in order.
+std::string key_text(const std::string& key, const std::string& value, std::int64_t mod_revision);
+std::string state_text(std::int64_t revision, const std::string& keys);
+
+}  // namespace sim::etcd
