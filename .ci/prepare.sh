@@ -12,8 +12,8 @@ packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client cur
   clang-format-14 python3-flake8 python3-mypy)
 # The second compiler, its sanitizer runtimes and its linter; a browser for the pages of `lockstep report` and of servers; what looks at the service's
 # unit; who stands in front of a cluster; and who keeps its leader in etcd. The release a10446b, which an upgrade test builds, needs yaml-cpp.
-# The test of the packages builds a project with CMake.
-packages_all=(clang libclang-rt-14-dev clang-tidy-14 chromium systemd haproxy patroni libyaml-cpp-dev cmake)
+# The test of the packages builds a project with CMake, and that of the container image packs, unpacks and runs it.
+packages_all=(clang libclang-rt-14-dev clang-tidy-14 chromium systemd haproxy patroni libyaml-cpp-dev cmake buildah umoci crun)
 
 # require_packages NAME...: installs those that dpkg does not know as installed; usually none.
 require_packages() {

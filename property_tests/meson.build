@@ -167,6 +167,15 @@ test('snapshot_tool', python, args: [files('interop/snapshot_tool_test.py'), loc
 restore_test = [files('interop/restore_test.py'), lockstep_exe, lockstepd_exe, files('../docs/etcd/vectors/hashes.json')]
 test('restore', python, args: restore_test + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 600)
 test('restore_etcd_3_7', needs, args: with_etcd_3_7 + restore_test + [etcd_3_7], suite: 'long', timeout: 600)
+# lockstepd on etcd's data directories.
+import_test = [files('interop/import_test.py'), lockstepd_exe, lockstep_exe]
+swap_test = [files('interop/swap_test.py'), lockstepd_exe, lockstep_exe]
+test('import_etcd', needs, args: with_etcd_3_4 + import_test + [etcd_3_4], suite: 'process', timeout: 600)
+test('import_etcd_3_7', needs, args: with_etcd_3_7 + import_test + [etcd_3_7], suite: 'long', timeout: 600)
+test('swaps_etcd', needs, args: with_etcd_3_4 + swap_test + [etcd_3_4, '15'], suite: 'long', timeout: 1200)
+test('swaps_etcd_3_7', needs, args: with_etcd_3_7 + swap_test + [etcd_3_7, '15'], suite: 'long', timeout: 1200)
+test('kubernetes', needs, suite: 'long', timeout: 900,
+  args: with_etcd_3_7 + [files('interop/kubernetes_test.py'), lockstepd_exe, lockstep_exe, etcd_3_7])
 test('hashkv', python, args: [files('interop/hashkv_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)
 test('drive_servers', python, suite: 'process', timeout: 600,
   args: [files('interop/drive_test.py'), lockstep_exe, lockstepd_exe] + (etcd.found() ? [etcd.full_path()] : []))

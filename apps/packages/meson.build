@@ -84,5 +84,12 @@ packages = run_target('packages',
 test('packages', python, suite: 'long', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
 
+# --- the container image ------------------------------------------------------------------------------
+image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),
+  find_program('strip').full_path()]
+run_target('image-root', command: [python, files('make_image.py'), 'root', image_arguments], depends: [lockstepd_exe, lockstep_exe])
+run_target('image', command: [python, files('make_image.py'), 'archive', image_arguments], depends: [lockstepd_exe, lockstep_exe])
+test('image', python, suite: 'long', timeout: 600, depends: [lockstepd_exe, lockstep_exe], args: [files('image_test.py'), image_arguments])
+
 # Builds a fresh clone, and a third-party project that uses it as a subproject.
 test('source', python, suite: 'long', timeout: 2400, is_parallel: false, args: [files('source_test.py'), meson.project_source_root(), lockstep_exe])
