@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kMarkerText =
     "This is a data directory of lockstepd. This file keeps etcd from starting an empty cluster here.\n"
-    "To move the data to etcd, save a backup from lockstepd and restore it into a new directory with etcdutl.\n";
+    "To move the data to etcd, run `lockstep snapshot export`, and restore its file into a new directory with etcdutl.\n";
 constexpr std::uintmax_t kMarkerBytesMax = 1024;  // less than any database of etcd
 constexpr std::string_view kServiceMarkerText =
     "This is a data directory of a Lockstep service. This file keeps etcd from starting an empty cluster here.\n";
