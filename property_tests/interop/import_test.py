@@ -130,6 +130,8 @@ class Swap(Case):
         done = run(*export)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(files_in(self.folder / 'm0'), files)
+        status = run(LOCKSTEP, 'snapshot', 'status', self.folder / 'back.db', '-w', 'json')
+        self.assertEqual(json.loads(status.stdout)['version'], '3.6.0')  # etcd 3.6 does not start on 3.7.0
         self.restore_all(self.folder / 'back.db')
         self.start_all(ETCD)
         self.assertEqual(self.state(), newer)

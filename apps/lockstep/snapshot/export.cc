@@ -17,7 +17,9 @@
 #include "apps/daemon/volume_names.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/part_file.h"
+#include "core/api/membership.pb.h"
 #include "core/etcd/backup/backup_writer.h"
+#include "core/etcd/command.h"
 #include "core/etcd/config.h"
 #include "core/etcd/state/state_machine.h"
 #include "core/node/server/options.h"
@@ -62,6 +64,7 @@ class OfflineMember final : private replica::StateMachineListener,
     for (const base::Entry& entry : state.entries) {
       if (status_ && entry.id.index > machine_.applied()) apply(entry);
     }
+    downgrade(state.last().term);
     if (status_ && machine_.wait_for_commit(*this)) wait();
     if (!status_) return base::fail(status_.error());
 
@@ -90,6 +93,22 @@ class OfflineMember final : private replica::StateMachineListener,
     }
     for (world_.run_turn({}); effect && machine_.is_within_entry(); world_.run_turn({})) effect = machine_.go_on(nullptr);
     if (!effect) complete(base::fail(effect.error()));
+  }
+
+  // etcd 3.6 does not start on data of version 3.7, although the schema is the same. Older releases ignore the version.
+  void downgrade(base::Term term) {
+    const auto run_command = [&](etcd::CommandKind kind, const google::protobuf::MessageLite& message) {
+      const auto record = std::make_shared<const std::string>(replica::encode_command({1, {}, 0}, etcd::encode_command(kind, message)));
+      if (status_) apply({{term, machine_.applied().next()}, base::EntryKind::command, record});
+    };
+    membershippb::DowngradeInfoSetRequest job;
+    job.set_enabled(true);
+    job.set_ver("3.6.0");
+    membershippb::ClusterVersionSetRequest version;
+    version.set_ver(job.ver());
+    run_command(etcd::CommandKind::downgrade, job);
+    run_command(etcd::CommandKind::set_cluster_version, version);
+    run_command(etcd::CommandKind::downgrade, membershippb::DowngradeInfoSetRequest());
   }
 
   base::Status run(sqlite::Rows& rows) override {
@@ -183,8 +202,8 @@ runs::Command snapshot_export_command() {
           .arguments = "FILE",
           .summary = "save a backup from the directory of a stopped member",
           .description =
-              "Writes everything in a stopped lockstepd member's store and WAL as a backup that etcdutl and `lockstep snapshot restore` "
-              "read. Of a stopped cluster, only the voting member with the highest term, and then the highest index, is certain to have "
+              "Writes everything in a stopped lockstepd member's store and WAL as a backup for etcd 3.4 to 3.7 or for Lockstep. "
+              "Of a stopped cluster, only the voting member with the highest term, and then the highest index, is certain to have "
               "every acknowledged write. The command needs space for a temporary copy of the member beside FILE.",
           .flags = {{"data-dir", "DIR", "the member's data directory"}},
           .example = "snapshot export backup.db --data-dir /var/lib/etcd",
