@@ -223,11 +223,14 @@ class KubernetesTest(unittest.TestCase):
             size = json.loads(self.ctl('endpoint', 'status', '-w', 'json'))[0]['Status']['dbSize']
             self.wait_for_writes()
             first = len(self.api.times) - 1
+            began = time.monotonic()
             step()
+            self.wait_for_members()
+            took = time.monotonic() - began
             self.wait_for_writes()
             times = self.api.times[first:]
             pause = max(later - earlier for earlier, later in zip(times, times[1:]))
-            print(f'{step.__name__}: {size / 1e6:.0f} MB, writes paused for {pause:.1f} s', file=sys.stderr)
+            print(f'{step.__name__}: {size / 1e6:.0f} MB, all members ready after {took:.1f} s, writes paused for {pause:.1f} s', file=sys.stderr)
             self.assertEqual(self.hashes(revision), hashes)
             created = dict(self.api.created).items()
             self.assertLessEqual(created, self.api.listed().items())
