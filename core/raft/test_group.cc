@@ -29,12 +29,13 @@ TestGroup::TestGroup(Configuration initial, Limits limits, std::uint64_t seed)
 
 void TestGroup::start(base::MemberId id) {
   Node& node = nodes_[id];
-  ASSERT(node.raft == nullptr);
+  ASSERT(node.raft == std::nullopt);
   if (node.incarnation++ == 0) node.disk.configuration = initial_;
   const Disk& disk = node.disk;
-  node.raft = std::make_unique<Raft>(Options{id, limits_.election_ticks, limits_.flow, limits_.uncommitted_bytes_max},
-                                     Remembered{disk.hard_state, disk.last_dropped, disk.configuration, disk.entries,
-                                                disk.last_dropped.index});
+  node.raft.emplace(Options{id, limits_.election_ticks, limits_.flow, limits_.uncommitted_bytes_max},
+                    Remembered{disk.hard_state, disk.last_dropped, disk.configuration, disk.entries, disk.last_dropped.index});
+  node.ticks_since_vote.reset();
+  check_configuration(id, node.raft->configuration(), disk.last(), "after a restart");
 }
 
 void TestGroup::crash(base::MemberId id) {
@@ -58,12 +59,13 @@ void TestGroup::step(base::MemberId id, const Input& input) {
   const Before before{node.raft->role(), node.raft->term(), node.raft->committed(), node.raft->log().last()};
   output_.clear();
   node.raft->step(input, output_);
-  ASSERT(!output_.message_ignored);  // all members here are correct
+  if (output_.message_ignored) fail("member " + base::to_text(id) + " receives a message that no correct member sends");
   if (output_.hard_state || output_.install || !output_.entries.empty() || !output_.after_persist.empty()) {
     node.writes.push_back({output_.hard_state, output_.install, output_.entries, output_.after_persist,
                            {node.raft->term(), node.raft->log().last()}});
   }
   check(id, node, before);
+  check_step(id, node, before, input);
   if (on_step) on_step(id);
   for (const Outbound& outbound : output_.messages) {
     check_promise(id, node, outbound);
@@ -144,6 +146,7 @@ void TestGroup::drop_through(base::MemberId id, base::LogIndex through) {
   disk.entries.erase(disk.entries.begin(), end);
   disk.last_dropped = start.last_dropped;
   disk.configuration = *decode_configuration(start.configuration);
+  check_configuration(id, disk.configuration, disk.last_dropped, "at the start of its log");
   ++marks_["log dropped"];
 }
 
@@ -152,7 +155,7 @@ void TestGroup::answer_snapshot_wish(bool is_sent) {
   const auto [from, to] = snapshot_wishes_.front();
   snapshot_wishes_.pop_front();
   const Node& node = nodes_.at(from);
-  if (node.raft == nullptr || node.raft->role() != Role::leader) return;
+  if (node.raft == std::nullopt || node.raft->role() != Role::leader) return;
   if (is_sent) {
     send(from, {to, node.raft->snapshot_at(node.raft->committed())});
     ++marks_["snapshot sent"];
@@ -177,7 +180,7 @@ void TestGroup::answer_recall(bool is_found) {
 
 void TestGroup::deliver(const Envelope& envelope) {
   const auto node = nodes_.find(envelope.to);
-  if (node == nodes_.end() || node->second.raft == nullptr) return;
+  if (node == nodes_.end() || node->second.raft == std::nullopt) return;
   step(envelope.to, Received{envelope.from, envelope.message});
 }
 
@@ -186,7 +189,7 @@ bool TestGroup::settle() {
   for (int i = 0; i < kRoundsMax; ++i) {
     bool is_quiet = network_.empty() && snapshot_wishes_.empty() && recalls_.empty();
     for (auto& node : nodes_) {
-      if (node.second.raft == nullptr || node.second.writes.empty()) continue;
+      if (node.second.raft == std::nullopt || node.second.writes.empty()) continue;
       is_quiet = false;
       persist(node.first, node.second.writes.size());
     }
@@ -204,7 +207,7 @@ base::MemberId TestGroup::leader() const {
   base::MemberId best;
   base::Term term;
   for (const auto& node : nodes_) {
-    if (node.second.raft == nullptr || node.second.raft->role() != Role::leader || node.second.raft->term() < term) continue;
+    if (node.second.raft == std::nullopt || node.second.raft->role() != Role::leader || node.second.raft->term() < term) continue;
     best = node.first;
     term = node.second.raft->term();
   }
@@ -215,7 +218,7 @@ std::string TestGroup::to_text() const {
   std::string out;
   for (const auto& node : nodes_) {
     out += "member " + base::to_text(node.first) + ": ";
-    if (node.second.raft == nullptr) {
+    if (node.second.raft == std::nullopt) {
       out += "down\n";
       continue;
     }
@@ -240,10 +243,11 @@ std::string TestGroup::to_text() const {
 
 void TestGroup::check(base::MemberId id, const Node& node, const Before& before) {
   const Raft& raft = *node.raft;
+  const std::size_t committed_before = ledger_.size();
   if (raft.role() == Role::leader && (before.role != Role::leader || before.term != raft.term())) {
     ++marks_["leader elected"];
     const auto [known, is_new] = leaders_.emplace(raft.term(), id);
-    if (!is_new && known->second != id) fail("two leaders in term " + base::to_text(raft.term()));
+    if (!is_new) fail((known->second != id ? "two leaders in term " : "a second election in term ") + base::to_text(raft.term()));
     // Who is elected late, when a later term has committed, need not have that.
     if (!ledger_.empty() && ledger_.back().term < raft.term() && raft.log().last_dropped().index.value() < ledger_.size() && !raft.log().contains(ledger_.back())) {
       fail("member " + base::to_text(id) + " leads term " + base::to_text(raft.term()) + " without the committed entry " + base::to_text(ledger_.back()));
@@ -254,9 +258,14 @@ void TestGroup::check(base::MemberId id, const Node& node, const Before& before)
     const base::EntryId last = output_.install->last;
     if (last.index.value() > ledger_.size() || ledger_[last.index.value() - 1] != last) fail("a snapshot of what was not committed");
   }
-  check_entries(id, node, before);
   for (base::LogIndex index = before.committed.next(); index <= raft.committed(); index = index.next()) {
     if (index > raft.log().last_dropped().index) check_commit(id, node, index, before.last.index);
+  }
+  check_entries(id, node, before);
+  if (ledger_.size() == committed_before) return;
+  if (before.role != Role::leader && raft.role() != Role::leader) fail("member " + base::to_text(id) + " commits first, and does not lead");
+  if (ledger_.back().term != raft.term()) {
+    fail("the leader of term " + base::to_text(raft.term()) + " commits " + base::to_text(ledger_.back()) + " by counting replicas (Raft paper, figure 8)");
   }
 }
 
@@ -265,9 +274,12 @@ void TestGroup::check_entries(base::MemberId id, const Node& node, const Before&
   for (const base::Entry& entry : output_.entries) {
     if (entry.id.index <= log.last_dropped().index) continue;
     const base::LogIndex previous = entry.id.index.previous();
-    const Known known{{log.term_at(previous), previous}, entry.kind, std::string(entry.bytes())};
+    const bool is_change = entry.kind == base::EntryKind::configuration;
+    const base::EntryId previous_id{log.term_at(previous), previous};
+    const Known known{previous_id, entry.kind, std::string(entry.bytes()), is_change ? entry.id : change_at(previous_id)};
     const auto [there, is_new] = entries_.emplace(entry.id, known);
     const bool is_equal = there->second.previous == known.previous && there->second.kind == known.kind && there->second.bytes == known.bytes;
+    if (is_new && is_change) check_change(id, entry);
     if (!is_new && !is_equal) fail("two entries are called " + base::to_text(entry.id));
     if (before.role == Role::leader && node.raft->term() == before.term && entry.id.index <= before.last.index) {
       fail("the leader " + base::to_text(id) + " replaces its entry at index " + base::to_text(entry.id.index));
@@ -295,7 +307,7 @@ void TestGroup::check_commit(base::MemberId id, const Node& node, base::LogIndex
 }
 
 bool TestGroup::is_durable(const Configuration& configuration, base::EntryId id) const {
-  return Quorum(configuration).is_agreed([&](base::MemberId voter) {
+  return is_test_quorum(configuration, [&](base::MemberId voter) {
     const auto node = nodes_.find(voter);
     return node != nodes_.end() && (node->second.disk.contains(id) || node->second.disk.last_dropped.index >= id.index);
   });
@@ -315,7 +327,10 @@ void TestGroup::check_promise(base::MemberId id, const Node& node, const Outboun
                              (node.disk.contains(request->last) || node.disk.last_dropped.index >= request->last.index));
     if (!request->is_pre_vote && !is_durable) fail("a candidacy leaves before its term and log are durable");
   } else if (const auto* reply = std::get_if<AppendReply>(&outbound.message); reply != nullptr && reply->is_accepted) {
-    if (reply->term == node.raft->term() && node.disk.last().index < reply->index) fail("an acknowledgement leaves before its entries are durable");
+    const Log& log = node.raft->log();
+    const bool is_kept = reply->index > log.last_dropped().index && reply->index <= log.last().index;
+    const bool is_on_disk = is_kept ? node.disk.contains({log.term_at(reply->index), reply->index}) : node.disk.last().index >= reply->index;
+    if (reply->term == node.raft->term() && !is_on_disk) fail("an acknowledgement leaves before its entries are durable");
   }
 }
 

@@ -9,6 +9,8 @@
 //   durability             nothing commits before the disks of a majority have it, whatever was acknowledged;
 //                          a vote, an acknowledgement and a candidacy leave after what they stand on
 //   linearizable reads     an answer covers whatever was committed anywhere when the question was asked
+//
+// test_group_rules.cc adds the rules that the simulator's oracles have for a single step. A group can be copied.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +21,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/raft/raft.h"
@@ -28,6 +31,8 @@ namespace raft {
 constexpr base::MemberId member(std::uint64_t id) { return base::MemberId(id); }
 // Voters 1 to n.
 Configuration voters(std::uint64_t count);
+// Whether the members for which `has` holds can decide. It shares no code with Quorum.
+bool is_test_quorum(const Configuration& configuration, const std::function<bool(base::MemberId)>& has);
 
 class TestGroup {
  public:
@@ -50,7 +55,7 @@ class TestGroup {
   void start(base::MemberId id);
   // What was not durable is gone. Messages under way stay there.
   void crash(base::MemberId id);
-  bool is_up(base::MemberId id) const { return nodes_.at(id).raft != nullptr; }
+  bool is_up(base::MemberId id) const { return nodes_.at(id).raft.has_value(); }
   std::vector<base::MemberId> members() const;  // up or down
 
   // Requires: it is up.
@@ -111,14 +116,16 @@ class TestGroup {
   };
   struct Node {
     Disk disk;
-    std::unique_ptr<Raft> raft;  // null: down
+    std::optional<Raft> raft;  // nullopt: down
     std::deque<Write> writes;
     std::uint64_t incarnation = 0;
+    std::optional<std::uint32_t> ticks_since_vote;  // for another member, until it hears a leader
   };
   struct Known {  // of an entry
     base::EntryId previous;
     base::EntryKind kind;
     std::string bytes;
+    base::EntryId change;  // the newest configuration entry up to it; zero: none
   };
   struct Before {
     Role role;
@@ -131,6 +138,15 @@ class TestGroup {
   void check_entries(base::MemberId id, const Node& node, const Before& before);
   void check_commit(base::MemberId id, const Node& node, base::LogIndex index, base::LogIndex last_before);
   bool is_durable(const Configuration& configuration, base::EntryId id) const;
+  // test_group_rules.cc
+  void check_step(base::MemberId id, Node& node, const Before& before, const Input& input);
+  void check_election(base::MemberId id, const Node& node);
+  void check_timer(base::MemberId id, Node& node, const Before& before, const Input& input);
+  void check_truncation(base::MemberId id, const Before& before);
+  void check_change(base::MemberId id, const base::Entry& entry);
+  void check_configuration(base::MemberId id, const Configuration& configuration, base::EntryId at, std::string_view where);
+  base::EntryId change_at(base::EntryId id) const;
+  const Configuration& configuration_at(base::EntryId id) const;
   void check_promise(base::MemberId id, const Node& node, const Outbound& outbound);
   void send(base::MemberId from, Outbound outbound) { network_.push_back({from, outbound.to, std::move(outbound.message)}); }
   void fail(const std::string& what) {
@@ -149,6 +165,7 @@ class TestGroup {
 
   std::map<base::Term, base::MemberId> leaders_;
   std::map<base::EntryId, Known> entries_;
+  std::map<base::EntryId, Configuration> changes_;
   std::vector<base::EntryId> ledger_;
   std::set<std::string> commands_;                  // committed
   std::map<std::uint64_t, base::LogIndex> floors_;  // by read token: what was committed when it was asked
@@ -164,7 +181,7 @@ bool TestGroup::run(std::size_t rounds_max, Done&& is_done) {
     settle();
     if (is_done()) return true;
     for (auto& node : nodes_) {
-      if (node.second.raft != nullptr) tick(node.first);
+      if (node.second.raft) tick(node.first);
     }
   }
   settle();
