@@ -17,6 +17,7 @@ struct GroupView {
   std::uint64_t newest = 0;                   // the highest number there ever was
   std::vector<std::uint64_t> removed;
   std::set<std::uint64_t> running;
+  bool is_settled = false;  // for seconds no member has started, and no change was requested
 
   const etcdserverpb::Member* find(std::uint64_t number) const {
     const auto found = std::find_if(members.begin(), members.end(), [&](const auto& each) { return each.id() == number; });

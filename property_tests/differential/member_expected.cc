@@ -108,7 +108,7 @@ const ExpectedDifference* expected(const GroupView& view, const Request& request
   if (loses_quorum(view, request) && answers.theirs.ok() && says(answers.ours, kNoAnswer)) return &kBothMajorities;
   if (view.has_quorum()) {
     const bool is_dropped = request.kind != Kind::member_list && says(answers.theirs, kTimeOver) && is_decision(answers.ours);
-    return is_dropped ? &kDropsChange : nullptr;
+    return is_dropped && !view.is_settled ? &kDropsChange : nullptr;
   }
   if (const auto* list = std::get_if<MemberListRequest>(&request.body)) {
     return list->linearizable() && says(answers.ours, kNoAnswer) && answers.theirs.ok() ? &kListWithoutQuorum : nullptr;

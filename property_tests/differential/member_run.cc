@@ -42,6 +42,7 @@ std::optional<Difference> MemberRun::step(const GroupStep& step) {
       ours_.start_last();
       theirs_.start_last();
       view_.running.insert(view_.newest);
+      disturbed_at_ = world_.world().clock.now();
       return std::nullopt;
   }
   return std::nullopt;
@@ -57,7 +58,9 @@ std::optional<Difference> MemberRun::ask(const GroupStep& step) {
   if (step.is_early && world_.world().clock.now() - began_ > kYoungTime) return std::nullopt;
   const bool may_wait_in_vain = !view_.has_quorum() || is_promotion_of_nobody(view_, step.request) || loses_quorum(view_, step.request);
   const Group::Patience patience = may_wait_in_vain && !step.is_patient ? Group::Patience::little : Group::Patience::much;
+  view_.is_settled = world_.world().clock.now() - disturbed_at_ > std::chrono::seconds(3);
   const Answers answers = ask_both(ours_, theirs_, step.member, step.request, patience);
+  if (step.request.kind != Kind::member_list) disturbed_at_ = world_.world().clock.now();
   if (step.is_in_second && second() != second_) {
     is_over_ = true;  // slower than a second: nothing was shown
     return std::nullopt;

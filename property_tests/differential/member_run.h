@@ -32,6 +32,7 @@ class MemberRun {
 
   io::real::RealWorld& world_;
   base::Instant began_;
+  base::Instant disturbed_at_ = began_;
   Group ours_;
   Group theirs_;
   Coverage* coverage_;

@@ -85,6 +85,8 @@ TEST_CASE("a difference in answers about members is expected of its own pair alo
   const Answer time_over = member_refusal(kTimeOver, rpc::StatusCode::deadline_exceeded);
   CHECK_EQ(expects(three, removing(3), removed, time_over), &kDropsChange);
   CHECK_EQ(expects(three, removing(3), time_over, removed), nullptr);  // ours may drop none
+  three.is_settled = true;
+  CHECK_EQ(expects(three, removing(3), removed, time_over), nullptr);
   three.running = {1};
   CHECK_EQ(expects(three, removing(4711), member_refusal(kMemberNotFound), member_refusal(kNoAnswer)), &kRefusedWithoutQuorum);
   CHECK(judge_members(three, removing(3), {member_refusal(kUnhealthy), member_refusal(kUnhealthy)}).verdict == Verdict::equal);
