@@ -109,6 +109,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
   if (std::holds_alternative<io::WroteEntries>(event)) is_syncing_ = true;
   if (std::holds_alternative<io::LogSynced>(event)) is_syncing_ = false;
   if (course_.recorder != nullptr) course_.recorder->on_event(number_, event);
+  if (!course_.is_calm) course_.aimed.on_event(number_, event_name(event));
   course_.oracles.on_event(node, event);
   tell_group(event);
   if (!course_.findings.is_clean()) course_.findings.on_said_by(node, index_of(event));
@@ -332,6 +333,11 @@ void Member::spoil(const Action& action) {
   if (gone_) return;
   if (!(action.kind == ActionKind::bit_rot ? rot(action) : node_.misdirect_next(file_of(action.part)))) return;
   tell(action);
+  if (action.kind == ActionKind::misdirected_write && action.lasting > base::Duration()) {
+    course_.sim.after(action.lasting, [this, file = file_of(action.part)] {
+      if (!course_.is_calm) node_.evict(file);
+    });
+  }
   if (action.part == Part::log) course_.oracles.on_log_spoilt(name());
   else course_.oracles.on_store_spoilt(name());
 }

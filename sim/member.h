@@ -10,6 +10,7 @@
 
 #include "core/base/result.h"
 #include "io/sim/simulation.h"
+#include "sim/aimed_faults.h"
 #include "sim/oracles/oracles.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/rates.h"
@@ -36,6 +37,7 @@ struct Course {
   Tenant& tenant;
   Oracles& oracles;
   Findings& findings;
+  AimedFaults aimed{plan};
   std::vector<Member*> members = {};  // by number
   bool is_calm = false;        // nothing goes wrong any more, but with those who stay broken
   bool is_inspecting = false;  // the run is over

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "io/sim/simulation.h"
 #include "sim/links.h"
 #include "sim/oracles/oracles.h"
@@ -35,6 +36,8 @@ constexpr base::Duration kBetweenLooks = std::chrono::milliseconds(300);
 constexpr base::Duration kInspectedWithin = std::chrono::seconds(10);
 // How long a cut that is meant for the leader waits for one, and for its moment.
 constexpr base::Duration kLeaderPatience = std::chrono::seconds(10);
+// Clients send their last requests after ten seconds, and oracles allow ten more for the consequences.
+constexpr base::Duration kShortRecovery = std::chrono::seconds(24);
 
 bool is_on_links(ActionKind kind) {
   return kind == ActionKind::cut_link || kind == ActionKind::partition || kind == ActionKind::slow_links || kind == ActionKind::reset_links ||
@@ -114,7 +117,7 @@ class Engine final : private Truth, private Machines {
     links_.start();
     for (std::uint32_t number = 0; number < plan_.members; ++number) members_[number]->start();
     for (const Action& action : plan_.actions) {
-      if (action.at < plan_.faults_until) sim_.at(VirtualTime(action.at), [this, &action] { begin(action); });
+      if (action.at < plan_.faults_until && !action.aim) sim_.at(VirtualTime(action.at), [this, &action] { begin(action); });
     }
     sim_.at(VirtualTime(plan_.faults_until), [this] { calm_down(); });
     if (plan_.duration - kCaughtUpWithin > plan_.faults_until) {
@@ -187,6 +190,7 @@ class Engine final : private Truth, private Machines {
   }
 
   void begin(const Action& action) {
+    if (course_->aimed.has_struck()) return;
     if (!is_on_links(action.kind)) return begin_on_member(action);
     if (action.kind == ActionKind::cut_leader) return waiting_cuts_.push_back({&action, sim_.now() + kLeaderPatience});
     begin_on_links(action);
@@ -225,15 +229,37 @@ class Engine final : private Truth, private Machines {
     waiting_cuts_ = std::move(still_waiting);
   }
 
+  std::uint32_t member_for(Target target, std::uint32_t source) const {
+    const auto leader = newest_leader();
+    if (target == Target::leader && leader != members_.end()) return (*leader)->number();
+    for (auto member = members_.begin(); target == Target::follower && member != members_.end(); ++member) {
+      if (member != leader && (*member)->number() != source && (*member)->is_in_use()) return (*member)->number();
+    }
+    return source;
+  }
+
+  void strike_aimed() {
+    for (const std::unique_ptr<Member>& member : members_) {
+      std::vector<base::Mark>& marks = member->node().observation().new_marks;
+      for (const base::Mark mark : marks) {
+        if (!course_->is_calm) course_->aimed.on_event(member->number(), base::to_text(mark));
+      }
+      marks.clear();
+    }
+    const std::optional<AimedFaults::Due> due = course_->aimed.take_due();
+    if (!due) return;
+    waiting_cuts_.clear();
+    const Action& action = aimed_.emplace_back(moved_to(member_for(due->action->aim->target, due->source), *due->action));
+    is_on_links(action.kind) ? begin_on_links(action) : members_[action.member]->begin(action);
+  }
+
   void after_turn() {
     if (recorder_ != nullptr) recorder_->on_turn_end();
     oracles_->on_turn_end();
+    strike_aimed();
     for (const std::unique_ptr<Member>& member : members_) {
       member->after_turn();
       oracles_->calm().on_marks(member->name(), member->node().observation().marks, faults_.peer_corrupt_per_million > 0);
-      std::vector<base::Mark>& new_marks = member->node().observation().new_marks;
-      for (const base::Mark mark : new_marks) sightings_.push_back({mark, member->number(), now()});
-      new_marks.clear();
     }
     cut_leader();
   }
@@ -524,7 +550,7 @@ class Engine final : private Truth, private Machines {
     });
     out.commits_proven = oracles_->commits_proven();
     for (const std::unique_ptr<Member>& member : members_) out.marks.add(member->node().observation().marks);
-    out.sightings = sightings_;
+    out.events = course_->aimed.counts();
     out.is_beyond = oracles_->ledger().is_beyond();
     ASSERT(out.is_beyond || out.verdict.kind != VerdictKind::refused);  // that is the only excuse
     for (const auto& [loss, count] : oracles_->ledger().counts()) out.losses[std::string(to_text(loss))] = count;
@@ -573,14 +599,11 @@ class Engine final : private Truth, private Machines {
   Links links_;
   base::LogIndex committed_lately_;
   bool has_undialled_ = false;            // for good, a member that has to be well
-  std::vector<MarkSighting> sightings_;
   std::vector<WaitingCut> waiting_cuts_;  // for a leader, or for its moment
-  std::deque<Action> aimed_;              // at the leader; a member refers to a crash until its moment
+  std::deque<Action> aimed_;              // moved to their targets; a member refers to a crash until its moment
 };
 
-}  // namespace
-
-base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunOptions& options, Recording* recording) {
+base::Result<Outcome> run_whole(const Scenario& scenario, const Plan& plan, const RunOptions& options, Recording* recording) {
   if (std::string wrong = contradiction(plan); !wrong.empty()) return base::fail(base::Code::invalid, std::move(wrong));
   const base::Result<Faults> faults = faults_of(plan.rates);
   if (!faults) return base::fail(faults.error());
@@ -589,6 +612,19 @@ base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunO
   if (!tenant) return base::fail(tenant.error());
   engine.host(std::move(*tenant));
   return engine.run(recording);
+}
+
+}  // namespace
+
+base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunOptions& options, Recording* recording) {
+  if (plan.is_focused && plan.faults_until + kShortRecovery < plan.duration) {
+    Plan brief = plan;
+    brief.duration = plan.faults_until + kShortRecovery;
+    base::Result<Outcome> outcome = run_whole(scenario, brief, options, recording);
+    if (!outcome || !outcome->verdict.is_failure() || outcome->simulated < plan.faults_until) return outcome;
+    if (recording != nullptr) *recording = {};
+  }
+  return run_whole(scenario, plan, options, recording);
 }
 
 }  // namespace sim

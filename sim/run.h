@@ -22,13 +22,6 @@
 
 namespace sim {
 
-// When a member reached a mark for the first time.
-struct MarkSighting {
-  base::Mark mark{};
-  std::uint32_t member = 0;
-  base::Duration at{};
-};
-
 struct Outcome {
   Verdict verdict;
   base::Hash128 digest;
@@ -44,7 +37,7 @@ struct Outcome {
   std::uint64_t commits_proven = 0;             // log writes that were found durable
   std::map<std::string, std::uint64_t> counts;  // the tenant's
   base::MarkCounts marks;                       // of all members; what a process reached that died is not among them
-  std::vector<MarkSighting> sightings;          // by time
+  EventCounts events;                           // before the recovery phase (AimedFaults::counts())
 };
 
 struct RunOptions {
@@ -68,6 +61,8 @@ struct Recording {
   std::vector<MachineStanding> machines;  // the members', at its end
 };
 
+// An idle recovery phase would be most of a focused run. So such a plan first runs with a short one, which is too short for the liveness
+// limits. A failure in it does not count: the plan then runs for its whole duration.
 // invalid when the plan names what this version does not know, or contradicts itself.
 base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunOptions& options = {}, Recording* recording = nullptr);
 

@@ -125,6 +125,8 @@ class Scenario {
   virtual ~Scenario() = default;
   virtual std::string_view name() const = 0;
   virtual Plan draw_plan(std::uint64_t seed) const = 0;
+  // A short, dense run of one or two features, if the scenario has such runs.
+  virtual Plan draw_focused_plan(std::uint64_t seed) const { return draw_plan(seed); }
   // invalid when the plan asks for what the tenant does not know.
   virtual base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const = 0;
 };

@@ -78,6 +78,8 @@ base::Result<Arguments> read_arguments(const runs::Flags& flags) {
   out.work = flags.text("work");
   out.without_fault = flags.has("without-fault");
   out.guided = flags.has("guided");
+  out.until_oracle = flags.has("until-oracle");
+  out.only_traces = flags.has("only-traces");
   out.json = flags.has("json");
   out.files = runs::listed_files(flags);
   return out;
@@ -134,8 +136,8 @@ constexpr runs::Flag kWorkFlag{"work", "DIR", "directory for a copy of the sourc
 
 runs::Command bugs_command() {
   return {"bugs", "[NAME...] --work DIR", "check that the simulator finds the planted bugs",
-          "Applies the named patches of sim/bugs (or all of them) one at a time to a copy of the source tree, builds the simulator, "
-          "and measures how long it takes to find each bug.",
+          "Builds a copy of the source tree with the named patches of sim/bugs (or all of them), each behind a switch. It measures how "
+          "long the search strategies take to find each bug, and checks that the bugs' regression traces fail.",
           {kSourceFlag,
            kWorkFlag,
            {"seeds", "A..B", "seeds to search; a single number selects 200 seeds, starting there", "1..200"},
@@ -143,7 +145,9 @@ runs::Command bugs_command() {
            {"cpu-limit", "SECONDS", "CPU time limit of one search", "300"},
            {"jobs", "N", "number of simulations to run in parallel", "1"},
            {"without-fault", "", "disable the kind of fault that each bug needs, and expect that the bug is not found"},
-           {"guided", "", "search as `lockstep sim --guided` does"},
+           {"until-oracle", "", "use only the simulator, and search until the oracle that the patch names fails"},
+           {"guided", "", "use only the sweep"},
+           {"only-traces", "", "only check the regression traces"},
            runs::kJsonFlag,
            runs::kFilesFlag},
           "bugs --work /tmp/bugs --jobs 4",
@@ -154,12 +158,12 @@ runs::Command bugs_command() {
 runs::Command mutate_command() {
   return {"mutate", "[PATH...] --work DIR", "run mutation tests",
           "Generates mutants (small random changes) of the source files under each PATH, by default core and storage, and reports "
-          "whether the simulator or a unit test detects each one. An interrupted run resumes.",
+          "whether the deterministic search or a unit test detects each one, or why the search missed it. An interrupted run resumes.",
           {kSourceFlag,
            kWorkFlag,
            {"count", "N", "number of mutants", "100"},
            {"seed", "N", "seed that selects the mutants and the simulations", "1"},
-           {"cpu-limit", "SECONDS", "CPU time limit of the simulator for one mutant", "60"},
+           {"cpu-limit", "SECONDS", "CPU time limit of the search for one mutant", "60"},
            {"jobs", "N", "number of mutants to test in parallel", "1"},
            runs::kJsonFlag,
            runs::kFilesFlag},

@@ -22,7 +22,9 @@ struct Arguments {
   std::uint64_t bases = 0;         // of bugs: how often each is searched for, from seeds of their own; 0: once, from `seeds`
   std::uint64_t cpu_seconds_max = 300;  // of bugs: of one search; of mutate: of the simulator for each mistake, 60 unless told
   bool without_fault = false;      // of bugs: each without the kind of fault that it needs
-  bool guided = false;             // of bugs: search as `sim --guided` does
+  bool guided = false;             // of bugs: use only the sweep
+  bool until_oracle = false;       // of bugs: go on until the oracle that the patch names fails
+  bool only_traces = false;        // of bugs: check their regression traces, and search for nothing
   std::vector<std::string> files;  // of check: a history; of bugs: names; of mutate: paths; of faults: summaries
 };
 

@@ -9,6 +9,7 @@
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/program.h"
+#include "sim/etcd/disaster/disaster_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"
 #include "sim/etcd/import/import_scenario.h"
 #include "sim/etcd/scenario/checks.h"
@@ -27,6 +28,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_membership());
   program.scenarios.push_back(sim::etcd::make_discovery());
   program.scenarios.push_back(sim::etcd::make_import());
+  program.scenarios.push_back(sim::etcd::make_disaster());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));

@@ -38,7 +38,8 @@ test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_includ
 
 # The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
-  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc', new_sources,
+  'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
+  'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
   dependencies: [runs_dep, drive_dep, sim_import_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
@@ -49,6 +50,7 @@ test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'muta
   include_directories: root_inc, dependencies: [json_dep, test_dep]))
 
 test('mutants', executable('mutants_test', 'mutation/mutants.cc', 'mutation/mutants_test.cc', 'mutation/mutations.cc', 'mutation/mutations_test.cc', 'mutation/planted_bugs.cc',
+  'mutation/patch_switches.cc', 'mutation/patch_switches_test.cc',
   implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]))
 
 # The fault catalogue: kinds, words and patches are those of the table in the document.
@@ -61,7 +63,13 @@ test('single', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--seeds', '1..60', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('single_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '1001..2000', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
-test('guided', find_program('python3'), suite: 'sim', timeout: 600, is_parallel: false, args: [files('guided_test.py'), lockstep_exe])
+test('bug_traces', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
+  args: ['bugs', '--only-traces', '--source', meson.project_source_root(), '--work', meson.current_build_dir() / 'bug-traces'])
+test('focused', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'cluster', '--focused', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sweep_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
+  args: ['sim', '--scenario', 'cluster', '--sweep', '--seeds', '1..800', '--jobs', '2', '--traces', meson.current_build_dir()])
+test('sweep', find_program('python3'), suite: 'sim', timeout: 600, is_parallel: false, args: [files('sweep_test.py'), lockstep_exe])
 test('rot', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'rot', '--seeds', '1..300', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('checks', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
@@ -80,6 +88,8 @@ test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: fal
   args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_import_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'import', '--seeds', '1001..2000', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sim_discovery_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,

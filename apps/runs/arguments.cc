@@ -58,7 +58,10 @@ base::Result<Arguments> read_arguments(const Flags& flags, Needs needs) {
   out.digests = flags.text("digests");
   out.json = flags.has("json");
   out.verbose = flags.has("verbose");
-  out.guided = flags.has("guided");
+  out.focused = flags.has("focused");
+  out.sweep = flags.has("sweep") || flags.has("guided");
+  out.whole_sweep = flags.has("sweep") && out.seeds.first == out.seeds.last;
+  out.all_traces = flags.has("all-traces");
   out.twice = flags.has("twice");
   out.stop_at_failure = flags.has("stop-at-failure");
   out.log = flags.has("log");
@@ -132,13 +135,16 @@ CommandGroup simulator_commands(const Program& program) {
         seeds,
         {"jobs", "N", "number of simulations to run in parallel", "1"},
         {"twice", "", "run each seed twice, and fail if the digests of the two runs differ"},
-        {"guided", "", "use half of the seeds to vary the plans of earlier runs that reached a rare coverage probe"},
+        {"focused", "", "make every run a short, dense run of one or two features"},
+        {"sweep", "", "aim each kind of fault at each protocol event and member; without a range of seeds, until all were tried"},
+        {"guided", "", "the same as --sweep, for exactly the given seeds"},
         {"without", "FAULT,...", "disable these kinds of faults; docs/fault-model.md lists the kinds"},
         {"stop-at-failure", "", "stop after the first failing run"},
         {"until-oracle", "NAME", "stop when this oracle reports a failure, or 30 CPU seconds after the first failure of another oracle"},
         {"time-limit", "SECONDS", "stop after this wall-clock time; 0 means no limit", "0"},
         {"cpu-limit", "SECONDS", "stop when all runs together have used this CPU time; 0 means no limit", "0"},
         {"traces", "DIR", "directory for the traces of failing runs", "."},
+        {"all-traces", "", "also save the traces of passing runs"},
         {"digests", "FILE", "write the seed and the digest of each run to this file"},
         {"verbose", "", "also print the counts of operations, crashes, faults and coverage probes"},
         kJsonFlag},

@@ -25,7 +25,10 @@ struct Arguments {
   bool json = false;
   bool verbose = false;            // of sim: print all counters
   bool twice = false;              // run every seed twice and compare digests
-  bool guided = false;             // of sim: vary the plans that reached a rare mark
+  bool focused = false;            // of sim: only focused plans
+  bool sweep = false;              // of sim: aim faults at events
+  bool whole_sweep = false;        // of sim: until the sweep is complete, instead of a range of seeds
+  bool all_traces = false;         // of sim: save the runs that pass too
   bool stop_at_failure = false;
   bool log = false;                // of replay: the members' log lines
   std::uint64_t until_turn = 0;    // of replay: stop behind this turn and say how everything stands; 0: run to the end

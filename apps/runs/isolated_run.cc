@@ -102,11 +102,9 @@ Json json_of_report(const RunReport& report) {
 
 std::string json_as_line(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace) + "\n"; }
 
-// Marks go by number here, so this line is for a process of the same program alone.
 std::string worker_line(const RunReport& report) {
   Json json = json_of_report(report);
-  Json& sightings = json["sightings"] = Json::array();
-  for (const sim::MarkSighting& one : report.outcome.sightings) sightings.push_back({one.mark, one.member, one.at.count()});
+  json["events"] = report.outcome.events;
   return json_as_line(json);
 }
 
@@ -148,9 +146,7 @@ RunReport from_json_line(const std::string& line) {
     const auto mark = static_cast<base::Mark>(i);
     outcome.marks.add(mark, json["marks"].value(std::string(base::to_text(mark)), std::uint64_t{0}));
   }
-  for (const Json& one : json.value("sightings", Json::array())) {
-    outcome.sightings.push_back({one[0].get<base::Mark>(), one[1].get<std::uint32_t>(), base::Duration(one[2].get<std::int64_t>())});
-  }
+  if (json.contains("events")) outcome.events = json["events"].get<sim::EventCounts>();
   return report;
 }
 
@@ -263,7 +259,7 @@ void run_batch(const sim::Scenario& scenario, const BatchOptions& options, Repor
       worker.said.in_child();
       for (std::uint64_t seed = first; seed <= options.last_seed; seed += step) {
         RunReport report = run_here(scenario, scenario.draw_plan(seed), options.twice);
-        report.seed = seed;  // a varied plan may carry another
+        report.seed = seed;  // an aimed plan may carry another
         write_all(pipe_fds[1], worker_line(report));
       }
       _exit(0);

@@ -17,7 +17,7 @@ page_assets = custom_target('page_assets',
 # Flags, help and the progress line, for commands that need no simulator too.
 cli_lib = static_library('lockstep_cli', 'command_table.cc', 'flags.cc', 'progress_line.cc', 'stderr_tap.cc', kwargs: judge_settings, dependencies: base_dep)
 cli_dep = declare_dependency(link_with: cli_lib, include_directories: root_inc, dependencies: base_dep)
-runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'guided_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
+runs_lib = static_library('lockstep_runs', 'arguments.cc', 'compare_command.cc', 'files.cc', 'sweep_batch.cc', 'isolated_run.cc', 'rare_probes.cc', 'marks.cc', 'program.cc', 'report_command.cc',
   'report_data.cc', 'report_page.cc', 'report_text.cc', 'sim_command.cc', 'trace_commands.cc', 'until_command.cc', 'up_to_crash.cc', page_assets, kwargs: judge_settings, dependencies: runs_deps + [cli_dep])
 runs_dep = declare_dependency(link_with: runs_lib, include_directories: root_inc, dependencies: runs_deps + [cli_dep])
 

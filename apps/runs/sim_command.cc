@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "apps/runs/commands.h"
-#include "apps/runs/guided_batch.h"
 #include "apps/runs/isolated_run.h"
 #include "apps/runs/marks.h"
 #include "apps/runs/progress_line.h"
+#include "apps/runs/sweep_batch.h"
 #include "sim/plan/catalogue.h"
 #include "sim/probes.h"
 
@@ -61,15 +61,28 @@ struct BudgetTotals {
   }
 };
 
+class Focused final : public sim::Scenario {
+ public:
+  explicit Focused(const sim::Scenario& scenario) : scenario_(scenario) {}
+  std::string_view name() const override { return scenario_.name(); }
+  sim::Plan draw_plan(std::uint64_t seed) const override { return scenario_.draw_focused_plan(seed); }
+  base::Result<std::unique_ptr<sim::Tenant>> make_tenant(const sim::Plan& plan, sim::Findings& findings) const override {
+    return scenario_.make_tenant(plan, findings);
+  }
+
+ private:
+  const sim::Scenario& scenario_;
+};
+
 class Totals final : public ReportListener {
  public:
-  Totals(const Program& program, const Arguments& arguments, const sim::Guided& scenario)
-      : program_(program), arguments_(arguments), scenario_(scenario) {}
+  Totals(const Program& program, const Arguments& arguments, const sim::Scenario& scenario, const sim::Sweep& sweep)
+      : program_(program), arguments_(arguments), scenario_(scenario), sweep_(sweep) {}
 
   bool on_report(const RunReport& report) override {
     const sim::Outcome& outcome = report.outcome;
     ++runs_;
-    if (scenario_.is_varied(report.seed)) ++varied_;
+    if (sweep_.is_aimed(report.seed)) ++aimed_;
     ++verdicts_[std::string(sim::to_text(outcome.verdict.kind))];
     simulated_ += outcome.simulated;
     turns_ += outcome.turns;
@@ -100,6 +113,10 @@ class Totals final : public ReportListener {
                    base::to_text(outcome.digest).c_str(), report.second_digest.c_str());
     }
     if (outcome.verdict.is_failure()) on_failure(report);
+    if (arguments_.all_traces && !outcome.verdict.is_failure()) {
+      passed_traces_.push_back(
+          {{"seed", report.seed}, {"digest", digests_[report.seed]}, {"trace", save_trace(report)}, {"cpu_seconds", report.cpu_seconds}});
+    }
     show_progress();
     return !(has_failed && arguments_.stop_at_failure) && !has_seen_enough(outcome.verdict);
   }
@@ -133,13 +150,27 @@ class Totals final : public ReportListener {
     return is_awaited || cpu_seconds_ >= failures_.front().cpu_seconds + kLooksOnForCpuSeconds;
   }
 
-  // A varied plan depends on the seed at which the search began.
+  // The plans of a sweep depend on the seed at which it began.
   std::string name_of(std::uint64_t seed) const {
-    return (scenario_.is_varied(seed) ? "guided-" + std::to_string(arguments_.seeds.first) + "-" : "") + std::to_string(seed);
+    const std::string kind = arguments_.sweep ? "sweep-" + std::to_string(arguments_.seeds.first) + "-" : arguments_.focused ? "focused-" : "";
+    return kind + std::to_string(seed);
   }
   std::string command_for(std::uint64_t seed) const {
-    const std::string seeds = scenario_.is_varied(seed) ? " --guided --seeds " + std::to_string(arguments_.seeds.first) + ".." : " --seed ";
+    const std::string sweep = " --guided --seeds " + std::to_string(arguments_.seeds.first) + "..";
+    const std::string seeds = arguments_.sweep ? sweep : arguments_.focused ? " --focused --seed " : " --seed ";
     return "sim --scenario " + arguments_.scenario + seeds + std::to_string(seed);
+  }
+
+  // Returns the file's path, or an empty string after printing an error.
+  std::string save_trace(const RunReport& report) const {
+    std::error_code ignored;  // write_file() reports a directory that cannot be made
+    std::filesystem::create_directories(arguments_.traces, ignored);
+    std::string path = arguments_.traces + "/" + arguments_.scenario + "-" + name_of(report.seed) + ".trace.json";
+    const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, program_.build};
+    const base::Status written = write_file(path, sim::encode(trace));
+    if (written) return path;
+    std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());
+    return {};
   }
 
   void print_failure(const Failure& failure) const {
@@ -161,14 +192,7 @@ class Totals final : public ReportListener {
     Failure failure{report.seed, report.outcome.verdict, {}, cpu_seconds_, simulated_seconds(), runs_};
     // A thousand failures of one bug need no thousand files.
     if (failures_.size() < 20) {
-      std::error_code ignored;  // write_file() reports a directory that cannot be made
-      std::filesystem::create_directories(arguments_.traces, ignored);
-      failure.trace = arguments_.traces + "/" + arguments_.scenario + "-" + name_of(report.seed) + ".trace.json";
-      const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, program_.build};
-      if (const base::Status written = write_file(failure.trace, sim::encode(trace)); !written) {
-        std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());
-        failure.trace.clear();
-      }
+      failure.trace = save_trace(report);
       print_failure(failure);
     }
     failures_.push_back(std::move(failure));
@@ -179,7 +203,7 @@ class Totals final : public ReportListener {
 
   // A log has a line now and then instead.
   void show_progress() {
-    const std::uint64_t all = arguments_.seeds.last - arguments_.seeds.first + 1;
+    const std::uint64_t all = arguments_.whole_sweep ? runs_ + sweep_.remaining() : arguments_.seeds.last - arguments_.seeds.first + 1;
     if (progress_.is_shown()) return progress_.show(runs_, all, std::to_string(failures_.size()) + " failed");
     if (arguments_.json || all < 10 || Clock::now() - shown_ < std::chrono::seconds(5)) return;
     shown_ = Clock::now();
@@ -194,7 +218,9 @@ class Totals final : public ReportListener {
     json["first_seed"] = arguments_.seeds.first;
     json["last_seed"] = arguments_.seeds.last;
     json["runs"] = runs_;
-    if (arguments_.guided) json["varied"] = varied_;
+    if (arguments_.sweep) json["varied"] = aimed_;
+    if (arguments_.sweep) json["events"] = sweep_.event_count();
+    if (arguments_.all_traces) json["passed"] = passed_traces_;
     json["without"] = Json::array();
     for (const io::sim::FaultKind kind : arguments_.without) json["without"].push_back(io::sim::to_text(kind));
     json["verdicts"] = verdicts_;
@@ -289,7 +315,7 @@ class Totals final : public ReportListener {
     const auto wide = [](std::uint64_t value) { return static_cast<unsigned long long>(value); };
     std::string line = std::to_string(runs_) + (runs_ == 1 ? " run of " : " runs of ") + arguments_.scenario + ":";
     for (const auto& verdict : verdicts_) line += (line.ends_with(':') ? " " : ", ") + std::to_string(verdict.second) + " " + verdict.first;
-    if (arguments_.guided) line += "; " + std::to_string(varied_) + " with a varied plan";
+    if (arguments_.sweep) line += "; " + std::to_string(aimed_) + " aimed at " + std::to_string(sweep_.event_count()) + " kinds of events";
     if (arguments_.twice) line += "; each ran twice, " + std::to_string(nondeterministic_) + " with different digests";
     std::printf("%s%.0f simulated seconds in %.1f s (%.1f CPU seconds)\n", wrapped(line, 2).c_str(), simulated_seconds(), wall_seconds(), cpu_seconds_);
     if (arguments_.verbose) {
@@ -320,12 +346,13 @@ class Totals final : public ReportListener {
 
   const Program& program_;
   const Arguments& arguments_;
-  const sim::Guided& scenario_;
+  const sim::Scenario& scenario_;
+  const sim::Sweep& sweep_;
   const Clock::time_point begin_ = Clock::now();
   ProgressLine progress_{"running", "seeds", !arguments_.json};
   Clock::time_point shown_ = Clock::now();
   std::uint64_t runs_ = 0;
-  std::uint64_t varied_ = 0;  // of them
+  std::uint64_t aimed_ = 0;  // of them
   std::map<std::string, std::uint64_t> verdicts_;
   std::uint64_t nondeterministic_ = 0;
   base::Duration simulated_{};
@@ -341,6 +368,7 @@ class Totals final : public ReportListener {
   MarkTotals marks_{program_.runs_etcd};
   std::map<std::uint64_t, std::string> digests_;
   std::vector<Failure> failures_;
+  Json passed_traces_ = Json::array();
 };
 
 }  // namespace
@@ -348,11 +376,16 @@ class Totals final : public ReportListener {
 int run_sim(const Program& program, const Arguments& arguments) {
   const sim::Without scenario(scenario_named(program, arguments.scenario), arguments.without);
   warm_up(scenario);
-  sim::Guided plans(scenario);  // varies nothing until a round begins
-  Totals totals(program, arguments, plans);
-  const BatchOptions options{arguments.seeds.first, arguments.seeds.last, arguments.jobs, arguments.twice, arguments.seconds_max};
-  if (arguments.guided) run_guided_batch(plans, options, totals);
-  else run_batch(plans, options, totals);
+  sim::Sweep sweep(scenario, arguments.without);
+  const Focused focused(scenario);
+  const sim::Scenario* plans = &scenario;
+  if (arguments.focused) plans = &focused;
+  if (arguments.sweep) plans = &sweep;
+  Totals totals(program, arguments, *plans, sweep);
+  const std::uint64_t last = arguments.whole_sweep ? UINT64_MAX : arguments.seeds.last;
+  const BatchOptions options{arguments.seeds.first, last, arguments.jobs, arguments.twice, arguments.seconds_max};
+  if (arguments.sweep) run_sweep_batch(sweep, options, arguments.whole_sweep, totals);
+  else run_batch(*plans, options, totals);
   return totals.finish();
 }
 

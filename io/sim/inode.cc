@@ -289,6 +289,12 @@ void Inode::rebuild_live() {
   for (; i < calls_.size(); ++i) apply(live_, calls_[i]);
 }
 
+void Inode::evict(VirtualTime now) {
+  settle(now);
+  images_.cached.reset();
+  rebuild_live();
+}
+
 void Inode::kill(VirtualTime at, DiskDamage& damage) {
   settle(at);
   bool changed = forget_after(at);

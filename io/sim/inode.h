@@ -90,6 +90,9 @@ class Inode {
   // written. Requires: offset < size().
   void flip_bit(std::uint64_t offset, unsigned bit);
 
+  // The kernel evicts the file's clean pages. From now on reads see what the disk has, and the writes that wait for a sync.
+  void evict(VirtualTime now);
+
   // The next write is to be misdirected, whatever its chances are.
   void set_misdirects_next(bool misdirects) { misdirects_next_ = misdirects; }
   bool misdirects_next() const { return misdirects_next_; }

@@ -300,6 +300,17 @@ TEST_CASE("a misdirected write looks right until the power goes, and rot shows a
   CHECK_EQ(script.durable_at(at(1000))[600], 'b' ^ 1);
 }
 
+TEST_CASE("an eviction shows a misdirected write, and keeps the writes that wait for a sync") {
+  InodeScript script;
+  script.write(0, sector_of('a') + sector_of('b') + sector_of('c'));
+  script.sync();
+  script.file.write(script.next(), 0, base::as_bytes(sector_of('n')), 2 * kSectorBytes);
+  script.sync();
+  script.write(kSectorBytes, sector_of('w'));
+  script.file.evict(at(500));
+  CHECK_EQ(script.live(), sector_of('a') + sector_of('w') + sector_of('n'));
+}
+
 TEST_CASE("what was promised is known beside what a spoilt disk holds") {
   InodeScript script;
   const auto promised = [&](VirtualTime now) {

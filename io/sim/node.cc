@@ -116,6 +116,10 @@ bool Node::misdirect_next(std::string_view path) {
   return true;
 }
 
+void Node::evict(std::string_view path) {
+  if (const base::Result<std::shared_ptr<Inode>> file = volume_.find_file(path)) (*file)->evict(host_.now());
+}
+
 void Node::end_misdirections() {
   for (const std::weak_ptr<Inode>& one : misdirecting_) {
     if (const std::shared_ptr<Inode> file = one.lock()) file->set_misdirects_next(false);

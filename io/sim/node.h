@@ -90,6 +90,8 @@ class Node final {
   // or until the file has another name.
   bool misdirect_next(std::string_view path);
   void end_misdirections();
+  // Reads of this file no longer see what only the page cache had (Inode::evict()).
+  void evict(std::string_view path);
 
   // Handles nothing for a while; time goes on, and so does everybody else.
   void pause(base::Duration time);

@@ -14,7 +14,7 @@ void Observer::on_event(const io::Event& event) {
 
 void Observer::reached(base::Mark mark) {
   if (life_.is_dead) return;
-  if (observation_.marks[mark] == 0) observation_.new_marks.push_back(mark);
+  observation_.new_marks.push_back(mark);
   observation_.marks.add(mark);
 }
 

@@ -31,7 +31,7 @@ struct Observation {
   bool keeps_log = false;
   std::vector<LogLine> log;
   base::MarkCounts marks;
-  std::vector<base::Mark> new_marks;  // reached for the first time; the reader clears it
+  std::vector<base::Mark> new_marks;  // each time that one is reached; the reader clears it
 };
 
 class Observer final : public io::Observer {

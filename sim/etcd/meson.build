@@ -20,7 +20,7 @@ sim_etcd_sources = files(
   'model/user_log.cc', 'model/user_model.cc', 'model/user_records.cc', 'model/validation_model.cc', 'model/watch_log.cc',
   'quota/etcd_space.cc', 'quota/quota_plan.cc',
   'scenario/application_scenario.cc', 'scenario/checks.cc', 'scenario/cluster.cc', 'scenario/etcd_member.cc', 'scenario/group.cc',
-  'scenario/membership.cc', 'scenario/running_servers.cc', 'scenario/single.cc', 'scenario/teller.cc',
+  'scenario/focused.cc', 'scenario/membership.cc', 'scenario/running_servers.cc', 'scenario/single.cc', 'scenario/teller.cc',
   'sizes/check_sizes.cc', 'sizes/clock_errors.cc', 'sizes/limit_sizes.cc', 'sizes/quota_sizes.cc', 'sizes/sizes.cc',
   'spans/etcd_spans.cc',
   'text/answer_text.cc', 'text/command_text.cc', 'text/json_text.cc', 'text/request_text.cc', 'text/watch_text.cc', 'text/wire_field.cc',
@@ -46,10 +46,15 @@ test('sim_etcd', executable('sim_etcd_test',
   'model/hash_model_test.cc', 'model/lease_log_test.cc', 'model/model_test.cc', 'model/txn_model_test.cc', 'model/user_model_test.cc',
   'model/validation_model_test.cc',
   'quota/alarm_oracle_test.cc', 'quota/quota_plan_test.cc',
-  'scenario/cluster_test.cc', 'scenario/membership_test.cc', 'scenario/story_test.cc',
+  'scenario/cluster_test.cc', 'scenario/focused_test.cc', 'scenario/membership_test.cc', 'scenario/story_test.cc',
   'sizes/clock_errors_test.cc', 'sizes/extreme_sizes_test.cc', 'sizes/limit_sizes_test.cc',
   'spans/span_oracle_test.cc',
   'text/answer_text_test.cc', 'text/command_text_test.cc', 'text/json_text_test.cc', 'text/wire_field_test.cc',
   'watch/watch_oracle_test.cc', 'watch/watch_plan_test.cc', 'watch/watcher_test.cc',
   sim_node_tests,
   implicit_include_directories: false, dependencies: [sim_etcd_dep, test_dep]), timeout: 180)
+
+# The state machine against the model, without a cluster. Copying and comparing the model is most of its time, so it is optimised.
+state_model_lib = static_library('lockstep_state_model', 'state/state_reference.cc', 'state/state_requests.cc', 'state/state_model_test.cc',
+  kwargs: judge_settings, dependencies: sim_etcd_dep)
+test('state_model', executable('state_model_test', link_whole: state_model_lib, dependencies: [sim_etcd_dep, test_dep]), timeout: 180)

@@ -136,6 +136,12 @@ void leave_out(const std::vector<FaultKind>& kinds, Plan& plan) {
   }
 }
 
+Plan Without::draw_focused_plan(std::uint64_t seed) const {
+  Plan plan = scenario_.draw_focused_plan(seed);
+  leave_out(kinds_, plan);
+  return plan;
+}
+
 Plan Without::draw_plan(std::uint64_t seed) const {
   Plan plan = scenario_.draw_plan(seed);
   leave_out(kinds_, plan);

@@ -28,6 +28,7 @@ class Without final : public Scenario {
   Without(const Scenario& scenario, std::vector<io::sim::FaultKind> kinds) : scenario_(scenario), kinds_(std::move(kinds)) {}
   std::string_view name() const override { return scenario_.name(); }
   Plan draw_plan(std::uint64_t seed) const override;
+  Plan draw_focused_plan(std::uint64_t seed) const override;
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
     return scenario_.make_tenant(plan, findings);
   }

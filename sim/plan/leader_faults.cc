@@ -76,7 +76,7 @@ class LeaderFaultDrawer {
     const std::uint64_t one_in = is_group() ? 8 : 4;
     for (const RateLimit& limit : rate_limits()) {
       const io::sim::Identity who{io::sim::key(limit.name)};
-      const bool is_manner = limit.per_million_max >= kLeastOfManner && limit.name != "disk.cold";
+      const bool is_manner = shapes_a_fault(limit);
       if (!is_manner && decisions_.below("drill-rate-on", who, one_in) != 0) continue;
       if (!is_group() && limit.name.starts_with("peer.")) continue;
       const std::uint64_t most =

@@ -48,6 +48,11 @@ std::string_view to_text(Moment moment) {
   return {};
 }
 
+std::string_view to_text(Target target) {
+  constexpr std::array<std::string_view, kTargetCount> kNames = {"source", "leader", "follower"};
+  return kNames.at(static_cast<std::size_t>(target));
+}
+
 std::string_view to_text(Part part) {
   switch (part) {
     case Part::store_wal: return "store_wal";
@@ -118,6 +123,12 @@ std::string contradiction(const Plan& plan) {
     if (action.hits_leader && !can_hit_leader(action.kind)) {
       return "action " + std::to_string(action.id) + " is of a kind that does not support `hits_leader`";
     }
+    // Oracles take the times of these faults from the plan.
+    const bool needs_time = action.kind == ActionKind::clock_drift || action.is_suspension || spoils_a_disk(action.kind);
+    if (action.aim && (needs_time || action.hits_leader || action.kind == ActionKind::cut_leader)) {
+      return "action " + std::to_string(action.id) + " is of a kind that cannot be aimed at an event";
+    }
+    if (action.aim && action.aim->occurrence == 0) return "action " + std::to_string(action.id) + " must count occurrences from 1";
     if (action.bytes_per_second > kBytesPerSecondMax) return "action " + std::to_string(action.id) + " has a link speed above the maximum";
     for (std::size_t i = 0; i < action.others.size(); ++i) {
       const std::uint32_t other = action.others[i];

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,7 +31,8 @@ enum class ActionKind : std::uint8_t {
   slow_links,    // between the member and `others`, both ways, for a while
   reset_links,   // every connection between the member and `others` is reset
   cut_leader,    // a partition in which the member and whoever leads then have exchanged their places
-  misdirected_write,  // the next one to `part` of the member's files reaches the disk at another place of its file
+  misdirected_write,  // the next one to `part` of the member's files reaches the disk at another place of its file; after `lasting`, if
+                      // that is not zero, the file leaves the page cache
   lost_disk,     // the member loses its power, and its disk with all that is on it: after `lasting`, if that is not zero, it is started empty
   process_stop,  // the member is asked to end, as by SIGTERM, and so are `others`, one after the other; each starts again later
   one_way_dial,  // `others` cannot make connections to the member for a while, and lose those that they have; the member can
@@ -71,6 +73,22 @@ enum class Moment : std::uint8_t {
 inline constexpr int kMomentCount = 5;
 std::string_view to_text(Moment moment);
 
+// Whom an aimed fault hits.
+enum class Target : std::uint8_t {
+  source,    // the member at which the event occurred
+  leader,    // the newest leader; the source if there is none
+  follower,  // a member that is neither; the source if there is none
+};
+inline constexpr int kTargetCount = 3;
+std::string_view to_text(Target target);
+
+// Times a fault by a protocol event instead of by the clock (sim/aimed_faults.h).
+struct Aim {
+  std::string event;
+  std::uint32_t occurrence = 1;  // counted from 1, over all members, since the plan's previous aimed fault
+  Target target = Target::source;
+};
+
 struct Action {
   std::uint32_t id = 0;
   ActionKind kind = ActionKind::power_loss;
@@ -90,6 +108,7 @@ struct Action {
   Part part = Part::store_wal;    // of what spoils a disk
   bool is_suspension = false;     // of a pause: the whole machine is suspended, and its clocks stand still
   bool hits_leader = false;       // of a crash, pause, process_stop and disk_hang: whoever leads then and `member` have exchanged their places
+  std::optional<Aim> aim = {};    // replaces `at`; the target and `member` exchange their places
 };
 // Behind the member's back: what it has promised may be gone.
 constexpr bool spoils_a_disk(ActionKind kind) {
@@ -130,6 +149,7 @@ struct Plan {
   std::uint32_t clients = 1;
   base::Duration faults_until{};  // then everything heals but for `broken`, and progress is demanded
   base::Duration duration{};
+  bool is_focused = false;  // short and dense; if it passes with a short recovery phase, the rest of `duration` is skipped (sim/run.h)
   base::Duration turn_cost = std::chrono::microseconds(1);  // what the member's every turn takes besides its disk calls
   std::map<std::string, std::uint64_t> rates;  // by name, per million; what is not named is zero (rates.h)
   std::map<std::string, std::uint64_t> sizes;  // of logs, batches and budgets, by name; the tenant reads them

@@ -145,6 +145,7 @@ Json encode(const Action& action) {
   if (action.is_back) out["is_back"] = true;
   if (action.is_suspension) out["is_suspension"] = true;
   if (action.hits_leader) out["hits_leader"] = true;
+  if (action.aim) out["aim"] = {{"event", action.aim->event}, {"occurrence", action.aim->occurrence}, {"target", to_text(action.aim->target)}};
   if (spoils_a_disk(action.kind) && action.part != Part::store_wal) out["part"] = to_text(action.part);
   if (action.kind == ActionKind::slow_links || action.delay != base::Duration::zero()) out["delay_ns"] = action.delay.count();
   if (action.kind == ActionKind::slow_links) out["bytes_per_second"] = action.bytes_per_second;
@@ -166,6 +167,10 @@ Action decode_action(Reader& reader, const Json& json) {
   if (json.is_object() && json.contains("is_back")) action.is_back = reader.boolean(json, "is_back");
   if (json.is_object() && json.contains("is_suspension")) action.is_suspension = reader.boolean(json, "is_suspension");
   if (json.is_object() && json.contains("hits_leader")) action.hits_leader = reader.boolean(json, "hits_leader");
+  if (json.is_object() && json.contains("aim")) {
+    const Json& aim = json["aim"];
+    action.aim = {reader.text(aim, "event"), reader.small(aim, "occurrence"), reader.kind<Target>(reader.text(aim, "target"), kTargetCount)};
+  }
   if (has_shape(action)) action.shape = reader.kind<Shape>(reader.text(json, "shape"), kShapeCount);
   if (json.is_object() && json.contains("part")) action.part = reader.kind<Part>(reader.text(json, "part"), kPartCount);
   if (action.kind == ActionKind::slow_links || (json.is_object() && json.contains("delay_ns"))) action.delay = reader.duration(json, "delay_ns");
@@ -206,6 +211,7 @@ std::string encode(const Trace& trace) {
   json["clients"] = plan.clients;
   json["faults_until_ns"] = plan.faults_until.count();
   json["duration_ns"] = plan.duration.count();
+  if (plan.is_focused) json["is_focused"] = true;
   json["turn_cost_ns"] = plan.turn_cost.count();
   json["rates_per_million"] = plan.rates;
   json["sizes"] = plan.sizes;
@@ -253,6 +259,7 @@ base::Result<Trace> decode_trace(std::string_view text) {
   plan.clients = reader.small(json, "clients");
   plan.faults_until = reader.duration(json, "faults_until_ns");
   plan.duration = reader.duration(json, "duration_ns");
+  if (json.contains("is_focused")) plan.is_focused = reader.boolean(json, "is_focused");
   // Traces of before this was drawn have none.
   if (json.contains("turn_cost_ns")) plan.turn_cost = reader.duration(json, "turn_cost_ns");
   plan.rates = reader.numbers(json, "rates_per_million");

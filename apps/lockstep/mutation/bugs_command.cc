@@ -1,23 +1,26 @@
-// lockstep bugs: plants one small mistake after the other and counts what it takes to find each.
+// lockstep bugs: measures what it takes to find each planted bug.
 //
-// The tree is copied, patched and built out of place; production code carries no switches for this. With `--bases N` each is searched for
-// N times, from seeds that have nothing in common, and what was done is kept in the working directory: an evening's work can be broken off.
-// With `--without-fault` those that say that they need a kind of fault are searched for where it does not happen: none may be found.
+// One build of a copy of the tree has all patches, each behind a switch (patch_switches.h); production code has no switches. With
+// `--bases N` each bug is searched for N times, with disjoint seeds, and the results are saved so that an interrupted run can resume.
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "apps/runs/shell_word.h"
 #include "apps/lockstep/commands.h"
+#include "apps/lockstep/mutation/mutations.h"
+#include "apps/lockstep/mutation/patch_switches.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/scoreboard.h"
 #include "apps/lockstep/mutation/source_copy.h"
+#include "apps/lockstep/mutation/switch_search.h"
+#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 
@@ -25,64 +28,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
-
-class Workshop {
- public:
-  Workshop(const Arguments& arguments, const fs::path& source, const fs::path& work)
-      : arguments_(arguments), copy_(source, work), traces_(work / "traces") {
-    fs::create_directories(traces_);
-  }
-
-  // Building takes longer than searching. Small unity files and gold make each patch cheaper, and the first build dearer.
-  bool set_up(std::size_t bugs) {
-    constexpr std::size_t kWorthSmallUnits = 20;
-    const bool has_gold = shell("ld.gold --version", copy_.log());
-    return copy_.refresh(std::string(bugs >= kWorthSmallUnits ? "-Dserver_unity_size=4" : "") + (has_gold ? " -Dcpp_link_args=-fuse-ld=gold" : ""));
-  }
-
-  // Applies the patch and builds; empty, or what was in the way. Then clean_up(), whatever came of it.
-  std::string plant(const Bug& bug) {
-    const std::string patch = "patch -p1 -d " + shell_word(copy_.tree().string()) + " <" + shell_word(bug.patch.string());
-    is_planted_ = shell(patch, copy_.log());
-    if (!is_planted_) return "the patch no longer applies";
-    return shell("ninja -C " + shell_word(copy_.build().string()) + " apps/lockstep/lockstep", copy_.log()) ? "" : "does not build";
-  }
-
-  // False: the tree is not what it was.
-  bool clean_up(const Bug& bug) {
-    return !is_planted_ || shell("patch -R -p1 -d " + shell_word(copy_.tree().string()) + " <" + shell_word(bug.patch.string()), copy_.log());
-  }
-
-  // `without`: a kind of fault that is not to happen, or empty.
-  void search(Search& search, runs::Seeds seeds, const std::string& without) const {
-    const fs::path out = copy_.build() / "bug.json";
-    static_cast<void>(std::system((shell_word((copy_.build() / "apps/lockstep/lockstep").string()) + " sim --scenario " + shell_word(search.scenario) +
-                                   " --seeds " + std::to_string(seeds.first) + ".." + std::to_string(seeds.last) + " --jobs " +
-                                   std::to_string(arguments_.jobs) + " --until-oracle " + shell_word(search.oracle) + " --cpu-limit " +
-                                   std::to_string(arguments_.cpu_seconds_max) + (without.empty() ? "" : " --without " + without) +
-                                   (arguments_.guided ? " --guided" : "") + " --json --traces " + shell_word(traces_.string()) + " >" +
-                                   shell_word(out.string()) + " 2>>" + shell_word(copy_.log().string())).c_str()));
-    const Json summary = Json::parse(read_file(out), nullptr, false);
-    if (summary.is_discarded()) {
-      search.trouble = "the simulator printed no summary";
-      return;
-    }
-    search.runs = summary["runs"];
-    search.cpu_seconds = summary["cpu_seconds"];
-    for (const Json& failure : summary["failures"]) {
-      const Sighting sighting{failure["oracle"], failure["seed"], failure["cpu_seconds_until"], failure["simulated_seconds_until"],
-                              failure["runs_until"]};
-      if (!search.first) search.first = sighting;
-      if (!search.found && sighting.oracle == search.oracle) search.found = sighting;
-    }
-  }
-
- private:
-  const Arguments& arguments_;
-  const SourceCopy copy_;
-  const fs::path traces_;
-  bool is_planted_ = false;
-};
 
 // The searches that were done before, and those of now.
 class Results {
@@ -120,15 +65,11 @@ class Results {
 
 void tell(const Search& search) {
   std::printf("%-36s base %llu: ", search.bug.c_str(), static_cast<unsigned long long>(search.base));
-  const auto say = [](const char* what, const Sighting& sighting) {
-    std::printf("%s (%s) with seed %llu after %.1f CPU-s", what, sighting.oracle.c_str(), static_cast<unsigned long long>(sighting.seed),
-                sighting.cpu_seconds);
-  };
-  if (!search.trouble.empty()) std::printf("%s", search.trouble.c_str());
-  else if (search.found) say("found", *search.found);
-  else if (search.first) say("found by another oracle", *search.first);
-  else std::printf("not found in %.1f CPU-s", search.cpu_seconds);
-  std::printf("\n");
+  const std::optional<Sighting>& sighting = search.found ? search.found : search.first;
+  if (!sighting) std::printf("not found in %.1f CPU-s, %llu runs\n", search.cpu_seconds, static_cast<unsigned long long>(search.runs));
+  else
+    std::printf("found (%s, %s) with seed %llu after %.1f CPU-s\n", sighting->strategy.c_str(), sighting->oracle.c_str(),
+                static_cast<unsigned long long>(sighting->seed), sighting->cpu_seconds);
   std::fflush(stdout);
 }
 
@@ -138,33 +79,81 @@ runs::Seeds seeds_of(std::uint64_t base, const runs::Seeds& given) {
   return base == 0 ? given : runs::Seeds{base * kSeedsOfBase + 1, (base + 1) * kSeedsOfBase};
 }
 
-std::vector<Search> searches_for(const Bug& bug, std::uint64_t bases) {
-  std::vector<Search> searches;
-  for (std::uint64_t base = bases == 0 ? 0 : 1; base <= bases; ++base) {
-    Search search;
-    search.bug = bug.name;
-    search.patch = bug.hash;
-    search.from = bug.from;
-    search.scenario = bug.scenario;
-    search.oracle = bug.oracle;
-    search.base = base;
-    searches.push_back(std::move(search));
-  }
-  return searches;
+Search search_for(const Bug& bug, std::uint64_t base) {
+  Search search;
+  search.bug = bug.name;
+  search.patch = bug.hash;
+  search.from = bug.from;
+  search.scenario = bug.scenario;
+  search.oracle = bug.oracle;
+  search.base = base;
+  return search;
 }
 
-// What is not done yet, each with what came of it. False: no other bug can be tried.
-bool try_bug(Workshop& workshop, const Bug& bug, const Arguments& arguments, std::vector<Search> searches, Results& results) {
-  searches.erase(std::remove_if(searches.begin(), searches.end(), [&](const Search& one) { return results.has(one); }), searches.end());
-  if (searches.empty()) return true;
-  const std::string trouble = workshop.plant(bug);
-  for (Search& search : searches) {
-    search.trouble = trouble;
-    if (trouble.empty()) workshop.search(search, seeds_of(search.base, arguments.seeds), arguments.without_fault ? bug.fault : std::string());
-    results.add(search);
-    if (!arguments.json) tell(search);
+// The switch of each bug is its position, counted from 1.
+base::Status build_with(const std::vector<Bug>& bugs, const Arguments& arguments, const SourceCopy& copy) {
+  if (!copy.refresh()) return base::fail(base::Code::io, "the tree cannot be copied or configured; see " + copy.log().string());
+  std::map<std::string, SwitchedFile> files;
+  std::set<std::string> scenarios;
+  std::string errors;
+  for (std::size_t i = 0; i < bugs.size(); ++i) {
+    scenarios.insert(bugs[i].scenario);
+    for (const auto& [path, hunks] : hunks_of(read_file(bugs[i].patch))) {
+      SwitchedFile& file = files.try_emplace(path, read_file(copy.tree() / path)).first->second;
+      const base::Status added = file.add(static_cast<unsigned>(i + 1), hunks);
+      if (!added) errors += "\n  " + bugs[i].name + ", " + path + ": " + added.error().detail;
+    }
   }
-  return workshop.clean_up(bug);
+  if (!errors.empty()) return base::fail(base::Code::invalid, "some bugs cannot be planted:" + errors);
+  for (const auto& [path, file] : files) copy.write(path, file.text());
+  copy.write("mutant.h", mutant_header());
+  const fs::path log = fs::absolute(arguments.work) / "build.log";
+  if (copy.compile(arguments.only_traces ? std::set{std::string(kSimulatorProgram)} : programs_for(scenarios), log)) return {};
+  return base::fail(base::Code::invalid, "the copy does not build; see " + log.string());
+}
+
+// Returns false if a trace passes with its bug, or fails without it.
+bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
+  bool is_good = true;
+  for (std::size_t i = 0; i < bugs.size(); ++i) {
+    if (bugs[i].trace.empty()) continue;
+    const std::string replay =
+        shell_word((copy.build() / kSimulatorProgram).string()) + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
+    if (shell(replay + " && ! LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
+    std::fprintf(stderr, "lockstep: %s must pass without %s, and fail with it\n", bugs[i].trace.c_str(), bugs[i].name.c_str());
+    is_good = false;
+  }
+  return is_good;
+}
+
+base::Status search_all(const std::vector<Bug>& bugs, std::uint64_t base, const Arguments& arguments, const SourceCopy& copy,
+                        Results& results) {
+  std::map<std::string, std::vector<Suspect>> by_fault;
+  for (std::size_t i = 0; i < bugs.size(); ++i) {
+    const Search search = search_for(bugs[i], base);
+    if (!results.has(search)) by_fault[arguments.without_fault ? bugs[i].fault : ""].push_back({static_cast<unsigned>(i + 1), search});
+  }
+  for (const auto& [fault, suspects] : by_fault) {
+    SearchOptions options{seeds_of(base, arguments.seeds), static_cast<double>(arguments.cpu_seconds_max), arguments.jobs};
+    if (!fault.empty()) options.simulator_flags = "--without " + fault;
+    options.waits_for_oracle = arguments.until_oracle || arguments.without_fault;
+    options.uses = [&arguments, only_simulator = options.waits_for_oracle](const Strategy& one) {
+      return arguments.guided ? one.name == "sweep" : !only_simulator || !one.scenario.empty();
+    };
+    SwitchSearch search(copy.build(), fs::absolute(arguments.work), options);
+    const base::Status searched = search.run(suspects, [&](const Suspect& suspect) {
+      results.add(suspect.search);
+      if (!arguments.json) tell(suspect.search);
+    });
+    if (!searched) return base::fail(searched.error());
+    std::fputs(search.survey_text().c_str(), stderr);
+  }
+  return {};
+}
+
+int cannot_search(const base::Error& error) {
+  std::fprintf(stderr, "lockstep: %s\n", error.detail.c_str());
+  return 2;
 }
 
 }  // namespace
@@ -173,39 +162,38 @@ int run_bugs(const Arguments& given) {
   Arguments arguments = given;
   if (arguments.seeds.last == arguments.seeds.first) arguments.seeds.last = arguments.seeds.first + 199;
   std::vector<Bug> bugs = find_bugs(arguments.source, arguments.files);
-  if (arguments.without_fault) {
-    bugs.erase(std::remove_if(bugs.begin(), bugs.end(), [](const Bug& bug) { return bug.fault.empty(); }), bugs.end());
-  }
+  std::erase_if(
+      bugs, [&](const Bug& bug) { return (arguments.without_fault && bug.fault.empty()) || (arguments.only_traces && bug.trace.empty()); });
   if (bugs.empty() || (!arguments.files.empty() && bugs.size() != arguments.files.size())) {
-    std::fprintf(stderr, "lockstep: %s/sim/bugs has no such patch%s\n", arguments.source.c_str(), arguments.without_fault ? ", or the patch names no fault kind" : "");
+    std::fprintf(stderr, "lockstep: %s/sim/bugs has no such patch%s\n", arguments.source.c_str(),
+                 arguments.without_fault ? ", or the patch names no fault kind" : "");
     return 2;
   }
-  Workshop workshop(arguments, fs::absolute(arguments.source), fs::absolute(arguments.work));
-  if (!workshop.set_up(bugs.size())) {
-    std::fprintf(stderr, "lockstep: the tree cannot be copied or configured; see %s/log\n", arguments.work.c_str());
-    return 2;
-  }
-  const char* const kept_in = arguments.guided ? "guided-searches.jsonl" : "searches.jsonl";
+  const SourceCopy copy(arguments.source, arguments.work);
+  if (const base::Status built = build_with(bugs, arguments, copy); !built) return cannot_search(built.error());
+  const bool has_good_traces = check_traces(bugs, copy);
+  if (arguments.only_traces) return has_good_traces ? 0 : 1;
+
+  const std::string kept_in =
+      std::string(arguments.guided ? "guided-" : "") + (arguments.until_oracle ? "searches.jsonl" : "first-failures.jsonl");
   Results results(arguments.bases > 0 && !arguments.without_fault ? fs::path(arguments.work) / kept_in : fs::path("/dev/null"));
   std::vector<Search> wanted;
-  for (const Bug& bug : bugs) {
-    const std::vector<Search> searches = searches_for(bug, arguments.bases);
-    if (!try_bug(workshop, bug, arguments, searches, results)) {
-      std::fprintf(stderr, "lockstep: the patch %s cannot be reverted\n", bug.name.c_str());
-      return 2;
-    }
-    wanted.insert(wanted.end(), searches.begin(), searches.end());
+  for (std::uint64_t base = arguments.bases == 0 ? 0 : 1; base <= arguments.bases; ++base) {
+    if (const base::Status searched = search_all(bugs, base, arguments, copy, results); !searched) return cannot_search(searched.error());
+    for (const Bug& bug : bugs) wanted.push_back(search_for(bug, base));
   }
   const std::vector<Search> done = results.of(wanted);
-  const auto found = std::count_if(done.begin(), done.end(), [&](const Search& one) { return arguments.without_fault ? one.found.has_value() : one.first.has_value(); });
+  const bool needs_oracle = arguments.without_fault || arguments.until_oracle;
+  const auto found =
+      std::count_if(done.begin(), done.end(), [&](const Search& one) { return (needs_oracle ? one.found : one.first).has_value(); });
   if (arguments.json) {
     Json rows = Json::array();
     for (const Search& search : done) rows.push_back(Json::parse(to_line(search)));
     std::printf("%s\n", rows.dump(1).c_str());
   } else {
-    std::printf("%s%lld of %zu searches found their bug\n", table(done).c_str(), static_cast<long long>(found), wanted.size());
+    std::printf("%s\n%lld of %zu searches found their bug\n", table(done).c_str(), static_cast<long long>(found), wanted.size());
   }
-  return static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : wanted.size()) ? 0 : 1;
+  return has_good_traces && static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : wanted.size()) ? 0 : 1;
 }
 
 }  // namespace lockstep

@@ -105,7 +105,8 @@ std::string to_line(const std::string& name, const Examined& examined) {
                      {"code", examined.code},
                      {"simulator", examined.simulator},
                      {"cpu_seconds", examined.cpu_seconds},
-                     {"unit_tests", examined.unit_tests}};
+                     {"unit_tests", examined.unit_tests},
+                     {"survivor", examined.survivor}};
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -117,7 +118,7 @@ std::optional<std::pair<std::string, Examined>> examined_from_line(std::string_v
   }
   if (!json.contains("cpu_seconds") || !json["cpu_seconds"].is_number()) return std::nullopt;
   return std::pair(json["name"].get<std::string>(), Examined{json["place"], json["folder"], json["what"], json["code"], json["simulator"],
-                                                             json["cpu_seconds"], json["unit_tests"]});
+                                                             json["cpu_seconds"], json["unit_tests"], json.value("survivor", "")});
 }
 
 std::string survey(std::vector<Examined> all) {
@@ -129,14 +130,15 @@ std::string survey(std::vector<Examined> all) {
     folders[one.folder].add(one);
     total.add(one);
   }
-  std::string out = "| folder | mutants | found by the simulator | by unit tests | by neither |\n| --- | --- | --- | --- | --- |\n";
+  std::string out = "| folder | mutants | found by the search | then by unit tests | by neither |\n| --- | --- | --- | --- | --- |\n";
   for (const auto& folder : folders) out += folder.second.row("`" + folder.first + "`");
   out += total.row("all");
   for (const bool by_neither : {true, false}) {
     std::string list;
     for (const Examined& one : all) {
       if (!one.simulator.empty() || one.unit_tests.empty() != by_neither) continue;
-      list += "- " + one.place + ": " + one.what + ", in `" + one.code + "`" + (by_neither ? "" : ": " + one.unit_tests) + "\n";
+      list += "- " + one.place + ": " + one.what + ", in `" + one.code + "` (" + one.survivor + ")" +
+              (by_neither ? "" : ": " + one.unit_tests) + "\n";
     }
     if (!list.empty()) out += std::string(by_neither ? "\nFound by neither:\n\n" : "\nFound by unit tests alone:\n\n") + list;
   }

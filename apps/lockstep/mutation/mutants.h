@@ -33,9 +33,12 @@ struct Examined {
   std::string folder;
   std::string what;
   std::string code;
-  std::string simulator;   // the oracle and the scenario
+  std::string simulator;   // the oracle and the strategy
   double cpu_seconds = 0;  // of the simulator
   std::string unit_tests;  // the first that failed
+  // Why the search missed it. `needs a situation`: it gave the original value in every run. `needs an oracle`: it changed a run, which
+  // passed. `equivalent`: it may have given another value, but changed no run.
+  std::string survivor = {};
 };
 
 // The name of the first failed test in doctest's output, or an empty string. Passing tests may appear in the output too.

@@ -48,18 +48,18 @@ TEST_CASE("the test that failed is named, not one that only printed a message") 
 
 TEST_CASE("the survey counts by folder, and names what the simulator has missed") {
   const std::vector<Examined> all = {
-      {"core/b/x.cc:3", "core/b", "`<` is `<=`", "a < b", "", 60, ""},
+      {"core/b/x.cc:3", "core/b", "`<` is `<=`", "a < b", "", 60, "", "equivalent"},
       {"core/a/y.cc:1", "core/a", "the statement is missing", "f();", "raft (cluster)", 2, ""},
-      {"core/a/y.cc:9", "core/a", "`+ 1` is missing", "a + 1", "", 60, "it adds"},
+      {"core/a/y.cc:9", "core/a", "`+ 1` is missing", "a + 1", "", 60, "it adds", "needs an oracle"},
   };
   CHECK_EQ(survey(all),
-           "| folder | mutants | found by the simulator | by unit tests | by neither |\n"
+           "| folder | mutants | found by the search | then by unit tests | by neither |\n"
            "| --- | --- | --- | --- | --- |\n"
            "| `core/a` | 2 | 1 | 1 | 0 |\n"
            "| `core/b` | 1 | 0 | 0 | 1 |\n"
            "| all | 3 | 1 | 1 | 1 |\n"
-           "\nFound by neither:\n\n- core/b/x.cc:3: `<` is `<=`, in `a < b`\n"
-           "\nFound by unit tests alone:\n\n- core/a/y.cc:9: `+ 1` is missing, in `a + 1`: it adds\n");
+           "\nFound by neither:\n\n- core/b/x.cc:3: `<` is `<=`, in `a < b` (equivalent)\n"
+           "\nFound by unit tests alone:\n\n- core/a/y.cc:9: `+ 1` is missing, in `a + 1` (needs an oracle): it adds\n");
   const auto read = examined_from_line(to_line("n", all[1]));
   REQUIRE(read.has_value());
   CHECK_EQ(read->first, "n");

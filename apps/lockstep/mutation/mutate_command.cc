@@ -1,10 +1,7 @@
 // lockstep mutate: mutation testing. It generates small random changes (mutants), and counts which tests detect them.
 //
-// One build of a copy of the tree contains all mutants, each behind a switch (mutations.h). Each mutant is tested by the simulator, up to
-// the CPU limit, and by the unit tests of its folder. Results are saved in the work directory, so an interrupted run can resume.
-#include <sys/wait.h>
-#include <unistd.h>
-
+// One build of a copy of the tree contains all mutants, each behind a switch (mutations.h). Each mutant is tested by the deterministic
+// search (switch_search.h), and then by the unit tests of its folder. Results are saved in the work directory, so an interrupted run can resume.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -21,6 +18,7 @@
 #include "apps/lockstep/mutation/mutants.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/lockstep/mutation/source_copy.h"
+#include "apps/lockstep/mutation/switch_search.h"
 #include "apps/runs/shell_word.h"
 
 namespace lockstep {
@@ -30,9 +28,6 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kSimulator = "apps/lockstep/lockstep";
-// Each gets the same share of the CPU time.
-constexpr const char* kScenarios[] = {"cluster", "single", "membership", "checks", "discovery"};
 // Choose half as many mutants again, because some do not compile.
 constexpr std::size_t kSpareShare = 2;
 constexpr int kUnitTestSeconds = 300;
@@ -46,7 +41,7 @@ std::vector<std::string> unit_tests_of(const fs::path& build, const std::string&
       const Json& command = test["cmd"];
       if (command.size() != 1 || test["suite"].size() != 1 || test["suite"][0] != "lockstep") continue;  // other suites are slow
       const std::string program = fs::relative(command[0].get<std::string>(), build).string();
-      if (fs::path(program).parent_path() == at) out.insert(program);
+      if (fs::path(program).parent_path() == at && !programs_for({""}).contains(program)) out.insert(program);
     }
     if (!out.empty()) return {out.begin(), out.end()};
   }
@@ -81,8 +76,7 @@ class MutationRun {
     if (mutants_.empty()) return refuse("no mutant can be generated from these paths");
     if (!build()) return false;
     if (mutants_.size() > arguments_.count) mutants_.resize(arguments_.count);
-    examine_all();
-    return true;
+    return examine_all();
   }
 
   std::vector<Examined> results() const {
@@ -103,13 +97,10 @@ class MutationRun {
   bool build() {
     for (;;) {
       write_sources();
-      std::set<std::string> targets{kSimulator};
+      std::set<std::string> targets = programs_for({""});
       for (const Numbered& one : mutants_) targets.insert(one.unit_tests.begin(), one.unit_tests.end());
-      std::string command = "ninja -k 0 -C " + shell_word(copy_.build().string());
-      for (const std::string& target : targets) command += " " + target;
       const fs::path log = work_ / "build.log";
-      fs::remove(log);
-      if (shell(command, log)) return true;
+      if (copy_.compile(targets, log)) return true;
       const std::set<std::string> blamed = places_in(read_file(log));
       const auto is_blamed = [&blamed](const Numbered& one) { return blamed.count(one.mutant.place()) > 0; };
       const auto kept = std::remove_if(mutants_.begin(), mutants_.end(), is_blamed);
@@ -129,7 +120,6 @@ class MutationRun {
     return out;
   }
 
-  // Unchanged files keep their modification time, so they are not recompiled.
   void write_sources() {
     std::map<std::string, std::vector<Planted>> files;
     for (const std::string& path : written_) files[path];
@@ -137,101 +127,64 @@ class MutationRun {
     for (auto& [path, planted] : files) {
       written_.insert(path);
       const std::string original = read_file(fs::path(arguments_.source) / path);
-      write_if_other(copy_.tree() / path, planted.empty() ? original : plant(original, std::move(planted)));
+      copy_.write(path, planted.empty() ? original : plant(original, std::move(planted)));
     }
-    write_if_other(copy_.tree() / "mutant.h", std::string(mutant_header()));
-  }
-  static void write_if_other(const fs::path& path, const std::string& text) {
-    if (read_file(path) != text) std::ofstream(path, std::ios::binary | std::ios::trunc) << text;
+    copy_.write("mutant.h", mutant_header());
   }
 
-  // Tests each mutant in its own process, --jobs at a time.
-  void examine_all() {
-    std::map<pid_t, const Numbered*> running;
-    const auto await_one = [&] {
-      const pid_t ended = ::wait(nullptr);
-      const auto found = running.find(ended);
-      if (found == running.end()) return;
-      take(*found->second);
-      running.erase(found);
-    };
+  bool examine_all() {
+    std::vector<Suspect> suspects;
     for (const Numbered& one : mutants_) {
-      if (done_.count(one.mutant.name()) > 0) continue;
-      while (running.size() >= arguments_.jobs) await_one();
-      const pid_t child = ::fork();
-      if (child == 0) {
-        std::ofstream(result_of(one)) << to_line(one.mutant.name(), examine(one)) << "\n";
-        ::_exit(0);
-      }
-      if (child > 0) running.emplace(child, &one);
+      if (done_.contains(one.mutant.name())) continue;
+      suspects.emplace_back().number = one.number;
+      suspects.back().search.bug = "mutant-" + std::to_string(one.number);
     }
-    while (!running.empty()) await_one();
+    const std::uint64_t first = arguments_.seeds.first * 100'000 + 1;
+    SwitchSearch search(copy_.build(), work_, {{first, first + 99'999}, static_cast<double>(arguments_.cpu_seconds_max), arguments_.jobs});
+    const base::Status searched = search.run(suspects, [&](const Suspect& suspect) {
+      const Numbered& one =
+          *std::find_if(mutants_.begin(), mutants_.end(), [&](const Numbered& any) { return any.number == suspect.number; });
+      test(search.pool(), one, examined(one, suspect), 0);
+    });
+    if (!searched) return refuse(searched.error().detail);
+    std::fputs(search.survey_text().c_str(), stderr);
+    return true;
   }
 
-  fs::path result_of(const Numbered& one) const { return work_ / ("mutant-" + std::to_string(one.number) + ".json"); }
-
-  void take(const Numbered& one) {
-    std::string line = read_file(result_of(one));
-    fs::remove(result_of(one));
-    auto done = examined_from_line(line);
-    if (!done) return;
-    std::ofstream(work_ / "mutants.jsonl", std::ios::app) << line;
-    const Examined& found = done->second;
-    if (!arguments_.json) {
-      std::printf("%s: %s: simulator: %s; unit tests: %s\n", found.place.c_str(), found.what.c_str(),
-                  found.simulator.empty() ? "not detected" : found.simulator.c_str(),
-                  found.unit_tests.empty() ? "not detected" : found.unit_tests.c_str());
-      std::fflush(stdout);
-    }
-    done_.insert_or_assign(one.mutant.name(), found);
-  }
-
-  Examined examine(const Numbered& one) const {
-    ::setenv("LOCKSTEP_MUTANT", std::to_string(one.number).c_str(), 1);
-    Examined out{one.mutant.place(), one.mutant.folder(), one.mutant.mutation.what, one.mutant.mutation.code, {}, 0, {}};
-    const fs::path directory = work_ / ("mutant-" + std::to_string(one.number));
-    fs::create_directories(directory);
-    for (const char* const scenario : kScenarios) {
-      if (out.simulator.empty()) simulate(scenario, directory, out);
-    }
-    for (const std::string& program : one.unit_tests) {
-      if (out.unit_tests.empty()) out.unit_tests = test(program, directory);
-    }
-    std::error_code error;
-    fs::remove_all(directory, error);
+  static Examined examined(const Numbered& one, const Suspect& suspect) {
+    const Search& search = suspect.search;
+    Examined out{one.mutant.place(), one.mutant.folder(), one.mutant.mutation.what, one.mutant.mutation.code, {}, search.cpu_seconds, {}};
+    if (search.first) out.simulator = search.first->oracle + " (" + search.first->strategy + ")";
+    else out.survivor = search.runs == 0 ? "needs a situation" : suspect.has_changed_a_run ? "needs an oracle" : "equivalent";
     return out;
   }
 
-  void simulate(const std::string& scenario, const fs::path& directory, Examined& out) const {
-    const std::uint64_t seconds = std::max<std::uint64_t>(1, arguments_.cpu_seconds_max / std::size(kScenarios));
-    const std::uint64_t first = arguments_.seeds.first * 100'000 + 1;
-    const fs::path summary = directory / "summary.json";
-    const fs::path errors = directory / "errors";
-    // A CPU limit also catches hangs, because a simulation never sleeps.
-    const std::string command = "ulimit -t " + std::to_string(4 * seconds + 60) + "; " + shell_word((copy_.build() / kSimulator).string()) +
-                                " sim --scenario " + scenario + " --seeds " + std::to_string(first) + ".." +
-                                std::to_string(first + 99'999) + " --jobs 1 --stop-at-failure --cpu-limit " + std::to_string(seconds) +
-                                " --json --traces " + shell_word(directory.string()) + " >" + shell_word(summary.string()) + " 2>" +
-                                shell_word(errors.string());
-    static_cast<void>(std::system(command.c_str()));
-    const Json json = Json::parse(read_file(summary), nullptr, false);
-    if (json.is_discarded()) {  // the simulator did not finish
-      out.simulator = "no answer (" + scenario + ")";
-      return;
-    }
-    out.cpu_seconds += json["cpu_seconds"].get<double>();
-    if (!json["failures"].empty()) out.simulator = json["failures"][0]["oracle"].get<std::string>() + " (" + scenario + ")";
-    else if (json["nondeterministic"] != 0) out.simulator = "determinism (" + scenario + ")";
+  // If the search missed the mutant, runs its unit tests from the one at `index` on, until one fails.
+  void test(ProcessPool& pool, const Numbered& one, Examined result, std::size_t index) {
+    const fs::path directory = work_ / ("mutant-" + std::to_string(one.number));
+    std::error_code ignored;
+    fs::remove_all(directory, ignored);
+    if (!result.simulator.empty() || !result.unit_tests.empty() || index == one.unit_tests.size()) return save(one, result);
+    fs::create_directories(directory, ignored);
+    const std::string& program = one.unit_tests[index];
+    const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
+    pool.add("cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) + " && LOCKSTEP_MUTANT=" +
+                 std::to_string(one.number) + " " + shell_word((copy_.build() / program).string()) + flags + " >output 2>&1",
+             [this, &pool, &one, &program, result, index, directory](const ProcessPool::Result& ended) mutable {
+               const std::string failed = failed_test(read_file(directory / "output"));
+               if (!ended.has_succeeded) result.unit_tests = failed.empty() ? fs::path(program).filename().string() : failed;
+               test(pool, one, result, index + 1);
+             });
   }
 
-  std::string test(const std::string& program, const fs::path& directory) const {
-    const fs::path output = directory / "output";
-    const char* const flags = program.ends_with("_test") ? " --abort-after=1" : "";  // others are not doctest's
-    const std::string command = "cd " + shell_word(directory.string()) + " && ulimit -t " + std::to_string(kUnitTestSeconds) + " && " +
-                                shell_word((copy_.build() / program).string()) + flags + " >" + shell_word(output.string()) + " 2>&1";
-    if (std::system(command.c_str()) == 0) return {};
-    const std::string failed = failed_test(read_file(output));
-    return failed.empty() ? fs::path(program).filename().string() : failed;
+  void save(const Numbered& one, const Examined& result) {
+    std::ofstream(work_ / "mutants.jsonl", std::ios::app) << to_line(one.mutant.name(), result) << "\n";
+    done_.insert_or_assign(one.mutant.name(), result);
+    if (arguments_.json) return;
+    std::printf("%s: %s: search: %s; unit tests: %s\n", result.place.c_str(), result.what.c_str(),
+                (result.simulator.empty() ? result.survivor : result.simulator).c_str(),
+                result.unit_tests.empty() ? (result.simulator.empty() ? "not detected" : "not run") : result.unit_tests.c_str());
+    std::fflush(stdout);
   }
 
   const Arguments& arguments_;

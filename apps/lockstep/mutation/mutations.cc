@@ -12,9 +12,13 @@ namespace lockstep {
 
 namespace {
 
+// The first also records that the mutant would change the run. The second leaves that to the third, which follows the removed operand.
 constexpr std::string_view kOn = "mutant::is_on<{N}>()";
+constexpr std::string_view kChosen = "mutant::is_chosen<{N}>()";
+constexpr std::string_view kDiffers = "mutant::differs<{N}>()";
 
-// The source with spaces in place of comments, quoted text and preprocessor directives.
+}  // namespace
+
 std::string without_texts(std::string_view source) {
   std::string out(source);
   const auto blank = [&out](std::size_t first, std::size_t last) {
@@ -49,6 +53,8 @@ std::string without_texts(std::string_view source) {
   }
   return out;
 }
+
+namespace {
 
 // The end of the expression at `first`: the first of `stops` or closing bracket outside brackets. nullopt if it is not in this line.
 std::optional<std::size_t> end_of_operand(std::string_view line, std::size_t first, std::initializer_list<std::string_view> stops) {
@@ -92,8 +98,8 @@ class Line {
     compare();
     count();
     forget_condition();
-    forget_part(" && ", {" && ", " || ", " ? "}, "(" + std::string(kOn) + " || (", "))");
-    forget_part(" || ", {" || ", " ? "}, "(!" + std::string(kOn) + " && (", "))");
+    forget_part(" && ", {" && ", " || ", " ? "}, "(" + std::string(kChosen) + " || (", ") || !" + std::string(kDiffers) + ")");
+    forget_part(" || ", {" || ", " ? "}, "(!" + std::string(kChosen) + " && (", ") && " + std::string(kDiffers) + ")");
     forget_statement();
     answer();
     exchange();
@@ -156,7 +162,8 @@ class Line {
       if (!last || code_[*last] != ')') return;
       const std::string condition(code_.substr(first, *last - first));
       if (std::regex_search(condition, kDeclares)) return;
-      add("the condition never holds", {edit(first, 0, "!" + std::string(kOn) + " && ("), edit(*last, 0, ")")});
+      add("the condition never holds",
+          {edit(first, 0, "!" + std::string(kChosen) + " && ("), edit(*last, 0, ") && " + std::string(kDiffers))});
     });
   }
   void forget_part(std::string_view joint, std::initializer_list<std::string_view> stops, const std::string& before,
@@ -236,7 +243,7 @@ std::vector<Mutation> find_mutations(std::string_view source) {
 
 std::string plant(std::string_view source, std::vector<Planted> mutations) {
   std::sort(mutations.begin(), mutations.end(), [](const Planted& a, const Planted& b) { return a.mutation.begin() < b.mutation.begin(); });
-  std::string out = "#include \"mutant.h\"\n#line 1\n";
+  std::string out(kMutantInclude);
   std::size_t done = 0;
   for (const Planted& one : mutations) {
     for (const Mutation::Edit& edit : one.mutation.edits) {
@@ -250,10 +257,13 @@ std::string plant(std::string_view source, std::vector<Planted> mutations) {
 
 std::string_view mutant_header() {
   return R"(// The mutant that this process enables: the number in LOCKSTEP_MUTANT, or none.
+// With LOCKSTEP_SURVEY, each simulated run and the process's exit append a line to that file: the mutants that would have changed it.
 #pragma once
 #pragma GCC system_header
+#include <cstdio>
 #include <cstdlib>
 #pragma GCC diagnostic ignored "-Wparentheses"
+#pragma GCC diagnostic ignored "-Wshadow"
 #pragma GCC diagnostic ignored "-Wsign-compare"
 
 namespace mutant {
@@ -263,9 +273,39 @@ inline const long chosen = [] {
   return text == nullptr ? 0L : std::atol(text);
 }();
 
+inline constexpr int kNumbersMax = 1 << 14;
+struct Survey {
+  bool has_differed[kNumbersMax] = {};
+  void write() {
+    const char* const path = std::getenv("LOCKSTEP_SURVEY");
+    std::FILE* const file = path == nullptr ? nullptr : std::fopen(path, "a");
+    if (file == nullptr) return;
+    for (int number = 0; number < kNumbersMax; ++number) {
+      if (has_differed[number]) std::fprintf(file, "%d ", number);
+    }
+    std::fputs("\n", file);
+    std::fclose(file);
+  }
+  ~Survey() { write(); }
+};
+inline Survey survey;
+// The simulator calls these around each run (apps/runs/isolated_run.cc).
+extern "C" [[gnu::used]] inline void lockstep_preload_begin() {
+  for (bool& one : survey.has_differed) one = false;
+}
+extern "C" [[gnu::used]] inline void lockstep_preload_end() { survey.write(); }
+
+template <int N>
+bool is_chosen() {
+  return chosen == N;
+}
+template <int N>
+bool differs() {
+  return survey.has_differed[N] = true;
+}
 template <int N>
 bool is_on() {
-  return chosen == N;
+  return differs<N>() && is_chosen<N>();
 }
 template <int N>
 int one() {
@@ -288,6 +328,12 @@ bool holds(const A& a, const B& b) {
   else return a != b;
 }
 
+template <int N, Order written, Order planted, typename A, typename B>
+bool compare(const A& a, const B& b) {
+  const bool result = holds<written>(a, b);
+  return result != (holds<planted>(a, b) != result && is_on<N>());
+}
+
 template <int N, Order written, Order planted>
 struct Compare {};
 template <typename A, int N, Order written, Order planted>
@@ -301,7 +347,7 @@ Left<A, N, written, planted> operator<(const A& a, Compare<N, written, planted>)
 }
 template <typename A, int N, Order written, Order planted, typename B>
 bool operator>(Left<A, N, written, planted> left, const B& b) {
-  return is_on<N>() ? holds<planted>(left.a, b) : holds<written>(left.a, b);
+  return compare<N, written, planted>(left.a, b);
 }
 template <typename A, int N, Order written, Order planted>
 Left<A, N, written, planted> operator==(const A& a, Compare<N, written, planted>) {
@@ -309,7 +355,7 @@ Left<A, N, written, planted> operator==(const A& a, Compare<N, written, planted>
 }
 template <typename A, int N, Order written, Order planted, typename B>
 bool operator==(Left<A, N, written, planted> left, const B& b) {
-  return is_on<N>() ? holds<planted>(left.a, b) : holds<written>(left.a, b);
+  return compare<N, written, planted>(left.a, b);
 }
 
 }  // namespace mutant

@@ -39,6 +39,10 @@ struct Planted {
 // The source with these mutations applied; line numbers are preserved. Requires: no two overlap.
 std::string plant(std::string_view source, std::vector<Planted> mutations);
 
+// The source with spaces in place of comments, quoted text and preprocessor directives.
+std::string without_texts(std::string_view source);
+
+inline constexpr std::string_view kMutantInclude = "#include \"mutant.h\"\n#line 1\n";
 // The file `mutant.h`, which planted files include.
 std::string_view mutant_header();
 

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstep/mutation/planted_bugs.h"
+
 namespace lockstep {
 
 namespace {
@@ -46,9 +48,12 @@ TEST_CASE("comments, assertions, logging and declarations are not mutated") {
 }
 
 TEST_CASE("a mutation is guarded by its switch") {
-  CHECK(planted_in("  if (a < b) {\n", "the condition never holds") == "  if (!mutant::is_on<7>() && (a < b)) {\n");
-  CHECK(planted_in("  return a && (b || c);\n", "`&& (b || c)` is missing") == "  return a && (mutant::is_on<7>() || ((b || c)));\n");
-  CHECK(planted_in("  return a || b;\n", "`|| b` is missing") == "  return a || (!mutant::is_on<7>() && (b));\n");
+  CHECK(planted_in("  if (a < b) {\n", "the condition never holds") ==
+        "  if (!mutant::is_chosen<7>() && (a < b) && mutant::differs<7>()) {\n");
+  CHECK(planted_in("  return a && (b || c);\n", "`&& (b || c)` is missing") ==
+        "  return a && (mutant::is_chosen<7>() || ((b || c)) || !mutant::differs<7>());\n");
+  CHECK(planted_in("  return a || b;\n", "`|| b` is missing") ==
+        "  return a || (!mutant::is_chosen<7>() && (b) && mutant::differs<7>());\n");
   CHECK(planted_in(";\n  total += 1;\n", "the statement is missing") == ";\n  if (!mutant::is_on<7>()) total += 1;\n");
 }
 
@@ -66,12 +71,13 @@ TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
       "  if (word.size() + size > 2) wrong += 1;\n"
       "  if (word != \"a\") wrong += 2;\n"
       "  if (less(two, one) < 1) wrong += 4;\n"
+      "  if (two > 5) wrong += 8;\n"
       "  return wrong;\n"
       "}\n";
   const auto mutations = find_mutations(kSource);
   std::vector<Planted> planted;
-  for (const auto& [line, what] :
-       std::vector<std::pair<std::size_t, std::string>>{{10, "`>` is `>=`"}, {11, "`!=` is `==`"}, {12, "`two` and `one` are exchanged"}}) {
+  for (const auto& [line, what] : std::vector<std::pair<std::size_t, std::string>>{
+           {10, "`>` is `>=`"}, {11, "`!=` is `==`"}, {12, "`two` and `one` are exchanged"}, {13, "`>` is `>=`"}}) {
     const auto found = std::find_if(mutations.begin(), mutations.end(),
                                     [&, line = line, what = what](const Mutation& one) { return one.line == line && one.what == what; });
     REQUIRE(found != mutations.end());
@@ -90,6 +96,9 @@ TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
   CHECK_EQ(run(1), 1);
   CHECK_EQ(run(2), 2);
   CHECK_EQ(run(3), 4);
+  // The fourth is reached, but gives the same value.
+  REQUIRE(std::system(("LOCKSTEP_SURVEY=" + directory + "/survey " + directory + "/program").c_str()) == 0);
+  CHECK_EQ(read_file(directory + "/survey"), "1 2 3 \n");
   std::filesystem::remove_all(directory);
 }
 

@@ -41,6 +41,7 @@ Bug bug_of(const fs::path& patch, std::string_view text) {
   bug.oracle = field(text, "Oracle");
   bug.from = field(text, "Issue");
   bug.fault = field(text, "Fault");
+  bug.trace = field(text, "Trace");
   if (std::string scenario = field(text, "Scenario"); !scenario.empty()) bug.scenario = std::move(scenario);
   return bug;
 }

@@ -9,13 +9,14 @@
 namespace lockstep {
 
 // Each patch begins with lines `Bug:`, `Issue:`, `Oracle:`, with `Scenario:` unless that is single, and with `Fault:` if it is found only
-// where faults of that kind happen.
+// where faults of that kind happen. `Trace:` names a regression trace that must fail with it.
 struct Bug {
   std::string name;
   std::filesystem::path patch;
   std::string oracle;  // that should catch it
   std::string scenario = "single";
   std::string fault;   // empty: it needs none, or none in particular
+  std::string trace;   // in the source tree; empty: none
   std::string hash;    // of the patch
   std::string from;
 };

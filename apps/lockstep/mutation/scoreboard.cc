@@ -6,6 +6,7 @@
 #include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 
 namespace lockstep {
 
@@ -21,13 +22,14 @@ Json to_json(const std::optional<Sighting>& sighting) {
           {"seed", sighting->seed},
           {"cpu_seconds", sighting->cpu_seconds},
           {"simulated_seconds", sighting->simulated_seconds},
-          {"runs", sighting->runs}};
+          {"runs", sighting->runs},
+          {"strategy", sighting->strategy}};
 }
 
 std::optional<Sighting> sighting_of(const Json& json) {
   if (!json.is_object()) return std::nullopt;
   return Sighting{json.value("oracle", ""), json.value("seed", std::uint64_t{0}), json.value("cpu_seconds", 0.0),
-                  json.value("simulated_seconds", 0.0), json.value("runs", std::uint64_t{0})};
+                  json.value("simulated_seconds", 0.0), json.value("runs", std::uint64_t{0}), json.value("strategy", "")};
 }
 
 // With so many digits behind the point.
@@ -48,22 +50,21 @@ double median_of(std::vector<double> numbers) {
 std::string row_of(const std::vector<const Search*>& searches) {
   const Search& one = *searches.front();
   const std::string head = "| " + one.bug + " | " + one.from + " | " + one.scenario + " | " + one.oracle + " | ";
-  std::vector<double> costs, hours, seeds;
-  std::map<std::string, int> faster;
+  std::vector<double> costs;
+  std::set<std::string> finders;
   std::size_t found = 0;
   for (const Search* const search : searches) {
-    if (!search->trouble.empty()) return head + search->trouble + " | | | | | |\n";
-    costs.push_back(search->found ? search->found->cpu_seconds : kInVain);
-    hours.push_back(search->found ? search->found->simulated_seconds / 3600 : kInVain);
-    seeds.push_back(search->found ? static_cast<double>(search->found->runs) : kInVain);
-    if (search->found) ++found;
-    if (search->first && search->first->oracle != search->oracle) ++faster[search->first->oracle];
+    if (!search->trouble.empty()) return head + search->trouble + " | | | |\n";
+    costs.push_back(search->first ? search->first->cpu_seconds : kInVain);
+    if (!search->first) continue;
+    ++found;
+    const Sighting& first = *search->first;
+    finders.insert(first.strategy + (first.oracle == search->oracle || first.oracle == first.strategy ? "" : " (" + first.oracle + ")"));
   }
-  std::string others;
-  for (const auto& other : faster) others += (others.empty() ? "" : ", ") + other.first + " " + std::to_string(other.second);
-  return head + std::to_string(found) + " of " + std::to_string(searches.size()) + " | " +
-         number_text(median_of(costs), 1) + " | " + number_text(*std::max_element(costs.begin(), costs.end()), 1) + " | " +
-         number_text(median_of(hours), 2) + " | " + number_text(median_of(seeds), 0) + " | " + others + " |\n";
+  std::string names;
+  for (const std::string& finder : finders) names += (names.empty() ? "" : ", ") + finder;
+  return head + std::to_string(found) + " of " + std::to_string(searches.size()) + " | " + number_text(median_of(costs), 1) + " | " +
+         number_text(*std::max_element(costs.begin(), costs.end()), 1) + " | " + names + " |\n";
 }
 
 }  // namespace
@@ -102,9 +103,17 @@ const Search* find(const std::vector<Search>& searches, std::string_view bug, st
 std::string table(const std::vector<Search>& searches) {
   std::map<std::string, std::vector<const Search*>> by_bug;
   for (const Search& search : searches) by_bug[search.bug].push_back(&search);
-  std::string out = "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | simulated h | seeds | other oracle first |\n"
-                    "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n";
+  std::string out = "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | first found by |\n"
+                    "| --- | --- | --- | --- | --- | --- | --- | --- |\n";
   for (const auto& one : by_bug) out += row_of(one.second);
+  std::map<std::string, std::pair<std::size_t, double>> totals;
+  for (const Search& search : searches) {
+    auto& [count, cpu_seconds] = totals[search.first ? search.first->strategy : "none"];
+    ++count;
+    cpu_seconds += search.cpu_seconds;
+  }
+  out += "\n| first found by | searches | their CPU-s |\n| --- | --- | --- |\n";
+  for (const auto& [name, total] : totals) out += "| " + name + " | " + std::to_string(total.first) + " | " + number_text(total.second, 0) + " |\n";
   return out;
 }
 

@@ -19,6 +19,7 @@ struct Sighting {
   double cpu_seconds = 0;
   double simulated_seconds = 0;
   std::uint64_t runs = 0;
+  std::string strategy = {};
 };
 
 struct Search {
@@ -41,8 +42,8 @@ std::optional<Search> from_line(std::string_view line);  // nothing: it is no su
 // Nothing: that one is still to be done.
 const Search* find(const std::vector<Search>& searches, std::string_view bug, std::string_view patch, std::uint64_t base);
 
-// Of bugs in the order of their names, a line each: where it was found from how many bases, the median and the worst of the CPU-seconds
-// (a search in vain is worse than any other), the medians of simulated hours and seeds, and which oracles were faster. Markdown.
+// Markdown: a row for each bug, with the median and the highest CPU time until the first failure, and then the totals of each strategy. A
+// search that found nothing is worse than any other.
 std::string table(const std::vector<Search>& searches);
 
 }  // namespace lockstep

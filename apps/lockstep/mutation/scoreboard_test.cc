@@ -21,7 +21,7 @@ Search search(std::string_view bug, std::uint64_t base, double cpu_seconds) {
 
 Search found(std::string_view bug, std::uint64_t base, double cpu_seconds) {
   Search out = search(bug, base, cpu_seconds);
-  out.found = Sighting{"votes", 12, cpu_seconds, cpu_seconds * 720, 12};
+  out.found = Sighting{"votes", 12, cpu_seconds, cpu_seconds * 720, 12, "focused"};
   out.first = out.found;
   return out;
 }
@@ -53,15 +53,17 @@ TEST_CASE("what is done is not done again, unless the patch has changed or could
 
 TEST_CASE("a row has the median and the most, and a search in vain is worse than any other") {
   std::vector<Search> searches = {found("a", 1, 4), found("a", 2, 0.01), search("a", 3, 300), found("b", 1, 2), found("c", 1, 0.01)};
-  searches[0].first = Sighting{"raft", 1, 1, 100, 1};
+  searches[0].first = Sighting{"raft", 1, 1, 100, 1, "sweep"};
   CHECK_EQ(table(searches),
-           "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | simulated h | seeds | other oracle first |\n"
-           "| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n"
-           "| a | an issue | cluster | votes | 2 of 3 | 4.0 | - | 0.80 | 12 | raft 1 |\n"
-           "| b | an issue | cluster | votes | 1 of 1 | 2.0 | 2.0 | 0.40 | 12 |  |\n"
-           "| c | an issue | cluster | votes | 1 of 1 | < 0.05 | < 0.05 | < 0.005 | 12 |  |\n");
+           "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | first found by |\n"
+           "| --- | --- | --- | --- | --- | --- | --- | --- |\n"
+           "| a | an issue | cluster | votes | 2 of 3 | 1.0 | - | focused, sweep (raft) |\n"
+           "| b | an issue | cluster | votes | 1 of 1 | 2.0 | 2.0 | focused |\n"
+           "| c | an issue | cluster | votes | 1 of 1 | < 0.05 | < 0.05 | focused |\n"
+           "\n| first found by | searches | their CPU-s |\n| --- | --- | --- |\n"
+           "| focused | 3 | 2 |\n| none | 1 | 300 |\n| sweep | 1 | 4 |\n");
   searches[2].trouble = "does not build";
-  CHECK(table(searches).find("| a | an issue | cluster | votes | does not build | | | | | |\n") != std::string::npos);
+  CHECK(table(searches).find("| a | an issue | cluster | votes | does not build | | | |\n") != std::string::npos);
 }
 
 }  // namespace lockstep

@@ -1,7 +1,9 @@
 #include "apps/lockstep/mutation/source_copy.h"
 
 #include <cstdlib>
+#include <fstream>
 
+#include "apps/lockstep/mutation/planted_bugs.h"
 #include "apps/runs/shell_word.h"
 
 namespace lockstep {
@@ -20,14 +22,28 @@ SourceCopy::SourceCopy(const std::filesystem::path& source, const std::filesyste
 
 // Copies only the files that differ, and gives them the current time. With its original time, a file that an earlier run had patched
 // would look older than its object file, and the patch would stay in the build.
-bool SourceCopy::refresh(const std::string& options) const {
+bool SourceCopy::refresh() const {
   const std::string copy = "for f; do cmp -s \"$f\" \"$0/$f\" || cp --parents \"$f\" \"$0\" || exit 1; done";
   if (!shell("cd " + shell_word(source_.string()) + " && git ls-files -z | xargs -0 sh -c " + shell_word(copy) + " " +
                  shell_word(tree_.string()),
              log_))
     return false;
   if (std::filesystem::exists(build_ / "build.ninja")) return true;
-  return shell("meson setup " + options + " " + shell_word(build_.string()) + " " + shell_word(tree_.string()), log_);
+  std::filesystem::remove_all(build_);  // an interrupted setup would pass for a finished one
+  return shell("CXX=${CXX:-\"$(command -v ccache) g++\"} meson setup " + shell_word(build_.string()) + " " + shell_word(tree_.string()),
+               log_);
+}
+
+void SourceCopy::write(const std::string& path, std::string_view text) const {
+  if (read_file(tree_ / path) != text) std::ofstream(tree_ / path, std::ios::binary | std::ios::trunc) << text;
+}
+
+// With these variables and the compiler of ./test, ccache finds the unchanged files that another checkout has compiled.
+bool SourceCopy::compile(const std::set<std::string>& targets, const std::filesystem::path& output) const {
+  std::string command = "CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=" + shell_word(tree_.string()) + " ninja -k 0 -C " + shell_word(build_.string());
+  for (const std::string& target : targets) command += " " + target;
+  std::filesystem::remove(output);
+  return shell(command, output);
 }
 
 }  // namespace lockstep

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <filesystem>
+#include <set>
 #include <string>
+#include <string_view>
 
 namespace lockstep {
 
@@ -14,8 +16,11 @@ class SourceCopy {
   SourceCopy(const std::filesystem::path& source, const std::filesystem::path& work);
 
   // Updates the copy of every file that git tracks, and configures the build. On failure it returns false, and the log has the reason.
-  // `options` are for `meson setup`, and apply only when the build is new.
-  bool refresh(const std::string& options = {}) const;
+  bool refresh() const;
+  // A file that has this text already keeps its modification time, so it is not recompiled.
+  void write(const std::string& path, std::string_view text) const;
+  // Builds as much of `targets` as it can. The compiler's output goes to `output`, which it replaces.
+  bool compile(const std::set<std::string>& targets, const std::filesystem::path& output) const;
 
   const std::filesystem::path& tree() const { return tree_; }
   const std::filesystem::path& build() const { return build_; }

@@ -359,7 +359,7 @@ class UserDrawer {
 }  // namespace
 
 void draw_users(Decisions& decisions, base::Duration last, Plan& plan) {
-  if (!decisions.happens("plan-has-users", {}, kUsersPerMillion)) return;
+  if (!plan.is_focused && !decisions.happens("plan-has-users", {}, kUsersPerMillion)) return;
   draw_token_ttl(decisions, plan);
   UserDrawer(decisions, last, plan).draw();
 }

@@ -200,7 +200,7 @@ void draw_misuse(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kAmidFaults = 40;
   constexpr std::uint32_t kInCalm = 20;
   constexpr base::Duration kIntoCalm = std::chrono::seconds(10);
-  if (has_token_ttl(plan) || !decisions.happens("plan-misuse", {}, kThirdOfThem)) return;
+  if (has_token_ttl(plan) || (!plan.is_focused && !decisions.happens("plan-misuse", {}, kThirdOfThem))) return;
   for (std::uint32_t number = 0; number < kAmidFaults + kInCalm; ++number) {
     const base::Duration at = number < kAmidFaults ? plan.faults_until * number / kAmidFaults : plan.faults_until + kIntoCalm;
     const Misuse& misuse = misuses()[decisions.below("plan-misuse-which", {number}, misuses().size())];

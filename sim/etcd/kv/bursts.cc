@@ -56,7 +56,7 @@ base::Result<std::optional<BurstLine>> parse_burst_line(const Operation& line) {
 
 void draw_bursts(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
-  if (!decisions.happens("plan-together", {}, kHalfOfThem)) return;
+  if (!plan.is_focused && !decisions.happens("plan-together", {}, kHalfOfThem)) return;
   const std::uint64_t count = 1 + decisions.below("plan-together-lines", {}, 2);
   std::vector<Operation> lines;
   for (std::uint64_t i = 0; i < count; ++i) {

@@ -624,7 +624,7 @@ void KvOracle::judge_error(const Request& request, const rpc::Status& status) {
     return;
   }
   if (alarms_.was_active(etcdserverpb::CORRUPT) && status == ::etcd::to_status(::etcd::ErrorId::corrupt)) return on_corrupt(request, text);
-  const ErrorMeaning meaning = meaning_of(status);
+  const ErrorMeaning meaning = strict_meaning_of(status);
   // A member that is busy, or does not know the caller, says so before it looks at the request.
   const bool has_looked = meaning != ErrorMeaning::unknown && meaning != ErrorMeaning::refused && meaning != ErrorMeaning::forbidden;
   if (request.wire.invalid && has_looked) {

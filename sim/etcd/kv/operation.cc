@@ -123,6 +123,7 @@ bool parse_option(std::string_view word, KvOperation& operation) {
     return true;
   }
   if (word.substr(0, 5) == "back=") return parse_number(word.substr(5), operation.back);
+  if (word.substr(0, 5) == "edge=") return parse_number(word.substr(5), operation.edge);
   if (word.substr(0, 6) == "limit=") return parse_number(word.substr(6), operation.limit);
   const bool is_read = operation.kind == OperationKind::get || operation.kind == OperationKind::stream;
   for (std::size_t i = 0; i < kFilters.size(); ++i) {
@@ -218,6 +219,7 @@ std::string to_text(const KvOperation& operation) {
       }
       break;
   }
+  if (operation.edge >= 0) out += " edge=" + std::to_string(operation.edge);
   for (const Flag& flag : kFlags) {
     if (operation.*flag.field) out += " " + std::string(flag.word);
   }

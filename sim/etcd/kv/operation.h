@@ -16,6 +16,9 @@
 // anybody has been shown; `seen` is what KEY has there, as a client that read it before would compare it. The filters count back too, and
 // `ahead` reads the revision behind that newest one. `unordered` names a target to sort by, and no order.
 //
+// `edge=N`, on a read, a hash or a compaction, replaces that distance. It names a revision at the model's newest compaction: 0 is the last one
+// that is gone, 1 the first that can be read, and so on.
+//
 // A line may be one that members have to refuse. The KEY `""` is empty. `keep_value` sends a value unless SIZE is 0, which it may be only in
 // a transaction. `bad_order` and `bad_target` send numbers that mean nothing. A `blank` read of a transaction is an operation of no kind.
 #pragma once
@@ -65,6 +68,7 @@ struct KvOperation {
   bool is_blank = false;
   std::array<std::int64_t, 4> filters = {-1, -1, -1, -1};  // min_mod, max_mod, min_create, max_create; below zero: not set
   std::int64_t back = -1;  // below zero: the newest revision
+  std::int64_t edge = -1;  // below zero: not set
   std::int64_t limit = 0;
   int sort_target = 0;  // etcdserverpb.RangeRequest.SortTarget
   std::uint32_t member = 0;  // of move

@@ -74,7 +74,7 @@ class Builder {
   }
 
   void fill(const KvOperation& operation, etcdserverpb::CompactionRequest& compaction) {
-    compaction.set_revision(back(operation.back));
+    compaction.set_revision(operation.edge >= 0 ? at_edge(operation.edge) : back(operation.back));
     compaction.set_physical(operation.is_physical);
     out_.revision = compaction.revision();
     out_.is_write = true;
@@ -83,7 +83,11 @@ class Builder {
  private:
   std::int64_t back(std::int64_t by) const { return std::max<std::int64_t>(1, shown_ - by); }
   // 0: the newest.
-  std::int64_t revision_of(const KvOperation& read) const { return read.is_ahead ? shown_ + 1 : read.back < 0 ? 0 : back(read.back); }
+  std::int64_t revision_of(const KvOperation& read) const {
+    if (read.is_ahead) return shown_ + 1;
+    return read.edge >= 0 ? at_edge(read.edge) : read.back < 0 ? 0 : back(read.back);
+  }
+  std::int64_t at_edge(std::int64_t edge) const { return std::clamp<std::int64_t>(model_.compacted() - 1 + std::min(edge, shown_), 1, back(0)); }
   static std::string key_of(const std::string& word) { return word == kEmptyKeyWord ? std::string() : word; }
 
   void fill(const KvOperation& operation, etcdserverpb::RequestOp& out) {

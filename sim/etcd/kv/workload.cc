@@ -346,6 +346,9 @@ void draw_workload(Decisions& decisions, std::uint32_t operations, const Workloa
       KvOperation operation = drawer.draw(client, number);
       oddities.vary(client, number, operation);
       const Identity who{client, number};
+      if (plan.is_focused && operation.back >= 0 && decisions.below("plan-at-edge", who, 3) == 0) {
+        operation.edge = static_cast<std::int64_t>(decisions.below("plan-edge", who, 3));
+      }
       const base::Duration at = in_volley(decisions, who, times, draw_time(decisions, habits, operation.kind, who, times));
       if (operation.kind == OperationKind::move && at >= plan.faults_until) continue;
       own.push_back({client, number, at, to_text(operation)});

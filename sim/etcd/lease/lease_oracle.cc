@@ -308,7 +308,7 @@ void LeaseOracle::on_refused(const LeaseQuestion& question) {
 
 // What may still happen is unknown, and stays so.
 void LeaseOracle::on_error(const LeaseQuestion& question, const rpc::Status& status) {
-  const ErrorMeaning meaning = meaning_of(status);
+  const ErrorMeaning meaning = strict_meaning_of(status);
   if (meaning == ErrorMeaning::unknown) return;
   on_refused(question);
   if (meaning == ErrorMeaning::refused || meaning == ErrorMeaning::forbidden) return;

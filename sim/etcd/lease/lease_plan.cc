@@ -480,7 +480,7 @@ base::Result<std::optional<LeaseLine>> parse_lease_line(std::string_view text) {
 
 void draw_lessees(Decisions& decisions, base::Duration last, Plan& plan) {
   ASSERT(plan.clients > 0 && last >= plan.faults_until);
-  if (decisions.happens("plan-nobody-leases", {}, kNobodyLeasesPerMillion)) return;
+  if (!plan.is_focused && decisions.happens("plan-nobody-leases", {}, kNobodyLeasesPerMillion)) return;
   draw_lease_sizes(decisions, plan);
   const std::uint64_t count = 1 + decisions.below("plan-lessees", {}, kLesseesMax);
   std::vector<DrawnLease> leases;

@@ -29,7 +29,8 @@ struct Span {
 
 Span span_of(const std::string& key, const std::string& end) {
   if (end == kNoEnd) return {key, std::nullopt};
-  return {key, end.empty() ? key + '\0' : end};
+  // A range that ends before it begins needs the permission of its first key.
+  return {key, end <= key ? key + '\0' : end};
 }
 
 // Whether the ranges together cover `wanted`. Starts at its first key, and repeatedly advances to the end of a range that covers the

@@ -12,6 +12,7 @@
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/metrics/etcd_pages.h"
 #include "sim/etcd/quota/quota_plan.h"
+#include "sim/etcd/scenario/focused.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/kv_workload.h"
 #include "sim/etcd/sizes/sizes.h"
@@ -72,6 +73,8 @@ class ClusterScenario final : public GroupScenario {
     draw_etcd_spans(decisions, plan);
     return plan;
   }
+
+  Plan draw_focused_plan(std::uint64_t seed) const override { return draw_focused(name(), seed, draw_cluster); }
 };
 
 // What *cluster* is, with as many members, seconds and operations as make runs comparable.

@@ -7,6 +7,7 @@
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/metrics/etcd_pages.h"
 #include "sim/etcd/quota/quota_plan.h"
+#include "sim/etcd/scenario/focused.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/kv_workload.h"
 #include "sim/etcd/sizes/sizes.h"
@@ -45,6 +46,8 @@ class MembershipScenario final : public Scenario {
     draw_etcd_spans(decisions, plan);
     return plan;
   }
+
+  Plan draw_focused_plan(std::uint64_t seed) const override { return draw_focused(name(), seed, draw_membership); }
 
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
     return make_group(plan, {}, findings);

@@ -6,6 +6,7 @@
 #include "sim/etcd/lease/lease_plan.h"
 #include "sim/etcd/metrics/etcd_pages.h"
 #include "sim/etcd/quota/quota_plan.h"
+#include "sim/etcd/scenario/focused.h"
 #include "sim/etcd/scenario/group.h"
 #include "sim/etcd/scenario/kv_workload.h"
 #include "sim/etcd/sizes/sizes.h"
@@ -51,6 +52,10 @@ class SingleScenario final : public Scenario {
     draw_misuse(decisions, plan);
     draw_etcd_spans(decisions, plan);
     return plan;
+  }
+
+  Plan draw_focused_plan(std::uint64_t seed) const override {
+    return budget_ == Budget::beyond ? draw_plan(seed) : draw_focused(name(), seed, draw_single);
   }
 
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {

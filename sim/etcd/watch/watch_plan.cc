@@ -24,7 +24,8 @@ struct WatchFlag {
   std::string_view word;
   bool WatchLine::* field;
 };
-constexpr std::array<WatchFlag, 5> kWatchFlags = {{{"prev", &WatchLine::prev_kv},
+constexpr std::array<WatchFlag, 6> kWatchFlags = {{{"prev", &WatchLine::prev_kv},
+                                                   {"edge", &WatchLine::is_at_edge},
                                                    {"noput", &WatchLine::no_puts},
                                                    {"nodelete", &WatchLine::no_deletes},
                                                    {"fragment", &WatchLine::fragment},
@@ -175,6 +176,8 @@ class WatchDrawer {
       case 3: line.from = 1 + static_cast<std::int64_t>(below("plan-watch-ahead", number, 100)); break;
       default: break;  // from the next one on
     }
+    line.is_at_edge = plan_.is_focused && below("plan-watch-at-edge", number, 4) == 0;
+    if (line.is_at_edge) line.from = static_cast<std::int64_t>(below("plan-watch-edge", number, 3)) - 1;
     line.prev_kv = below("plan-watch-prev", number, 2) == 0;
     const std::uint64_t filter = below("plan-watch-filter", number, 8);
     line.no_puts = filter == 0;
@@ -228,7 +231,7 @@ base::Result<std::optional<WatchLine>> parse_watch_line(std::string_view text) {
 
 void draw_watchers(Decisions& decisions, Plan& plan) {
   ASSERT(plan.clients > 0 && plan.faults_until > kEarly);
-  if (decisions.happens("plan-nobody-watches", {}, kNobodyWatchesPerMillion)) return;
+  if (!plan.is_focused && decisions.happens("plan-nobody-watches", {}, kNobodyWatchesPerMillion)) return;
   draw_watch_sizes(decisions, plan);
   const std::uint64_t count = 1 + decisions.below("plan-watching-clients", {}, kWatchingClientsMax);
   for (std::uint64_t watcher = 0; watcher < count; ++watcher) {

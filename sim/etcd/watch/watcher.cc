@@ -103,7 +103,8 @@ void Watcher::create(std::uint32_t number, const WatchLine& line) {
   etcdserverpb::WatchCreateRequest& create = own.create;
   create.set_key(line.key);
   create.set_range_end(line.range_end);
-  if (line.from) create.set_start_revision(std::max<std::int64_t>(1, answers_.revealed_revision() + *line.from));
+  const std::int64_t origin = line.is_at_edge ? answers_.model().compacted() : answers_.revealed_revision();
+  if (line.from) create.set_start_revision(std::max<std::int64_t>(1, origin + *line.from));
   create.set_watch_id(line.id);
   create.set_prev_kv(line.prev_kv);
   if (line.no_puts) create.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);

@@ -33,7 +33,7 @@ base::Result<std::optional<SaveLine>> parse_save_line(const Operation& line) {
 void draw_backups(io::sim::Decisions& decisions, base::Duration calm_at, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
   constexpr std::uint64_t kSavesMax = 12;
-  if (!has_more_faults(decisions) || !decisions.happens("plan-backups", {}, kHalfOfThem)) return;
+  if (!plan.is_focused && (!has_more_faults(decisions) || !decisions.happens("plan-backups", {}, kHalfOfThem))) return;
   std::vector<Operation> lines;
   const auto add = [&](std::uint64_t number, base::Duration at) {
     SaveLine line;

@@ -80,7 +80,7 @@ void draw_looks(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
   constexpr std::uint64_t kLooksMin = 20;
   constexpr std::uint64_t kLooksMore = 60;
-  if (!decisions.happens("plan-looks", {}, kHalfOfThem)) return;
+  if (!plan.is_focused && !decisions.happens("plan-looks", {}, kHalfOfThem)) return;
   std::vector<Operation> lines;
   const std::uint64_t count = kLooksMin + decisions.below("plan-looks-count", {}, kLooksMore);
   for (std::uint64_t i = 0; i < count; ++i) {

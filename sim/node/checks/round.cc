@@ -89,7 +89,7 @@ void draw_round(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
   const bool spoils =
       std::any_of(plan.actions.begin(), plan.actions.end(), [](const Action& action) { return spoils_a_disk(action.kind); });
-  if (spoils || !decisions.happens("plan-round", {}, kHalfOfThem)) return;
+  if (spoils || (!plan.is_focused && !decisions.happens("plan-round", {}, kHalfOfThem))) return;
   plan.operations.push_back({plan.clients, 0, plan.faults_until, std::string(kLine)});
   ++plan.clients;
 }

@@ -61,6 +61,14 @@ ErrorMeaning meaning_of(const rpc::Status& status) {
   return ErrorMeaning::unknown;
 }
 
+ErrorMeaning strict_meaning_of(const rpc::Status& status) {
+  constexpr std::string_view kOpenTexts[] = {"not a primary lessor",
+                                             "etcdserver: request was applied, but its response is too large to send; read fewer keys per request"};
+  const ErrorMeaning meaning = meaning_of(status);
+  const bool is_unexplained = status.code == rpc::StatusCode::unknown && meaning == ErrorMeaning::unknown && !is_one_of(kOpenTexts, status.message);
+  return is_unexplained ? ErrorMeaning::not_allowed : meaning;
+}
+
 bool is_no_answer(const rpc::Status& status) {
   if (status.message == kNoPasswordText) return false;
   const rpc::StatusCode code = status.code;

@@ -19,6 +19,10 @@ enum class ErrorMeaning : std::uint8_t {
 // Requires: it is an error. Refused and unknown are different answers: what is not certain is unknown.
 ErrorMeaning meaning_of(const rpc::Status& status);
 
+// The same for a KV or Lease request to a simulated member. etcd's releases send many errors with the code UNKNOWN, but these services
+// of ours only a few. Any other is not allowed.
+ErrorMeaning strict_meaning_of(const rpc::Status& status);
+
 // Nobody has decided anything: somebody else may.
 bool is_no_answer(const rpc::Status& status);
 

@@ -58,7 +58,7 @@ base::Result<std::optional<UnfinishedLine>> parse_unfinished_line(const Operatio
 void draw_unfinished(io::sim::Decisions& decisions, Plan& plan) {
   constexpr std::uint32_t kHalfOfThem = 500'000;
   constexpr std::uint64_t kLinesMax = 6;
-  if (!has_more_faults(decisions) || !decisions.happens("plan-unfinished", {}, kHalfOfThem)) return;
+  if (!plan.is_focused && (!has_more_faults(decisions) || !decisions.happens("plan-unfinished", {}, kHalfOfThem))) return;
   const std::uint64_t count = 1 + decisions.below("plan-unfinished-lines", {}, kLinesMax);
   std::vector<Operation> lines;
   for (std::uint64_t i = 0; i < count; ++i) {

@@ -19,6 +19,10 @@ void MemberOracle::on_committed(const base::Entry& entry) {
   if (entry.kind != base::EntryKind::configuration) return;
   const base::Result<raft::Configuration> configuration = raft::decode_configuration(entry.bytes());
   if (!configuration) return;  // another oracle reports this
+  if (const Group next = group_of(*configuration); !is_single_change(groups_.back(), next)) {
+    findings_.safety(kName, "one committed change leads from " + to_text(groups_.back()) + " to " + to_text(next) +
+                                ", which is more than any request asks for");
+  }
   groups_.push_back(group_of(*configuration));
   if (promised_ && *promised_ != groups_.back()) {
     findings_.safety(kName, "a member list announced the configuration " + to_text(*promised_) +
@@ -28,6 +32,18 @@ void MemberOracle::on_committed(const base::Entry& entry) {
   for (const Refused& refused : std::exchange(refused_, {})) {
     if (!is_reason(refused, groups_.back())) accuse(refused);
   }
+}
+
+// A request adds, removes, promotes or moves one member.
+bool MemberOracle::is_single_change(const Group& from, const Group& to) {
+  int changes = 0;
+  for (const auto& [id, listed] : to) {
+    const auto before = from.find(id);
+    if (before != from.end() && listed.is_learner && !before->second.is_learner) return false;
+    changes +=
+        before == from.end() ? 1 : int{listed.is_learner != before->second.is_learner} + int{listed.peer_urls != before->second.peer_urls};
+  }
+  return changes + std::count_if(from.begin(), from.end(), [&](const auto& one) { return !to.contains(one.first); }) <= 1;
 }
 
 void MemberOracle::at_end() {

@@ -63,6 +63,7 @@ class MemberOracle final : public CommittedListener {
   static Group group_of(const raft::Configuration& configuration);
   static std::string to_text(const Group& group);
   static bool is_done(const node::MemberChange& change, const Group& group);
+  static bool is_single_change(const Group& from, const Group& to);
   bool is_next(const Group& told) const;
   void on_list(const etcdserverpb::MemberListResponse& list, std::size_t first, std::string_view what);
 

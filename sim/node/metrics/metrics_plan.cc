@@ -38,7 +38,7 @@ void draw_metrics(io::sim::Decisions& decisions, std::span<const std::string_vie
   constexpr std::uint32_t kHalfOfThem = 500'000;
   constexpr std::uint64_t kPagesMin = 10;
   constexpr std::uint64_t kPagesMore = 40;
-  if (!has_more_faults(decisions) || !decisions.happens("plan-metrics", {}, kHalfOfThem)) return;
+  if (!plan.is_focused && (!has_more_faults(decisions) || !decisions.happens("plan-metrics", {}, kHalfOfThem))) return;
   std::vector<Operation> lines;
   const std::uint64_t count = kPagesMin + decisions.below("plan-metrics-count", {}, kPagesMore);
   for (std::uint64_t i = 0; i < count; ++i) {

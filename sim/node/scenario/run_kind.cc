@@ -10,6 +10,7 @@ namespace sim {
 
 namespace {
 
+constexpr base::Duration kFocusedFaultsFor = std::chrono::seconds(10);
 constexpr std::uint32_t kOperationsPerLeaderFaultRun = 500;
 constexpr std::uint32_t kCrowdPerMillion = 300'000;
 constexpr std::uint32_t kCrowdMin = 12;
@@ -29,10 +30,11 @@ std::uint32_t draw_client_count(io::sim::Decisions& decisions, std::uint32_t few
   return 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, few_max));
 }
 
-RunKind::RunKind(io::sim::Decisions& decisions) : decisions_(decisions), is_leader_fault_run_(sim::is_leader_fault_run(decisions)) {}
+RunKind::RunKind(io::sim::Decisions& decisions, const Plan& plan)
+    : decisions_(decisions), is_leader_fault_run_(plan.is_focused || sim::is_leader_fault_run(decisions)) {}
 
 void RunKind::set_times(base::Duration swarm, base::Duration calm, Plan& plan, base::Duration more) const {
-  plan.faults_until = is_leader_fault_run_ ? kLeaderFaultsFor + more : swarm;
+  plan.faults_until = is_leader_fault_run_ ? (plan.is_focused ? kFocusedFaultsFor : kLeaderFaultsFor) + more : swarm;
   plan.duration = plan.faults_until + calm;
 }
 

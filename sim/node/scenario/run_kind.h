@@ -41,7 +41,8 @@ using DrawWorkload = std::function<void(std::uint32_t operations, const Workload
 
 class RunKind {
  public:
-  explicit RunKind(io::sim::Decisions& decisions);
+  // A focused plan is a leader-fault run, and shorter still.
+  RunKind(io::sim::Decisions& decisions, const Plan& plan);
 
   bool is_leader_fault_run() const { return is_leader_fault_run_; }
 

@@ -55,7 +55,7 @@ void draw_rot_in_stores(io::sim::Decisions& decisions, Plan& plan) {
 
 void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
-  const RunKind kind(decisions);
+  const RunKind kind(decisions, plan);
   kind.set_times(kSwarmFor, kSingleRecovery, plan);
   draw_node_sizes(decisions, plan);
   const std::uint32_t operations = draw_extremes(decisions, plan);
@@ -76,7 +76,8 @@ void draw_rot(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan&
 void draw_cluster(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   constexpr std::array<std::uint32_t, 20> kMembers = {3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 5, 7, 7, 1, 2, 4, 6};
   plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
-  const RunKind kind(decisions);
+  const RunKind kind(decisions, plan);
+  if (plan.is_focused && plan.members != 2) plan.members = 3;
   if (kind.is_leader_fault_run() && plan.members > 5) plan.members = 3;  // more cost more, and elect no differently
   // Two voters of three members, or three of five: a learner that counted would decide.
   if (plan.members > 2 && decisions.happens("plan-has-learners", {}, 250'000)) {
@@ -100,7 +101,7 @@ void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload
   const std::uint32_t spares_max = std::min(kSparesMax, kMembersMax - plan.members);
   plan.spares = 1 + static_cast<std::uint32_t>(decisions.below("plan-spares", {}, spares_max));
   plan.clients = draw_client_count(decisions, 6);
-  const RunKind kind(decisions);
+  const RunKind kind(decisions, plan);
   kind.set_times(kSwarmFor, kMembershipRecovery, plan, kNoChangeBefore);
   draw_node_sizes(decisions, plan);
   draw_group_sizes(decisions, plan);
@@ -118,7 +119,7 @@ void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload
 
 void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   plan.members = decisions.happens("plan-has-five", {}, 300'000) ? 5 : 3;
-  const RunKind kind(decisions);
+  const RunKind kind(decisions, plan);
   kind.set_times(seconds(45), kClusterRecovery, plan);
   plan.clients = draw_client_count(decisions, 6);
   draw_node_sizes(decisions, plan);

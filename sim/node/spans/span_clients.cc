@@ -189,7 +189,7 @@ node::TracingConfig SpanClients::tracing_of(std::uint32_t machine) const {
 void draw_spans(io::sim::Decisions& decisions, std::span<const std::string_view> calls, std::string_view last_call, Plan& plan) {
   constexpr std::uint32_t kAmidFaults = 24;
   constexpr std::array<std::uint32_t, 3> kSamples = {0, 100'000, kAllCalls};
-  if (decisions.below("plan-spans", {}, 5) != 0) return;
+  if (!plan.is_focused && decisions.below("plan-spans", {}, 5) != 0) return;
   const std::uint32_t samples = kSamples[decisions.below("plan-span-samples", {}, kSamples.size())];
   plan.operations.push_back({plan.clients, 0, {}, std::string(kCollectWord) + " " + std::to_string(samples)});
   for (std::uint32_t number = 1; number < kAmidFaults; ++number) {

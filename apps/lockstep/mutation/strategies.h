@@ -1,0 +1,42 @@
+// apps/lockstep/mutation/strategies.h: the ways in which `bugs` and `mutate` search, and the share of CPU time that each gets.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+namespace lockstep {
+
+struct Strategy {
+  std::string_view name;
+  std::string_view scenario;  // as a planted bug names it; empty for a test program, which applies to all
+  std::string_view program;   // in the build directory
+  // A simulator's flags. Or a test program's command, in which $program, $seed and $seconds are set.
+  std::string_view command;
+  unsigned weight;  // follows docs/scoreboard.md; 0: it always does the same, and runs once
+};
+
+inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
+
+inline constexpr std::array<Strategy, 19> kStrategies = {{
+    {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
+    {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
+    {"exhaustive", "", "core/raft/raft_search_test", "$program", 0},
+    {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
+    {"sweep", "cluster", kSimulatorProgram, "--scenario cluster --sweep", 2},
+    {"seeds", "cluster", kSimulatorProgram, "--scenario cluster", 8},
+    {"focused", "single", kSimulatorProgram, "--scenario single --focused", 3},
+    {"sweep", "single", kSimulatorProgram, "--scenario single --sweep", 1},
+    {"seeds", "single", kSimulatorProgram, "--scenario single", 6},
+    {"focused", "membership", kSimulatorProgram, "--scenario membership --focused", 3},
+    {"sweep", "membership", kSimulatorProgram, "--scenario membership --sweep", 1},
+    {"seeds", "membership", kSimulatorProgram, "--scenario membership", 3},
+    {"seeds", "checks", kSimulatorProgram, "--scenario checks", 2},
+    {"seeds", "rot", kSimulatorProgram, "--scenario rot", 1},
+    {"seeds", "discovery", kSimulatorProgram, "--scenario discovery", 1},
+    {"seeds", "import", kSimulatorProgram, "--scenario import", 1},
+    {"seeds", "disaster", kSimulatorProgram, "--scenario disaster", 1},
+    {"seeds", "service", "apps/examples/queue/jobs_sim", "", 2},
+    {"sweep", "service", "apps/examples/queue/jobs_sim", "--sweep", 1},
+}};
+
+}  // namespace lockstep

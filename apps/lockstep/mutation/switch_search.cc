@@ -1,0 +1,188 @@
+#include "apps/lockstep/mutation/switch_search.h"
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <nlohmann/json.hpp>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include "apps/lockstep/mutation/planted_bugs.h"
+#include "apps/runs/shell_word.h"
+
+namespace lockstep {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr double kFirstSurveySecondsPerWeight = 0.5;
+constexpr std::size_t kSurveyLimitsMax = 10;  // all surveys together may take this many times the limit of one suspect
+constexpr int kRunCpuSecondsMax = 30;         // also catches a hang, because a simulation never sleeps
+
+bool applies_to(const Strategy& strategy, std::string_view scenario) {
+  return strategy.scenario.empty() || scenario.empty() || strategy.scenario == scenario;
+}
+
+std::set<unsigned> switches_in(const std::string& line) {
+  std::istringstream words(line);
+  return {std::istream_iterator<unsigned>(words), {}};
+}
+
+std::string word_of(const fs::path& path) { return shell_word(path.string()); }
+
+}  // namespace
+
+std::set<std::string> programs_for(const std::set<std::string>& scenarios) {
+  std::set<std::string> programs;
+  for (const Strategy& strategy : kStrategies) {
+    if (std::any_of(scenarios.begin(), scenarios.end(), [&](const std::string& one) { return applies_to(strategy, one); }))
+      programs.emplace(strategy.program);
+  }
+  return programs;
+}
+
+SwitchSearch::SwitchSearch(fs::path build, const fs::path& work, SearchOptions options)
+    : build_(std::move(build)), scratch_(work / "survey"), traces_(work / "traces"), options_(std::move(options)) {}
+
+base::Status SwitchSearch::run(std::vector<Suspect> suspects, const Done& done) {
+  const double survey_max = options_.cpu_seconds_max * static_cast<double>(std::min(suspects.size(), kSurveyLimitsMax));
+  std::error_code ignored;
+  fs::create_directories(traces_, ignored);
+  // Less than a tenth is not worth another round.
+  for (double seconds = kFirstSurveySecondsPerWeight; !suspects.empty() && survey_cpu_seconds_ < 0.9 * survey_max; seconds *= 2) {
+    fs::remove_all(scratch_, ignored);
+    fs::create_directories(scratch_, ignored);
+    unsigned weights = 0;
+    std::vector<const Strategy*> needed;
+    for (const Strategy& strategy : kStrategies) {
+      const auto needs_it = [&](const Suspect& one) { return applies_to(strategy, one.search.scenario); };
+      if (!options_.uses(strategy) || std::none_of(suspects.begin(), suspects.end(), needs_it)) continue;
+      needed.push_back(&strategy);
+      weights += strategy.weight;
+    }
+    survey(needed, std::min(seconds, (survey_max - survey_cpu_seconds_) / weights));
+    if (!status_) return status_;
+    if (std::none_of(candidates_.begin(), candidates_.end(), [](const Candidate& one) { return !one.digest.empty(); }))
+      break;  // no seed is left
+    for (Suspect& suspect : suspects) try_next(suspect, 0, done);
+    pool_.run();
+    std::erase_if(suspects, [this](const Suspect& one) { return is_over(one); });
+  }
+  fs::remove_all(scratch_, ignored);
+  for (const Suspect& suspect : suspects) done(suspect);
+  pool_.run();
+  return {};
+}
+
+std::string SwitchSearch::survey_text() const {
+  std::map<std::string_view, std::uint64_t> runs;
+  for (const auto& [strategy, count] : used_seeds_) runs[strategy->name] += strategy->scenario.empty() ? 0 : count;
+  std::string text = "the surveys took " + std::to_string(std::lround(survey_cpu_seconds_)) + " CPU-s; simulated runs, none failing:";
+  for (const auto& [name, count] : runs) text += count == 0 ? "" : " " + std::string(name) + "=" + std::to_string(count);
+  return text + "\n";
+}
+
+fs::path SwitchSearch::file_of(const Strategy& strategy, std::string_view suffix) const {
+  return scratch_ / (std::to_string(&strategy - kStrategies.data()) + std::string(suffix));
+}
+
+void SwitchSearch::survey(const std::vector<const Strategy*>& strategies, double seconds_per_weight) {
+  candidates_.clear();
+  for (const Strategy* const strategy : strategies) {
+    const auto seconds = static_cast<std::uint64_t>(std::ceil(seconds_per_weight * strategy->weight));
+    if (strategy->scenario.empty()) survey_program(*strategy, seconds);
+    else survey_simulator(*strategy, seconds);
+  }
+  pool_.run();
+  std::sort(candidates_.begin(), candidates_.end(),
+            [](const Candidate& a, const Candidate& b) { return std::pair(a.place, a.strategy) < std::pair(b.place, b.strategy); });
+}
+
+void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t seconds) {
+  const std::uint64_t round = used_seeds_[&strategy]++;
+  if (strategy.weight == 0 && round > 0) return;  // it has no seed
+  const std::uint64_t seed = options_.seeds.first + 100 * round;
+  const std::string command = "program=" + word_of(build_ / strategy.program) + " seed=" + std::to_string(seed) +
+                              " seconds=" + std::to_string(seconds) + "; " + std::string(strategy.command);
+  const fs::path log = file_of(strategy, ".log");
+  pool_.add("export LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + "; " + command + " >" + word_of(log) + " 2>&1",
+            [this, &strategy, command, seed, log](const ProcessPool::Result& result) {
+              survey_cpu_seconds_ += result.cpu_seconds;
+              if (!result.has_succeeded) status_ = base::fail(base::Code::invalid, "a test fails without any bug; see " + log.string());
+              const double place = strategy.weight == 0 ? result.cpu_seconds : 0;
+              candidates_.push_back({&strategy, command, seed, {}, place, switches_in(read_file(file_of(strategy, ".survey")))});
+            });
+}
+
+void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seconds) {
+  const std::uint64_t first = options_.seeds.first + used_seeds_[&strategy];
+  if (first >= options_.seeds.last) return;
+  const std::string program = word_of(build_ / strategy.program);
+  const fs::path log = file_of(strategy, ".log");
+  pool_.add("LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + " " + program + " sim " + std::string(strategy.command) + " " +
+                options_.simulator_flags + " --seeds " + std::to_string(first) + ".." + std::to_string(options_.seeds.last) +
+                " --cpu-limit " + std::to_string(seconds) + " --all-traces --json --traces " + word_of(file_of(strategy, "")) + " >" +
+                word_of(file_of(strategy, ".json")) + " 2>" + word_of(log),
+            [this, &strategy, program, first, log](const ProcessPool::Result& result) {
+              survey_cpu_seconds_ += result.cpu_seconds;
+              const auto summary = nlohmann::json::parse(read_file(file_of(strategy, ".json")), nullptr, false);
+              if (!result.has_succeeded || summary.is_discarded()) {
+                status_ = base::fail(base::Code::invalid, "a run fails without any bug; see " + log.string());
+                return;
+              }
+              std::istringstream lines(read_file(file_of(strategy, ".survey")));
+              double place = 0;
+              for (const auto& run : summary["passed"]) {
+                std::string line;
+                std::getline(lines, line);
+                const std::string command = program + " replay --json " + shell_word(run["trace"].get<std::string>());
+                candidates_.push_back({&strategy, command, run["seed"], run["digest"], place, switches_in(line), run["trace"]});
+                place += run["cpu_seconds"].get<double>() / strategy.weight;
+                ++used_seeds_[&strategy];
+              }
+            });
+}
+
+bool SwitchSearch::is_over(const Suspect& suspect) const {
+  const Search& search = suspect.search;
+  return search.found || (search.first && !options_.waits_for_oracle) || search.cpu_seconds >= options_.cpu_seconds_max;
+}
+
+void SwitchSearch::try_next(Suspect& suspect, std::size_t first, const Done& done) {
+  if (is_over(suspect)) return done(suspect);
+  const auto is_worth_it = [&](const Candidate& one) {
+    return one.switches.contains(suspect.number) && applies_to(*one.strategy, suspect.search.scenario);
+  };
+  const auto next = std::find_if(candidates_.begin() + static_cast<std::ptrdiff_t>(first), candidates_.end(), is_worth_it);
+  if (next == candidates_.end()) return;
+  const fs::path output = scratch_ / ("switch-" + std::to_string(suspect.number));
+  const double limit = kRunCpuSecondsMax + (next->digest.empty() ? 2 * options_.cpu_seconds_max : 0);
+  pool_.add("ulimit -t " + std::to_string(static_cast<std::uint64_t>(limit)) + "; export LOCKSTEP_MUTANT=" +
+                std::to_string(suspect.number) + "; " + next->command + " >" + word_of(output) + " 2>/dev/null",
+            [this, &suspect, &done, next, output](const ProcessPool::Result& result) {
+              judge(suspect, *next, result, read_file(output));
+              try_next(suspect, static_cast<std::size_t>(next - candidates_.begin()) + 1, done);
+            });
+}
+
+void SwitchSearch::judge(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result, const std::string& output) const {
+  Search& search = suspect.search;
+  auto report = nlohmann::json::parse(output, nullptr, false);
+  if (!report.is_object()) report = nlohmann::json::object();  // a test program, or a crash before the run
+  ++search.runs;
+  search.cpu_seconds += result.cpu_seconds;
+  suspect.simulated_seconds += report.value("simulated_seconds", 0.0);
+  suspect.has_changed_a_run = suspect.has_changed_a_run || report.value("digest", "") != candidate.digest;
+  if (result.has_succeeded) return;
+  const std::string name(candidate.strategy->name);
+  const std::string oracle = report.value("oracle", candidate.digest.empty() ? name : "process");
+  const Sighting sighting{oracle, candidate.seed, search.cpu_seconds, suspect.simulated_seconds, search.runs, name};
+  if (!search.first) search.first = sighting;
+  if (oracle == search.oracle) search.found = sighting;
+  std::error_code ignored;
+  fs::copy_file(candidate.trace, traces_ / (search.bug + ".trace.json"), fs::copy_options::overwrite_existing, ignored);
+}
+
+}  // namespace lockstep
