@@ -26,7 +26,10 @@ sim_etcd_sources = files(
   'text/answer_text.cc', 'text/command_text.cc', 'text/json_text.cc', 'text/request_text.cc', 'text/watch_text.cc', 'text/wire_field.cc',
   'watch/gateway_stream.cc', 'watch/side_read.cc', 'watch/watch_clients.cc', 'watch/watch_oracle.cc', 'watch/watch_plan.cc',
   'watch/watch_stream.cc', 'watch/watched.cc', 'watch/watcher.cc',
+  'disaster/disaster_scenario.cc',
 )
+# Meson 1.0 names one object too many in apps/packages for such a library.
+assert(sim_etcd_sources.length() % 24 != 0, 'the number of sources must not be a multiple of the unity size')
 sim_etcd_lib = static_library('lockstep_sim_etcd', sim_etcd_sources, kwargs: judge_settings, dependencies: sim_etcd_deps)
 sim_etcd_dep = declare_dependency(link_with: sim_etcd_lib, include_directories: root_inc, dependencies: sim_etcd_deps)
 
