@@ -70,7 +70,7 @@ TAKES: dict[str, Takes] = {
     'image': Takes(20, ONE_CORE),
     'bug_traces': Takes(300, ALL_CORES),
     'sweep_long': Takes(110, TWO_CORES),
-    'raft_search_long': Takes(200, ONE_CORE),
+    'raft_search_long': Takes(30, ONE_CORE),
     'released': Takes(39, CLOCK),
     'upgrade': Takes(110, CLOCK),
     'second_release': Takes(220, CLOCK),

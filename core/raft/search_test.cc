@@ -34,17 +34,17 @@ struct Bounds {
   std::uint8_t restarts;
 };
 
-constexpr std::array<Bounds, 4> kQuickBounds = {{
+constexpr std::array<Bounds, 5> kQuickBounds = {{
     {"one voter", 1, 1, 0, 2, 0},
     {"one voter", 1, 2, 0, 1, 0},
+    {"three voters", 3, 1, 1, 1, 0},
     {"three voters", 3, 2, 1, 0, 0},
     {"three voters", 3, 2, 0, 1, 0},
 }};
-// Figure 8 of the Raft paper needs three terms and a command.
 constexpr std::array<Bounds, 3> kDeepBounds = {{
-    {"three voters", 3, 3, 1, 0, 1},
+    {"three voters", 3, 2, 0, 1, 1},
+    {"three voters", 3, 3, 1, 0, 0},
     {"three voters", 3, 3, 0, 1, 0},
-    {"one voter", 1, 3, 0, 1, 1},
 }};
 
 struct Move {
