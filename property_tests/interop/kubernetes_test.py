@@ -230,7 +230,8 @@ class KubernetesTest(unittest.TestCase):
             self.wait_for_writes()
             times = self.api.times[first:]
             pause = max(later - earlier for earlier, later in zip(times, times[1:]))
-            print(f'{step.__name__}: {size / 1e6:.0f} MB, all members ready after {took:.1f} s, writes paused for {pause:.1f} s', file=sys.stderr)
+            print(f'{step.__name__}: {size / 1e6:.0f} MB, all members ready after {took:.1f} s, writes paused for {pause:.1f} s',
+                  file=sys.stderr)
             self.assertEqual(self.hashes(revision), hashes)
             created = dict(self.api.created).items()
             self.assertLessEqual(created, self.api.listed().items())

@@ -125,7 +125,7 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
                 options_.simulator_flags + " --seeds " + std::to_string(first) + ".." + std::to_string(options_.seeds.last) +
                 " --cpu-limit " + std::to_string(seconds) + " --all-traces --json --traces " + word_of(file_of(strategy, "")) + " >" +
                 word_of(file_of(strategy, ".json")) + " 2>" + word_of(log),
-            [this, &strategy, program, first, log](const ProcessPool::Result& result) {
+            [this, &strategy, program, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
               const auto summary = nlohmann::json::parse(read_file(file_of(strategy, ".json")), nullptr, false);
               if (!result.has_succeeded || summary.is_discarded()) {

@@ -14,7 +14,7 @@ namespace sim::etcd {
 TEST_CASE("a focused plan is valid and has at most two features, and the main pairs all occur") {
   std::set<std::set<std::string>> combinations;
   for (const auto& scenario : {make_single(), make_cluster(), make_membership()}) {
-    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 120; ++seed) {
       const Plan plan = scenario->draw_focused_plan(seed);
       Findings findings;
       REQUIRE((plan.is_focused && contradiction(plan).empty() && scenario->make_tenant(plan, findings).has_value()));

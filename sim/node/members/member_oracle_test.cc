@@ -38,7 +38,8 @@ etcdserverpb::MemberListResponse members_of(const std::vector<std::pair<std::uin
 struct MemberOracleFixture {
   void commit(const raft::Configuration& configuration) {
     ++index;
-    oracle.on_committed({{base::Term(1), base::LogIndex(index)}, base::EntryKind::configuration,
+    oracle.on_committed({{base::Term(1), base::LogIndex(index)},
+                         base::EntryKind::configuration,
                          std::make_shared<const std::string>(raft::encode(configuration))});
   }
   std::string verdict() const { return findings.verdict().message; }
@@ -119,7 +120,9 @@ TEST_CASE("a linearizable list is not of a time before the question, but may be 
   f.oracle.at_end();
   CHECK_MESSAGE(f.findings.is_clean(), f.verdict());
   f.oracle.on_linearizable(members_of({{1, "a"}}), asked_at);
-  CHECK_EQ(f.verdict(), "a linearizable member list reports the configuration {1 a}, which was outdated before the request; the configuration then was {1 b}");
+  CHECK_EQ(
+      f.verdict(),
+      "a linearizable member list reports the configuration {1 a}, which was outdated before the request; the configuration then was {1 b}");
   // It could be what comes next; but it is not.
   MemberOracleFixture back;
   back.commit(group_of({{1, "b"}}));
@@ -173,11 +176,24 @@ TEST_CASE("who changes the group is told of one in which that is done") {
   CHECK_NE(judge(add, members_of({{1, "b"}, {2, "c"}, {3, "d"}})).find("the response to a membership change reports"), std::string::npos);
 }
 
+TEST_CASE("a committed change does one thing") {
+  const auto judge = [](const raft::Configuration& next) {
+    MemberOracleFixture fixture;
+    fixture.commit(group_of({{1, "a"}, {2, "b"}}, true));
+    fixture.commit(next);
+    return fixture.verdict();
+  };
+  CHECK_EQ(judge(group_of({{1, "a"}, {2, "moved"}}, true)), "");
+  CHECK_NE(judge(group_of({{1, "a"}, {2, "moved"}})), "");
+  CHECK_NE(judge(group_of({{1, "a"}, {3, "c"}}, true)), "");
+}
+
 TEST_CASE("a change is refused only for what the group was since it was asked for") {
   using node::ChangeKind;
   using node::ErrorId;
   const auto judge = [](const node::MemberChange& change, ErrorId why, std::size_t asked_at) {
     MemberOracleFixture fixture;
+    fixture.commit(group_of({{1, "a"}, {2, "b"}}));
     fixture.commit(group_of({{1, "a"}, {2, "b"}, {3, "c"}}, true));
     fixture.oracle.on_refused(change, node::to_status(why), asked_at);
     fixture.oracle.at_end();
@@ -185,12 +201,12 @@ TEST_CASE("a change is refused only for what the group was since it was asked fo
   };
   const node::MemberChange remove{ChangeKind::remove, base::MemberId(3), {}, false};
   CHECK_EQ(judge(remove, ErrorId::member_not_found, 0), "");
-  CHECK_NE(judge(remove, ErrorId::member_not_found, 1), "");
-  CHECK_EQ(judge({ChangeKind::remove, base::MemberId(4), {}, false}, ErrorId::member_not_found, 1), "");
-  CHECK_EQ(judge(remove, ErrorId::unhealthy, 1), "");
-  CHECK_EQ(judge({ChangeKind::add, base::MemberId::none, {"c"}, false}, ErrorId::peer_url_exist, 1), "");
-  CHECK_NE(judge({ChangeKind::add, base::MemberId::none, {"d"}, false}, ErrorId::peer_url_exist, 1), "");
-  CHECK_NE(judge({ChangeKind::promote, base::MemberId(3), {}, false}, ErrorId::member_not_learner, 1), "");
+  CHECK_NE(judge(remove, ErrorId::member_not_found, 2), "");
+  CHECK_EQ(judge({ChangeKind::remove, base::MemberId(4), {}, false}, ErrorId::member_not_found, 2), "");
+  CHECK_EQ(judge(remove, ErrorId::unhealthy, 2), "");
+  CHECK_EQ(judge({ChangeKind::add, base::MemberId::none, {"c"}, false}, ErrorId::peer_url_exist, 2), "");
+  CHECK_NE(judge({ChangeKind::add, base::MemberId::none, {"d"}, false}, ErrorId::peer_url_exist, 2), "");
+  CHECK_NE(judge({ChangeKind::promote, base::MemberId(3), {}, false}, ErrorId::member_not_learner, 2), "");
 }
 
 TEST_CASE("a change may be refused for the group that is about to be committed, and for no other") {
