@@ -119,7 +119,7 @@ bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
     if (bugs[i].trace.empty()) continue;
     const std::string replay =
         shell_word((copy.build() / kSimulatorProgram).string()) + " replay " + shell_word((copy.tree() / bugs[i].trace).string());
-    if (shell(replay + " && ! LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
+    if (shell(replay, copy.log()) && !shell("LOCKSTEP_MUTANT=" + std::to_string(i + 1) + " " + replay, copy.log())) continue;
     std::fprintf(stderr, "lockstep: %s must pass without %s, and fail with it\n", bugs[i].trace.c_str(), bugs[i].name.c_str());
     is_good = false;
   }
