@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/text.h"
+#include "core/etcd/node.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/revision_key.h"
 #include "core/node/version.h"
