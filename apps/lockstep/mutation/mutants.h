@@ -37,7 +37,7 @@ struct Examined {
   double cpu_seconds = 0;  // of the simulator
   std::string unit_tests;  // the first that failed
   // Why the search missed it. `needs a situation`: it gave the original value in every run. `needs an oracle`: it changed a run, which
-  // passed. `equivalent`: it may have given another value, but changed no run.
+  // passed. `equivalent`: it may have given another value, but changed no run and failed no unit test.
   std::string survivor = {};
 };
 

@@ -173,6 +173,7 @@ class MutationRun {
              [this, &pool, &one, &program, result, index, directory](const ProcessPool::Result& ended) mutable {
                const std::string failed = failed_test(read_file(directory / "output"));
                if (!ended.has_succeeded) result.unit_tests = failed.empty() ? fs::path(program).filename().string() : failed;
+               if (!ended.has_succeeded && result.survivor == "equivalent") result.survivor = "needs an oracle";
                test(pool, one, result, index + 1);
              });
   }
