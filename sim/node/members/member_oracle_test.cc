@@ -156,7 +156,7 @@ TEST_CASE("two lists are of the same group whatever the members have published")
   CHECK_FALSE(is_same_group(one, other));
 }
 
-TEST_CASE("who changes the group is told of one in which that is done") {
+TEST_CASE("the response to a change lists a configuration that has the change") {
   using node::ChangeKind;
   const auto judge = [](const node::MemberChange& change, const etcdserverpb::MemberListResponse& list) {
     MemberOracleFixture fixture;
