@@ -1,7 +1,7 @@
 // sim/etcd/watch/watch_plan.h: what a watching client of a run does, as lines of a trace.
 //
 //   watch new k1 k5 prev from=-10   a watcher of a key, of a range, or with `*` of all keys from there on; from ten revisions behind the
-//                                   newest that anybody was told of (`from=+10`: beyond it), or from the next one. With `edge`,
+//                                   newest that a client has received (`from=+10`: beyond it), or from the next one. With `edge`,
 //                                   `from` counts from the model's newest compaction instead
 //   watch cancel 3                  no more of what the client's line 3 began
 //   watch progress                  how far have my watchers come?
