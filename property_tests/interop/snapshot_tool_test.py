@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -88,7 +89,14 @@ class Tool(unittest.TestCase):
         with socket.create_server(('127.0.0.1', 0)) as silent:
             endpoint = f'https://127.0.0.1:{silent.getsockname()[1]}'
             self.assertIn('--dial-timeout', self.tool(f'snapshot save file --endpoints {endpoint} --dial-timeout 10ms', 5))
-        self.assertIn('--command-timeout', self.tool(f'snapshot save file --endpoints {self.plain} --command-timeout 1ns', 5))
+
+    def test_a_server_that_never_responds_runs_into_the_command_timeout(self) -> None:
+        with socket.create_server(('127.0.0.1', 0)) as server, ThreadPoolExecutor() as pool:
+            server.settimeout(START_SECONDS_MAX)
+            error = pool.submit(self.tool, f'snapshot save file --endpoints 127.0.0.1:{server.getsockname()[1]} --command-timeout 10ms', 5)
+            with server.accept()[0] as connection:
+                connection.sendall(b'\0\0\0\x04\0\0\0\0\0')  # an empty SETTINGS frame completes the HTTP/2 handshake
+                self.assertIn('--command-timeout', error.result())
 
 
 if __name__ == '__main__':
