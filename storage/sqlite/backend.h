@@ -235,8 +235,8 @@ class Backend {
 
   // Removes a row that no read can want any more (revision compaction, in slices paced by the caller, between
   // entries or within one). No effect of an entry, so members may do it at different times; state() keeps
-  // the row. A crash may bring it back: the caller sees it in open() and discards it again. No error when
-  // there is no such row.
+  // the row. A crash may bring it back: the caller sees it in open() and discards it again. Requires: the
+  // row exists. If the store cannot find it, the store fails as damaged.
   void discard(Bucket bucket, std::uint64_t id);
 
   // On the loop, within one read transaction per turn; the tail first. The view lives until the turn ends or

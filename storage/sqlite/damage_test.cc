@@ -259,6 +259,46 @@ TEST_CASE("files of somebody else are refused and not touched") {
   REQUIRE(full.member.open());
 }
 
+TEST_CASE("a page that reverts to an older version under an open store fails reads, and does not abort the member") {
+  Full full(5);
+  TestMember& member = full.member;
+  const std::string before = member.file("store-1/db");
+  REQUIRE(member.open());
+  // Rows of another size reuse the freed pages for other purposes.
+  for (std::uint64_t id = 50; id <= 150; ++id) member.backend().discard(Bucket::key, id);
+  for (std::uint64_t id = 201; id <= 205; ++id) member.put(id, std::string(20'000, 'x'));
+  REQUIRE(member.run_until_durable());
+  member.close();
+  const std::string after = member.file("store-1/db");
+  std::size_t rejected_by_sqlite = 0;
+  for (std::size_t at = kPageBytes; at < std::min(before.size(), after.size()); at += kPageBytes) {
+    if (member.disk().exists("store-1/db-wal").value()) REQUIRE(member.disk().remove("store-1/db-wal"));
+    REQUIRE(member.open());
+    member.overwrite("store-1/db", at, before.substr(at, kPageBytes));
+    for (std::uint64_t id = 1; id <= 205; ++id) {
+      const auto read = member.backend().read(Bucket::key, id);
+      if (read) continue;
+      CHECK_EQ(read.error().code, base::Code::damaged);
+      rejected_by_sqlite += read.error().detail.starts_with("SQLite:") ? 1 : 0;
+    }
+    full.sim.run_for(1ms);  // the turn ends, and with it the read transaction
+    member.close();
+    member.overwrite("store-1/db", 0, after);
+  }
+  CHECK_GT(rejected_by_sqlite, 0);
+}
+
+TEST_CASE("a row that cannot be found for its removal is damage") {
+  Full full(5);
+  REQUIRE(full.member.open());
+  full.member.backend().discard(Bucket::key, 777);
+  full.member.put(201, "x");
+  CHECK_FALSE(full.member.run_until_durable());
+  REQUIRE(full.member.failed.has_value());
+  CHECK_EQ(full.member.failed->code, base::Code::damaged);
+  CHECK(says(*full.member.failed, "has lost row 777"));
+}
+
 TEST_CASE("a page that changes under an open store is found when it is read, or copied") {
   for (const bool by_checkpoint : {false, true}) {
     CAPTURE(by_checkpoint);

@@ -41,7 +41,7 @@ base::Result<std::unique_ptr<Reader>> Reader::open(Store& store, std::uint64_t c
     Statement& statement;
     std::string sql;
   };
-  std::vector<Wanted> all = {{reader->begin_, "BEGIN"}, {reader->commit_, "COMMIT"}};
+  std::vector<Wanted> all = {{reader->begin_, "BEGIN"}, {reader->rollback_, "ROLLBACK"}};
   for (std::size_t i = 0; i < kBucketCount; ++i) {
     const auto bucket = static_cast<Bucket>(i);
     all.push_back({reader->select_[i], select_sql(bucket)});
@@ -83,9 +83,9 @@ base::Result<std::optional<RowView>> Reader::run(Bucket bucket, Statement& selec
 
 void Reader::end_transaction() {
   if (!std::exchange(in_transaction_, false)) return;
-  // Ending a transaction that wrote nothing cannot fail, unless SQLite ended it by itself after an error.
-  if (!connection_.is_in_transaction()) return;
-  const base::Status ended = commit_.run();
+  if (!connection_.is_in_transaction()) return;  // SQLite ended it after an error
+  // This cannot fail. COMMIT could: it repeats the error of a read that found the B-tree corrupt.
+  const base::Status ended = rollback_.run();
   ASSERT(ended.has_value());
 }
 

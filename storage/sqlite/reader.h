@@ -53,7 +53,7 @@ class Reader {
 
   // Declared before its statements, which must go first.
   Connection connection_;
-  Statement begin_, commit_;
+  Statement begin_, rollback_;
   std::array<Statement, kBucketCount> select_, select_at_or_after_;
   TurnBytes turn_bytes_;
   bool in_transaction_ = false;

@@ -208,7 +208,8 @@ base::Status Writer::discard(Bucket bucket, std::uint64_t id, base::Hash128& row
   Statement& select = select_[static_cast<std::size_t>(bucket)];
   const base::Result<bool> row = select.bind(1, as_signed(id)).step();
   if (!row) return base::fail(row.error());
-  if (!*row) return {};
+  // A stale inner page can hide the row. It would stay, still match the sum of all rows, and bring a deleted key back in a snapshot.
+  if (!*row) return base::fail(base::Code::damaged, "the store has lost row " + std::to_string(id) + ", which was to be deleted");
   rows.remove(hash(row_view(bucket, select)));
   select.reset();
   return erase_[static_cast<std::size_t>(bucket)].bind(1, as_signed(id)).run();

@@ -114,7 +114,6 @@ TEST_CASE("discarding a row takes its hash out of the sum, wherever the row is")
   REQUIRE(f.write(2));
   Batch batch;
   batch.changes.push_back({ChangeKind::discard, Row{Bucket::key, 2, 0, 0, {}}});
-  batch.changes.push_back({ChangeKind::discard, Row{Bucket::key, 77, 0, 0, {}}});  // not there
   batch.applied = f.writer->meta().applied;
   REQUIRE(f.writer->write(batch));
   CHECK(f.writer->meta().rows == one);
