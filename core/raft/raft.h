@@ -173,6 +173,7 @@ class Raft {
   base::EntryId persisted() const { return persisted_; }  // the last entry that this member certainly has on its disk
   const Log& log() const { return log_; }
   const Configuration& configuration() const { return configurations_.back().configuration; }  // the newest in the log: in force
+  const Quorum& quorum() const { return quorum_; }                                             // of configuration()
   // How often that has become another one since the beginning; for who wants to know whether it has.
   std::uint64_t configuration_count() const { return configuration_count_; }
   // Where the newest stands; not above last_dropped() if it is what the log began with.

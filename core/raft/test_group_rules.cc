@@ -25,6 +25,11 @@ bool is_one_step(const Configuration& from, const Configuration& to) {
   return voters_in(from, false) == voters_in(to, becomes_joint);
 }
 
+bool is_quorum_of(const Configuration& configuration, const Quorum& quorum) {
+  const auto set_of = [](const std::vector<base::MemberId>& ids) { return std::set(ids.begin(), ids.end()); };
+  return set_of(quorum.incoming()) == voters_in(configuration, false) && set_of(quorum.outgoing()) == voters_in(configuration, true);
+}
+
 }  // namespace
 
 bool is_test_quorum(const Configuration& configuration, const std::function<bool(base::MemberId)>& has) {
@@ -58,7 +63,10 @@ void TestGroup::check_step(base::MemberId id, Node& node, const Before& before, 
   }
   if (output_.install && output_.install->last.index <= before.committed) fail(member_text(id) + " installs a snapshot of its past");
   if (output_.install) check_configuration(id, output_.install->configuration, output_.install->last, "in a snapshot");
-  if (state.log().last() != before.last) check_configuration(id, state.configuration(), state.log().last(), "in force");
+  if (state.log().last() != before.last) {
+    check_configuration(id, state.configuration(), state.log().last(), "in force");
+    if (!is_quorum_of(state.configuration(), state.quorum())) fail(member_text(id) + " counts other voters than its configuration has");
+  }
   check_truncation(id, before);
   check_timer(id, node, before, input);
 }

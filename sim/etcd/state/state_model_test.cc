@@ -8,12 +8,14 @@
 #include <string>
 
 #include "core/base/text.h"
+#include "core/etcd/kv/txn_validation.h"
 #include "core/etcd/state/range_scan.h"
 #include "core/etcd/testing/test_machine.h"
 #include "property_tests/property.h"
 #include "sim/etcd/kv/store_oracle.h"
 #include "sim/etcd/model/difference.h"
 #include "sim/etcd/model/txn_model.h"
+#include "sim/etcd/model/validation_model.h"
 #include "sim/etcd/state/state_requests.h"
 
 namespace sim::etcd {
@@ -44,23 +46,29 @@ class CheckedMachine final : private sqlite::RowWork {
     check_state();
   }
 
-  void read(const etcdserverpb::RangeRequest& request, const ::etcd::ScanBudget& budget) {
+  // Applies `meanwhile` after the first slice.
+  void read(const etcdserverpb::RangeRequest& request, const ::etcd::ScanBudget& budget, const std::vector<StateEntry>& meanwhile = {}) {
     const Model& model = reference_.model;
     ::etcd::RangeScan scan;
     const ::etcd::Refusal refused = scan.begin(machine().store(), request, machine().store().current());
     const bool is_readable = request.revision() == 0 || (request.revision() >= model.compacted() && request.revision() <= model.revision());
     RC_ASSERT(refused.has_value() != is_readable);
-    if (refused) return;
+    const std::int64_t revision = request.revision() == 0 ? model.revision() : request.revision();
+    etcdserverpb::RangeResponse expected;
     std::string bytes;
-    while (!scan.is_done()) {
+    const auto is_slice_served = [&] {
       const base::Result<::etcd::Refusal> slice = scan.run(machine().store(), request, budget, bytes);
-      RC_ASSERT(slice.has_value() && !slice->has_value());
-    }
+      RC_ASSERT(slice.has_value() && slice->has_value() == (revision < model.compacted()));
+      return !slice->has_value();
+    };
+    if (is_readable) fill_range(model, request, model.revision(), expected);
+    bool is_served = is_readable && is_slice_served();
+    for (const StateEntry& entry : meanwhile) apply(entry);
+    while (is_served && !scan.is_done()) is_served = is_slice_served();
+    if (!is_served) return;
     scan.append_totals(bytes);
     etcdserverpb::RangeResponse response;
     RC_ASSERT(response.ParseFromString(bytes));
-    etcdserverpb::RangeResponse expected;
-    fill_range(model, request, model.revision(), expected);
     RC_ASSERT(difference(response, expected) == "");
   }
 
@@ -123,23 +131,38 @@ class CheckedMachine final : private sqlite::RowWork {
 
 using StateCommand = rc::state::Command<StateReference, CheckedMachine>;
 
+void show_entry(const StateEntry& entry, std::ostream& out) {
+  out << ::etcd::name_of(entry.kind) << " " << base::escaped(entry.message.substr(0, 200)) << " by '" << entry.user << "' at "
+      << entry.auth_revision;
+}
+
 struct ApplyEntry : StateCommand {
   StateEntry entry;
   explicit ApplyEntry(const StateReference& state) : entry(StateRequests(state, pick_below).entry()) {}
   void apply(StateReference& state) const override { state.apply(entry); }
   void run(const StateReference& /*state*/, CheckedMachine& machine) const override { machine.apply(entry); }
-  void show(std::ostream& out) const override {
-    out << ::etcd::name_of(entry.kind) << " " << base::escaped(entry.message.substr(0, 200)) << " by '" << entry.user << "' at "
-        << entry.auth_revision;
-  }
+  void show(std::ostream& out) const override { show_entry(entry, out); }
 };
 
 struct ReadRange : StateCommand {
   etcdserverpb::RangeRequest request;
   std::uint64_t keys_per_slice;
-  explicit ReadRange(const StateReference& state) : request(StateRequests(state, pick_below).range()), keys_per_slice(1 + pick_below(8)) {}
-  void run(const StateReference& /*state*/, CheckedMachine& machine) const override { machine.read(request, {keys_per_slice, 2, 4000}); }
-  void show(std::ostream& out) const override { out << "Range " << request.ShortDebugString(); }
+  std::vector<StateEntry> meanwhile;
+  explicit ReadRange(const StateReference& state) : request(StateRequests(state, pick_below).range()), keys_per_slice(1 + pick_below(8)) {
+    StateRequests requests(state, pick_below);
+    if (pick_below(2) == 1) meanwhile.push_back(requests.entry());
+    if (!state.users.was_enabled() && pick_below(4) == 1) meanwhile.push_back(requests.compaction_entry());
+  }
+  void apply(StateReference& state) const override {
+    for (const StateEntry& entry : meanwhile) state.apply(entry);
+  }
+  void run(const StateReference& /*state*/, CheckedMachine& machine) const override {
+    machine.read(request, {keys_per_slice, 2, 4000}, meanwhile);
+  }
+  void show(std::ostream& out) const override {
+    out << "Range " << request.ShortDebugString();
+    for (const StateEntry& entry : meanwhile) show_entry(entry, out << ", and after its first slice ");
+  }
 };
 
 struct RestartMachine : StateCommand {
@@ -169,6 +192,17 @@ PROPERTY("the state machine follows its model") {
       machine.restart();
     });
   }
+}
+
+PROPERTY("a member rejects the same colliding writes as the model") {
+  const StateReference empty;
+  property_tests::property("in a transaction", [&empty] {
+    for (int i = 0; i < 10; ++i) {
+      const etcdserverpb::TxnRequest request = StateRequests(empty, pick_below).txn_of_writes();
+      RC_LOG() << request.ShortDebugString() << "\n";
+      RC_ASSERT(::etcd::validate(request, kTxnOperationsMax).has_value() == invalid_in(request).has_value());
+    }
+  });
 }
 
 }  // namespace

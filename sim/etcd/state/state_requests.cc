@@ -143,11 +143,36 @@ pb::TxnRequest StateRequests::txn(int depth) {
   return request;
 }
 
+pb::TxnRequest StateRequests::txn_of_writes() {
+  const auto any_key = [this] { return std::string(1, static_cast<char>('a' + below_(6))); };
+  pb::TxnRequest request;
+  for (std::uint64_t left = 8; left > 0 && !invalid_in(request); --left) {
+    pb::RequestOp* operation = nullptr;
+    for (pb::TxnRequest* at = &request; operation == nullptr;) {
+      auto* const branch = one_in(4) ? at->mutable_failure() : at->mutable_success();
+      const bool ends_with_txn = !branch->empty() && branch->rbegin()->has_request_txn();
+      if (ends_with_txn && one_in(2)) at = branch->rbegin()->mutable_request_txn();
+      else if (one_in(6)) at = branch->Add()->mutable_request_txn();
+      else operation = branch->Add();
+    }
+    if (one_in(2)) {
+      operation->mutable_request_put()->set_key(any_key());
+      continue;
+    }
+    operation->mutable_request_delete_range()->set_key(any_key());
+    if (!one_in(4)) operation->mutable_request_delete_range()->set_range_end(one_in(8) ? open_end() : any_key());
+  }
+  return request;
+}
+
 StateEntry StateRequests::key_entry() {
   const std::uint64_t kind = below_(12);
   if (kind < 5) return entry_with(CommandKind::put, put());
   if (kind < 7) return entry_with(CommandKind::delete_range, erase());
-  if (kind < 11) return entry_with(CommandKind::txn, txn(0));
+  return kind < 11 ? entry_with(CommandKind::txn, txn(0)) : compaction_entry();
+}
+
+StateEntry StateRequests::compaction_entry() {
   pb::CompactionRequest compaction;
   compaction.set_revision(revision());
   return entry_with(CommandKind::compact, compaction);

@@ -24,7 +24,10 @@ class StateRequests {
 
   // Valid by itself, as any entry that a member proposes.
   StateEntry entry();
+  StateEntry compaction_entry();
   etcdserverpb::RangeRequest range();
+  // Only puts and deletes, some of them nested. It ends with the first that collides, if any does.
+  etcdserverpb::TxnRequest txn_of_writes();
   // Adds root and two users with a role each, and enables authentication.
   static std::vector<StateEntry> entries_that_enable_auth();
 
