@@ -621,7 +621,7 @@ base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunO
     Plan brief = plan;
     brief.duration = plan.faults_until + kShortRecovery;
     base::Result<Outcome> outcome = run_whole(scenario, brief, options, recording);
-    if (!outcome || !outcome->verdict.is_failure() || outcome->simulated < plan.faults_until) return outcome;
+    if (!outcome || outcome->verdict.kind != VerdictKind::liveness) return outcome;
     if (recording != nullptr) *recording = {};
   }
   return run_whole(scenario, plan, options, recording);

@@ -62,7 +62,7 @@ struct Recording {
 };
 
 // An idle recovery phase would be most of a focused run. So such a plan first runs with a short one, which is too short for the liveness
-// limits. A failure in it does not count: the plan then runs for its whole duration.
+// limits. After a liveness failure the plan therefore runs again, for its whole duration. Any other failure counts at once.
 // invalid when the plan names what this version does not know, or contradicts itself.
 base::Result<Outcome> run(const Scenario& scenario, const Plan& plan, const RunOptions& options = {}, Recording* recording = nullptr);
 

@@ -52,6 +52,7 @@ std::ptrdiff_t aim_count(const Plan& plan) {
 Plan without_lasting_faults(Plan plan) {
   plan.broken.clear();
   std::erase_if(plan.actions, [](const Action& action) { return spoils_a_disk(action.kind); });
+  plan.rates.erase("disk.no_descriptor");
   for (const RateLimit& limit : rate_limits()) {
     if (!shapes_a_fault(limit)) plan.rates.erase(std::string(limit.name));
   }

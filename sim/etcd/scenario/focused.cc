@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 
 #include "sim/etcd/auth/auth_plan.h"
 #include "sim/etcd/checks/misuse.h"
@@ -19,7 +18,6 @@
 #include "sim/node/checks/round.h"
 #include "sim/node/client/stock_library.h"
 #include "sim/node/client/unfinished.h"
-#include "sim/plan/swarm.h"
 
 namespace sim::etcd {
 
@@ -37,27 +35,9 @@ void with_last_requests(io::sim::Decisions& decisions, Plan& plan) {
   Draw(decisions, plan.faults_until + kLastRequestsAfter, plan);
 }
 
-// One member's disk misdirects a few writes, and its kernel soon evicts the pages that hide them.
-void draw_misdirected_writes(io::sim::Decisions& decisions, Plan& plan) {
-  using std::chrono::milliseconds;
-  constexpr std::uint32_t kFirstId = 1000;
-  if (plan.spares > 0) return;
-  plan.broken.clear();
-  const auto member = static_cast<std::uint32_t>(decisions.below("plan-victim", {}, plan.members));
-  for (std::uint32_t id = kFirstId + static_cast<std::uint32_t>(decisions.below("plan-damage-count", {}, 3)); id >= kFirstId; --id) {
-    Action action{.id = id, .kind = ActionKind::misdirected_write, .member = member};
-    action.part = static_cast<Part>(decisions.below("plan-damage-part", {id}, kPartCount));
-    action.at = decisions.between("plan-damage-at", {id}, milliseconds(2000), plan.faults_until);
-    action.lasting = decisions.between("plan-evicted-after", {id}, milliseconds(10), milliseconds(2000));
-    plan.actions.push_back(action);
-  }
-  sort_by_time(plan.actions);
-}
-
 // In the order of the other scenarios, because a feature may depend on those before it.
-constexpr std::array<Feature, 14> kFeatures = {{
-    {4, 400, [](io::sim::Decisions&, Plan&) {}},  // keys
-    {2, 400, draw_misdirected_writes},
+constexpr std::array<Feature, 13> kFeatures = {{
+    {5, 400, [](io::sim::Decisions&, Plan&) {}},  // keys
     {5, 200, draw_watchers},
     {6, 40, with_last_requests<draw_lessees>},
     {1, 40, draw_unfinished},

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/plan/focused_faults.h"
 
 namespace sim {
 
@@ -43,6 +44,7 @@ void RunKind::draw_leader_faults(Plan& plan) const {
   if (machines_of(plan) > 1) draw_quick_elections(decisions_, plan);
   draw_short_log(decisions_, plan);
   sim::draw_leader_faults(decisions_, round_unit_of(plan), plan);
+  if (plan.is_focused) draw_focused_fault(decisions_, plan);
 }
 
 void RunKind::draw_workload(const DrawWorkload& draw, std::uint32_t operations, Plan& plan) const {
