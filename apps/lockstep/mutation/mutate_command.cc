@@ -146,9 +146,9 @@ class MutationRun {
           *std::find_if(mutants_.begin(), mutants_.end(), [&](const Numbered& any) { return any.number == suspect.number; });
       test(search.pool(), one, examined(one, suspect), 0);
     });
-    if (!searched) return refuse(searched.error().detail);
     std::fputs(search.survey_text().c_str(), stderr);
-    return true;
+    if (!searched) std::fprintf(stderr, "lockstep: %s\n", searched.error().detail.c_str());
+    return searched.has_value();
   }
 
   static Examined examined(const Numbered& one, const Suspect& suspect) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <sstream>
@@ -63,7 +64,6 @@ base::Status SwitchSearch::run(std::vector<Suspect> suspects, const Done& done) 
       weights += strategy.weight;
     }
     survey(needed, std::min(seconds, (survey_max - survey_cpu_seconds_) / weights));
-    if (!status_) return status_;
     if (std::none_of(candidates_.begin(), candidates_.end(), [](const Candidate& one) { return !one.digest.empty(); }))
       break;  // no seed is left
     for (Suspect& suspect : suspects) try_next(suspect, 0, done);
@@ -73,13 +73,13 @@ base::Status SwitchSearch::run(std::vector<Suspect> suspects, const Done& done) 
   fs::remove_all(scratch_, ignored);
   for (const Suspect& suspect : suspects) done(suspect);
   pool_.run();
-  return {};
+  return status_;
 }
 
 std::string SwitchSearch::survey_text() const {
   std::map<std::string_view, std::uint64_t> runs;
   for (const auto& [strategy, count] : used_seeds_) runs[strategy->name] += strategy->scenario.empty() ? 0 : count;
-  std::string text = "the surveys took " + std::to_string(std::lround(survey_cpu_seconds_)) + " CPU-s; simulated runs, none failing:";
+  std::string text = "the surveys took " + std::to_string(std::lround(survey_cpu_seconds_)) + " CPU-s; simulated runs:";
   for (const auto& [name, count] : runs) text += count == 0 ? "" : " " + std::string(name) + "=" + std::to_string(count);
   return text + "\n";
 }
@@ -110,7 +110,7 @@ void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t second
   pool_.add("export LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + "; " + command + " >" + word_of(log) + " 2>&1",
             [this, &strategy, command, seed, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
-              if (!result.has_succeeded) status_ = base::fail(base::Code::invalid, "a test fails without any bug; see " + log.string());
+              if (!result.has_succeeded) return on_survey_failed(log);
               const double place = strategy.weight == 0 ? result.cpu_seconds : 0;
               candidates_.push_back({&strategy, command, seed, {}, place, switches_in(read_file(file_of(strategy, ".survey")))});
             });
@@ -123,14 +123,18 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
   const fs::path log = file_of(strategy, ".log");
   pool_.add("LOCKSTEP_SURVEY=" + word_of(file_of(strategy, ".survey")) + " " + program + " sim " + std::string(strategy.command) + " " +
                 options_.simulator_flags + " --seeds " + std::to_string(first) + ".." + std::to_string(options_.seeds.last) +
-                " --cpu-limit " + std::to_string(seconds) + " --all-traces --json --traces " + word_of(file_of(strategy, "")) + " >" +
-                word_of(file_of(strategy, ".json")) + " 2>" + word_of(log),
+                " --cpu-limit " + std::to_string(seconds) + " --stop-at-failure --all-traces --json --traces " +
+                word_of(file_of(strategy, "")) + " >" + word_of(file_of(strategy, ".json")) + " 2>" + word_of(log),
             [this, &strategy, program, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
               const auto summary = nlohmann::json::parse(read_file(file_of(strategy, ".json")), nullptr, false);
-              if (!result.has_succeeded || summary.is_discarded()) {
-                status_ = base::fail(base::Code::invalid, "a run fails without any bug; see " + log.string());
-                return;
+              if (!result.has_succeeded) on_survey_failed(log);
+              if (summary.is_discarded()) return;
+              for (const auto& failure : summary["failures"]) {
+                const fs::path trace = failure["trace"].get<std::string>();
+                std::error_code ignored;
+                fs::copy_file(trace, traces_ / trace.filename(), fs::copy_options::overwrite_existing, ignored);
+                ++used_seeds_[&strategy];
               }
               std::istringstream lines(read_file(file_of(strategy, ".survey")));
               double place = 0;
@@ -143,6 +147,12 @@ void SwitchSearch::survey_simulator(const Strategy& strategy, std::uint64_t seco
                 ++used_seeds_[&strategy];
               }
             });
+}
+
+// The search goes on with the runs that passed.
+void SwitchSearch::on_survey_failed(const fs::path& log) {
+  std::ofstream(traces_ / "failed-surveys.log", std::ios::app) << read_file(log);
+  status_ = base::fail(base::Code::invalid, "a run fails without any bug; failed-surveys.log and the trace are in " + traces_.string());
 }
 
 bool SwitchSearch::is_over(const Suspect& suspect) const {

@@ -45,7 +45,7 @@ class SwitchSearch {
 
   SwitchSearch(std::filesystem::path build, const std::filesystem::path& work, SearchOptions options);
 
-  // Calls `done` once for each suspect. Fails if a run fails with all switches off.
+  // Calls `done` once for each suspect. Afterwards fails if a run has failed with all switches off.
   base::Status run(std::vector<Suspect> suspects, const Done& done);
   // For commands that `done` adds; run() waits for them.
   ProcessPool& pool() { return pool_; }
@@ -66,6 +66,7 @@ class SwitchSearch {
   void survey(const std::vector<const Strategy*>& strategies, double seconds_per_weight);
   void survey_simulator(const Strategy& strategy, std::uint64_t seconds);
   void survey_program(const Strategy& strategy, std::uint64_t seconds);
+  void on_survey_failed(const std::filesystem::path& log);
   void try_next(Suspect& suspect, std::size_t first, const Done& done);
   void judge(Suspect& suspect, const Candidate& candidate, const ProcessPool::Result& result, const std::string& output) const;
   bool is_over(const Suspect& suspect) const;
