@@ -102,6 +102,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'single/seed-26-entries-moved-by-a-start-that-ended', 'single/seed-647-message-lost-before-a-reset', 'single/seed-1897-rename-in-progress-at-kill',
     'single/seed-2681-turn-on-a-slow-disk', 'single/seed-143530-inner-page-missed-a-write', 'cluster/seed-39-hanging-leader',
     'single/seed-152485-rot-behind-a-rename', 'single/seed-2580-stale-page-under-a-reader',
+    'single/seed-7101484-probe-right-after-a-failure',
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',

@@ -13,7 +13,8 @@ void ReadIndexWait::begin_waiting() {
   ASSERT(!is_waiting_);
   is_waiting_ = true;
   context_.timeouts.begin(*this);
-  context_.replica.read_index(*this);
+  // A failed member closes its ports on the next turn, which cancels the calls that arrive until then.
+  if (!context_.is_stopped) context_.replica.read_index(*this);
 }
 
 void ReadIndexWait::stop_waiting() {
