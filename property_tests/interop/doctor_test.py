@@ -83,6 +83,16 @@ class DoctorTest(unittest.TestCase):
         self.assertTrue(wrong, 'nothing was found')
         return wrong[0]['cause'], sorted(wrong[0]['members'])
 
+    def wait_for_first(self, endpoints: str, cause: str) -> list[str]:
+        """The members that `cause` names, once it is the first in the report. Until then the report may also be empty."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            wrong = self.findings(endpoints)
+            if wrong and wrong[0]['cause'] == cause:
+                return sorted(wrong[0]['members'])
+            self.assertLess(time.monotonic(), deadline, wrong)
+            time.sleep(0.2)
+
     def one(self, cluster: Cluster, name: str = 'm0') -> str:
         return f'127.0.0.1:{cluster.client_ports[name]}'
 
@@ -241,15 +251,12 @@ class Incidents(DoctorTest):
                 time.sleep(0.2)
         self.assertEqual(self.first(self.one(cluster))[0], 'never-started')
         cluster.join('m1')
-        while self.first(self.one(cluster)) != ('learner-waits', ['m1']):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.2)
+        # A learner that responds but has not caught up yet is no finding.
+        self.assertEqual(self.wait_for_first(self.one(cluster), 'learner-waits'), ['m1'])
 
     def test_there_are_two_voters(self) -> None:
         cluster = self.start_ready(2)
-        deadline = time.monotonic() + PATIENCE
-        while self.first(self.one(cluster))[0] != 'two-voters':  # the other one may still be on its way
-            self.assertLess(time.monotonic(), deadline)
+        self.wait_for_first(self.one(cluster), 'two-voters')  # the other one may still be on its way
 
     def test_a_member_is_corrupt(self) -> None:
         cluster = self.start_ready(3)
