@@ -88,7 +88,7 @@ void Member::start_again() {
 std::unique_ptr<io::sim::Program> Member::start(Node& node) {
   is_ready_ = false;
   is_syncing_ = false;
-  is_stopping_ = has_ended_ = false;
+  is_stopping_ = has_ended_ = needs_restart_ = false;
   if (course_.is_inspecting) return course_.tenant.start_inspection(node, number_, *this, course_.findings);
   if (!gone_) course_.oracles.on_start(name());
   tell(StoryKind::started, std::to_string(node.incarnation()));
@@ -105,6 +105,13 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
   if (const auto* const invalid = std::get_if<io::InvalidMessage>(&event)) {
     course_.findings.safety("process", "member " + name() + " " + std::string(invalid->why), Subject{{}, name(), {}});
   }
+  if (const auto* const recovered = std::get_if<io::Recovered>(&event); recovered != nullptr && self_repair_of(course_.plan) > 1) {
+    const base::MemberId before = course_.oracles.configurations().id_of(node);
+    if (before != base::MemberId::none && before != recovered->self) {  // a new member, which has promised nothing
+      course_.oracles.on_wipe(node);
+      course_.oracles.on_start(node);
+    }
+  }
   if (std::holds_alternative<io::Recovered>(event) && is_ready_) has_served_ = true;
   if (std::holds_alternative<io::WroteEntries>(event)) is_syncing_ = true;
   if (std::holds_alternative<io::LogSynced>(event)) is_syncing_ = false;
@@ -115,7 +122,19 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
   if (!course_.findings.is_clean()) course_.findings.on_said_by(node, index_of(event));
 }
 
+void Member::on_repair(RepairEvent event, std::string_view step) {
+  ++course_.repair_steps[std::string(step)];
+  course_.oracles.calm().on_late_fault();
+  if (!course_.is_calm) course_.aimed.on_event(number_, "repair_" + std::string(step));
+  if (event == RepairEvent::store_fenced) course_.oracles.fence().on_store_fenced(name());
+  if (event != RepairEvent::store_given_up) return;
+  is_ready_ = false;
+  course_.oracles.fence().on_store_given_up(name());
+  course_.oracles.ledger().on_store_given_up(name());
+}
+
 void Member::on_ready() {
+  if (!course_.is_inspecting) course_.oracles.fence().on_ready(name());
   is_ready_ = true;
   // A plain server accepts clients while it waits for its peers, before it has any files.
   const bool has_files = course_.oracles.configurations().id_of(name()) != base::MemberId::none;
@@ -155,6 +174,13 @@ void Member::after_turn() {
     if (!course_.is_calm && !is_turned_away_) has_come_back_empty_ = false;  // a fault has stopped it
     failed_.reset();
     return end_process();
+  }
+  if (std::exchange(needs_restart_, false) && node_.is_up()) {
+    has_ended_ = true;
+    if (!is_stopping_) {
+      end_process();
+      return node_.restart();
+    }
   }
   const bool is_ending = is_stopping_ && node_.is_up();
   if (is_ending && (has_ended_ || course_.sim.now() >= stops_until_)) return end_stop();
@@ -375,6 +401,10 @@ void Member::lose_disk(const Action& action) {
   }
   node_.wipe_disk();
   waiting_crash_ = nullptr;
+  if (self_repair_of(course_.plan) > 1) {
+    course_.oracles.promises().on_disk_lost(name());
+    return restart_after(action.lasting);
+  }
   is_disk_lost_ = true;
   go("its disk is lost");
   const std::string record = peer::SeenPeers::path_of(course_.oracles.configurations().id_of(name()));

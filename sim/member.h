@@ -42,6 +42,7 @@ struct Course {
   bool is_calm = false;        // nothing goes wrong any more, but with those who stay broken
   bool is_inspecting = false;  // the run is over
   CrashCounts crashes = {};
+  std::map<std::string, std::uint64_t> repair_steps = {};
   std::uint64_t failures = 0;  // of members that stopped themselves
   Recorder* recorder = nullptr;  // null: nobody wants the story
 };
@@ -91,6 +92,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool is_let_in() const { return has_come_back_empty_ && !is_turned_away_; }
 
   bool is_ready() const { return is_ready_; }
+  bool has_served() const { return has_served_; }
   bool is_late() const;  // the faults ended long ago, and it is not ready
 
   // Its process ends, and an inspection of its files starts in its place; ready when that is over.
@@ -104,6 +106,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   void on_failed(const base::Error& error) override { failed_ = error; }
   void on_removed() override { is_removed_ = true; }
   void on_ended() override { has_ended_ = true; }
+  void on_restart_needed() override { needs_restart_ = true; }
+  void on_repair(RepairEvent event, std::string_view step) override;
 
   void begin_crash(const Action& action);
   std::optional<base::Duration> crash_offset(const Action& action);
@@ -137,6 +141,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool is_ready_ = false;
   bool is_syncing_ = false;
   bool is_stopping_ = false;  // its process was asked to end
+  bool needs_restart_ = false;  // to continue its repair
   bool has_ended_ = false;    // and has
   io::sim::VirtualTime stops_until_;  // then it is killed
   base::Duration stopped_for_{};

@@ -16,6 +16,7 @@
 #include "sim/oracles/oracles.h"
 #include "sim/oracles/progress.h"
 #include "sim/plan/rates.h"
+#include "sim/repair_run.h"
 #include "sim/report/recorder.h"
 
 namespace sim {
@@ -96,6 +97,10 @@ class Engine final : private Truth, private Machines {
     const Truth& truth = *this;
     oracles_ = std::make_unique<Oracles>(truth, std::move(founders), tenant_->election_timeout(), spoils_disks(), findings_, tenant_->committed_listener());
     course_ = std::make_unique<Course>(Course{plan_, faults_, sim_, *tenant_, *oracles_, findings_});
+    if (self_repair_of(plan_) > 0) {
+      oracles_->expect_repairs();
+      repairs_.emplace(*course_);
+    }
     tenant_->use(*this);
     if (options_.keep_story) recorder_ = std::make_unique<Recorder>(sim_, tenant_->teller());
     course_->recorder = recorder_.get();
@@ -151,7 +156,7 @@ class Engine final : private Truth, private Machines {
   }
 
   bool spoils_disks() const {
-    return std::any_of(plan_.actions.begin(), plan_.actions.end(), [](const Action& action) { return spoils_a_disk(action.kind); });
+    return self_repair_of(plan_) > 0 || std::any_of(plan_.actions.begin(), plan_.actions.end(), [](const Action& action) { return spoils_a_disk(action.kind); });
   }
 
   bool is_idle(std::uint32_t machine) const override { return !members_[machine]->is_in_use(); }
@@ -197,6 +202,7 @@ class Engine final : private Truth, private Machines {
   }
 
   void begin_on_member(const Action& action) {
+    if (repairs_ && spoils_a_disk(action.kind)) return repairs_->add(action);
     const auto leader = action.hits_leader ? newest_leader() : members_.end();
     if (leader == members_.end()) return members_[action.member]->begin(action);
     Action& aimed = aimed_.emplace_back(moved_to((*leader)->number(), action));
@@ -250,6 +256,7 @@ class Engine final : private Truth, private Machines {
     if (!due) return;
     waiting_cuts_.clear();
     const Action& action = aimed_.emplace_back(moved_to(member_for(due->action->aim->target, due->source), *due->action));
+    if (repairs_ && spoils_a_disk(action.kind)) return repairs_->add(action);
     is_on_links(action.kind) ? begin_on_links(action) : members_[action.member]->begin(action);
   }
 
@@ -302,7 +309,7 @@ class Engine final : private Truth, private Machines {
       if (course_->is_inspecting) return;
       excuse();
       if (findings_.is_progress_excused()) return;
-      bool is_over = true;
+      bool is_over = !repairs_ || repairs_->obstacle().empty();
       for_each_milestone([&](Milestone milestone) {
         if (progress_.is_to_look(milestone)) {
           Tenant::Waiting obstacle = obstacle_to(milestone);
@@ -313,8 +320,8 @@ class Engine final : private Truth, private Machines {
       // A fault is not over while bytes that it has delayed are on their way.
       if (!is_over || sim_.now() < sim_.network().backlog_until()) return look_again();
       // A member may meanwhile stop at an earlier corruption of its disk. The cluster is then not free of faults.
-      sim_.after(kRestsAfter, [this, gone = gone_count()] {
-        if (!course_->is_inspecting && gone_count() == gone) begin_rest();
+      sim_.after(kRestsAfter, [this, gone = gone_count(), steps = course_->repair_steps] {
+        if (!course_->is_inspecting && gone_count() == gone && course_->repair_steps == steps) begin_rest();
       });
     });
   }
@@ -350,7 +357,7 @@ class Engine final : private Truth, private Machines {
 
   // What cannot recover need not. Of what it says nothing is excused.
   void excuse() {
-    if (oracles_->ledger().is_beyond() && !has_quorum()) findings_.excuse_progress();
+    if (oracles_->ledger().is_beyond() && (repairs_ || !has_quorum())) findings_.excuse_progress();
   }
 
   // Whoever's log the group may go by, it has a quorum without this machine and those that are broken already.
@@ -450,6 +457,7 @@ class Engine final : private Truth, private Machines {
   void judge_end() {
     ASSERT(course_->is_calm);
     excuse();
+    if (repairs_) repairs_->at_end();
     for (const Member* const member : core()) {
       const std::string who = machines_of(plan_) == 1 ? "the member" : "member " + member->name();
       const Subject subject{{}, member->name(), {}};
@@ -558,6 +566,8 @@ class Engine final : private Truth, private Machines {
     out.counts = tenant_->counts();
     out.counts["member_failures"] = course_->failures;
     out.counts["members_at_rest"] = oracles_->calm().rests();
+    for (const auto& [step, count] : course_->repair_steps) out.counts["repair_" + step] = count;
+    if (repairs_) out.counts["repair_disk_faults"] = repairs_->fault_count();
     const SnapshotCounts& snapshots = oracles_->snapshots();
     out.counts["snapshots_begun"] = snapshots.begun;
     out.counts["snapshots_complete"] = snapshots.complete;
@@ -591,6 +601,7 @@ class Engine final : private Truth, private Machines {
   std::unique_ptr<Oracles> oracles_;
   std::vector<std::unique_ptr<ClientFactory>> client_factories_;
   std::unique_ptr<Course> course_;
+  std::optional<RepairRun> repairs_;
   std::vector<std::unique_ptr<Member>> members_;
   std::vector<Node*> clients_;
   std::unique_ptr<Recorder> recorder_;  // it hears the wire, which the nodes use while they end

@@ -20,6 +20,13 @@
 
 namespace sim {
 
+// What a step of self-repair means to the oracles.
+enum class RepairEvent : std::uint8_t {
+  store_given_up,  // the member stops using its store, or starts without it
+  store_fenced,    // durably
+  other,
+};
+
 // What a member tells the engine, in a turn of its own.
 class MemberHost {
  public:
@@ -27,6 +34,10 @@ class MemberHost {
   virtual void on_failed(const base::Error& error) = 0;   // it cannot go on; its process ends
   virtual void on_removed() = 0;                          // the group goes on without it; its process ends, for good
   virtual void on_ended() = 0;                            // after Tenant::stop_member(): it has given up all that it had
+  // Self-repair. The member has closed its files, and starts again at once.
+  virtual void on_restart_needed() {}
+  // Called in the middle of a turn.
+  virtual void on_repair(RepairEvent event, std::string_view name) { static_cast<void>(event), static_cast<void>(name); }
 
  protected:
   ~MemberHost() = default;
@@ -78,6 +89,9 @@ class Tenant {
   virtual CommittedListener* committed_listener() = 0;  // may be null
   // For how long a member that gave its vote does not campaign, on its own clock, at least; zero: the tenant does not say.
   virtual base::Duration election_timeout() const { return {}; }
+
+  // Members that have applied this index may repair themselves; nullopt: none may yet.
+  virtual std::optional<base::LogIndex> repairs_from() const { return std::nullopt; }
 
   // What lies on a member's disk before its first start; parents before their entries.
   virtual std::vector<io::sim::StoredFile> initial_files(std::uint32_t /*member*/) const { return {}; }

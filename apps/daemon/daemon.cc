@@ -110,6 +110,7 @@ base::Result<int> Daemon::run() {
     });
   }
   if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
+  else if (needs_restart_ && was_ready_) recorder_.end({flight::EndKind::failed, "the member was damaged, and began to repair itself"});
   else recorder_.end({flight::EndKind::stopped, ""});
   const io::real::TurnLengths& turns = world_.loop().lengths();
   const std::string lengths = turns.to_text();
@@ -138,8 +139,13 @@ void Daemon::on_removed(const base::Error& /*why*/) {
   server_.stop(*this);
 }
 
+void Daemon::on_restart_needed() {
+  needs_restart_ = true;
+  world_.stop();
+}
+
 void Daemon::on_stop_signal(int signal) {
-  if (signal_ != 0 || is_removed_) {
+  if (signal_ != 0 || is_removed_ || needs_restart_) {
     constexpr base::Duration kMoment = std::chrono::milliseconds(200);
     if (options_.log.writer != nullptr) static_cast<void>(options_.log.writer->flush(kMoment));
     end_by_signal(signal);

@@ -32,11 +32,14 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
   base::Result<int> run();
   bool was_ready() const { return was_ready_; }
+  // run() has returned because self-repair continues with a new daemon.
+  bool needs_restart() const { return needs_restart_; }
 
  private:
   void on_ready() override;
   void on_failed(const base::Error& error) override;
   void on_removed(const base::Error& why) override;
+  void on_restart_needed() override;
   // The first stops gracefully. A further one ends the process at once: what was acknowledged is durable, and the next start recovers.
   void on_stop_signal(int signal) override;
   void on_other_signal(int signal) override;
@@ -58,6 +61,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   int signal_ = 0;  // the first that came; 0: none
   bool was_ready_ = false;
   bool is_removed_ = false;
+  bool needs_restart_ = false;
   std::optional<base::Error> failure_;
 };
 

@@ -18,6 +18,7 @@
 #include "apps/daemon/volume_names.h"
 #include "apps/flight/recording_directory.h"
 #include "core/node/restore/restore.h"
+#include "core/node/repair/files.h"
 #include "core/peer/seen_peers.h"
 #include "io/real/data_directory.h"
 #include "io/real/errors.h"
@@ -132,7 +133,7 @@ base::Result<LogPlace> look_in_place(const Program& program, const std::string& 
 
 bool is_made_by_member(std::string_view name) {
   return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName || name == peer::SeenPeers::kDirectory ||
-         name.starts_with("store-");
+         name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name.starts_with("store-");
 }
 
 base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory) {

@@ -1,5 +1,8 @@
 #include "apps/daemon/run.h"
 
+#include <link.h>
+#include <span>
+
 #include <unistd.h>
 
 #include <cstdio>
@@ -30,6 +33,20 @@
 
 namespace shell {
 namespace {
+
+// A hash of the executable's ELF notes, which include the linker's build ID.
+std::string build_id() {
+  std::string notes;
+  const auto read_notes = [](dl_phdr_info* object, std::size_t /*size*/, void* out) {
+    for (const auto& segment : std::span(object->dlpi_phdr, object->dlpi_phnum)) {
+      const auto* const bytes = reinterpret_cast<const char*>(object->dlpi_addr + segment.p_vaddr);  // NOLINT(performance-no-int-to-ptr)
+      if (segment.p_type == PT_NOTE) static_cast<std::string*>(out)->append(bytes, segment.p_memsz);
+    }
+    return 1;  // the executable comes first
+  };
+  dl_iterate_phdr(read_notes, &notes);
+  return base::to_text(base::hash128(notes));
+}
 
 // etcd logs this message for a failed start, whatever the cause.
 std::string_view start_failed(const Program& program) { return program.is_etcd() ? "discovery failed" : "the member cannot start"; }
@@ -132,12 +149,14 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   }
 
   member->config.process = std::make_shared<ProcessFiles>("/proc/", options.data_directory);
+  member->config.build = build_id();
   base::Result<int> signal = 0;
   bool was_ready = false;
-  {
+  for (bool needs_start = true; needs_start;) {
     Daemon daemon(program, *directory, *member, head_of(*settings, host));
     signal = daemon.run();
     was_ready = daemon.was_ready();
+    needs_start = daemon.needs_restart();
   }
   if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
   close_log();

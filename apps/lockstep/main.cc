@@ -29,6 +29,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_discovery());
   program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_disaster());
+  program.scenarios.push_back(sim::etcd::make_repair());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));

@@ -13,6 +13,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/node/level.h"
+#include "core/node/repairs.h"
 #include "core/node/tuning.h"
 #include "io/network.h"
 
@@ -83,6 +84,9 @@ struct Config {
 
   // A member that finds its files damaged has the others raise the alarm CORRUPT. No flag says so.
   bool reports_damage = true;
+  // Any other mode needs a listener that restarts the server (ServerListener::on_restart_needed()). The daemon's default is `store`.
+  RepairMode self_repair = RepairMode::off;
+  std::string build;  // identifies the executable; a divergence between different builds is not repaired
 
   // No flag says so: a lower one makes this member take part as an earlier version would, for tests of upgrades.
   Level understood_level = kNewestLevel;

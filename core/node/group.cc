@@ -1,5 +1,8 @@
 #include "core/node/group.h"
 
+#include <algorithm>
+
+#include "core/api/checks.pb.h"
 #include <utility>
 
 #include "core/base/utf8.h"
@@ -29,6 +32,25 @@ base::Result<membershippb::Member> context_of(const raft::Member& member) {
     return base::fail(base::Code::invalid, "the cluster configuration has an unreadable record for member " + base::to_text(member.id));
   }
   return context;
+}
+
+Succession succession_of(const raft::Member& member) {
+  lockstep::records::SuccessorMark mark;
+  if (!member.is_learner || !mark.ParseFromString(member.context)) return {};
+  return {mark.is_successor(), mark.becomes_voter()};
+}
+
+raft::Member with_succession(raft::Member member, Succession succession) {
+  lockstep::records::SuccessorMark mark;
+  mark.set_is_successor(succession.is_successor);
+  mark.set_becomes_voter(succession.becomes_voter);
+  member.context += mark.SerializeAsString();
+  return member;
+}
+
+std::size_t learner_count(const raft::Configuration& configuration) {
+  const auto counts = [](const raft::Member& one) { return one.is_learner && !succession_of(one).is_successor; };
+  return static_cast<std::size_t>(std::count_if(configuration.members.begin(), configuration.members.end(), counts));
 }
 
 PeerAddresses peers_of(const raft::Configuration& configuration, base::MemberId self) {

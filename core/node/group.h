@@ -25,6 +25,16 @@ raft::Configuration initial_configuration(const InitialIds& ids);
 // invalid for a context that holds something else.
 base::Result<membershippb::Member> context_of(const raft::Member& member);
 
+// A successor is a learner that replaces a member which lost its WAL (repair/successors.h).
+struct Succession {
+  bool is_successor = false;
+  bool becomes_voter = false;  // the leader promotes it
+};
+Succession succession_of(const raft::Member& member);
+raft::Member with_succession(raft::Member member, Succession succession);
+// The learners that --max-learners limits.
+std::size_t learner_count(const raft::Configuration& configuration);
+
 // Where to reach each member but `self`. URLs that lead nowhere are left out: MemberUpdate takes any (behaviour reference §7.3).
 using PeerAddresses = std::map<base::MemberId, std::vector<io::Address>>;
 PeerAddresses peers_of(const raft::Configuration& configuration, base::MemberId self);

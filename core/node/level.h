@@ -21,8 +21,9 @@ enum class Level : std::uint32_t {
   users = 4,           // users, roles, and the author of each command
   downgrades = 5,      // downgrade, and lowering the cluster version
   response_limit = 6,  // a write that returns or copies too much is refused (state/response_limit.h)
+  self_repair = 7,     // members repair themselves (repair/self_repair.h), and WAL segments have anchors
 };
-inline constexpr Level kNewestLevel = Level::response_limit;
+inline constexpr Level kNewestLevel = Level::self_repair;
 constexpr std::uint32_t to_number(Level level) { return static_cast<std::uint32_t>(level); }
 
 // Parses a decimal number. The result may be above kNewestLevel if a newer member sent it.

@@ -1,7 +1,7 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
 node_deps = [replica_dep, rpc_dep, peer_dep, sqlite_backend_dep, api_dep, crypto_dep, json_dep]
 node_lib = static_library('lockstep_node',
-  'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'group.cc', 'ids.cc', 'level.cc', 'version.cc',
+  'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'group.cc', 'ids.cc', 'level.cc', 'repairs.cc', 'version.cc',
   'backup/sha256.cc',
   'cluster/agreement.cc', 'cluster/cluster_service.cc', 'cluster/founding.cc', 'cluster/group_watch.cc', 'cluster/join.cc',
   'cluster/level_monitor.cc', 'cluster/member_change.cc', 'cluster/member_list.cc', 'cluster/member_operation.cc',
@@ -29,6 +29,8 @@ node_lib = static_library('lockstep_node',
   'tracing/request_observer.cc', 'tracing/request_steps.cc', 'tracing/slowest_requests.cc', 'tracing/span_exporter.cc',
   'tracing/trace_parent.cc', 'tracing/tracer.cc',
   'restore/checksum.cc', 'restore/restore.cc',
+  'repair/files.cc', 'repair/repair_context.cc', 'repair/replacement.cc', 'repair/self_repair.cc', 'repair/store_repair.cc',
+  'repair/successors.cc', 'repair/survey.cc',
   kwargs: library_settings, dependencies: node_deps)
 node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
 

@@ -40,6 +40,8 @@ struct Tuning {
   base::Duration store_scrub_delay = std::chrono::milliseconds(250);
   base::Duration store_scrub_rest = std::chrono::seconds(5);
   base::Duration state_check_interval = std::chrono::seconds(5);  // between comparisons of the members' states; 0: there are none
+  base::Duration log_scrub_delay = std::chrono::seconds(4);       // between two WAL segments
+  std::uint64_t repairs_per_day = 2;                              // a disk that needs more is bad
   std::int64_t quota_bytes_default = kQuotaBytesDefault;
   std::uint64_t large_answer_bytes = 4U << 20U;       // a larger response to a write is sent in parts
   std::uint64_t large_answer_part_bytes = 1U << 20U;  // the size of those parts

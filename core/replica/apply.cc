@@ -20,13 +20,14 @@ void Replica::observe_commits() {
 }
 
 void Replica::apply_slice() {
+  if (is_fenced_) return;
   const io::Slice slice(world_.loop.budget());
   std::uint64_t entries = 0;
   std::uint64_t bytes = 0;
   bool is_blocked = false;
   const base::LogIndex limit = may_apply_to();
   if (limit < raft_->committed() && !incoming_.is_installing()) world_.observer.reached(base::Mark::apply_waits_for_own_log);
-  while (!stopped_ && applied_.index < limit && entries < options_.apply_slice_entries &&
+  while (!stopped_ && !is_fenced_ && applied_.index < limit && entries < options_.apply_slice_entries &&
          bytes < options_.apply_slice_bytes) {
     // Full: the store has to write first, and calls on_room() when it has.
     is_blocked = !machine_.is_within_entry() && machine_.unmaterialised_bytes() >= options_.unmaterialised_bytes_max;
@@ -80,7 +81,7 @@ void Replica::apply_one(const base::Entry& entry) {
       machine_.is_within_entry() ? machine_.go_on(applying_request_ != 0 ? &response_ : nullptr) : begin_entry(entry);
   // The disk's failure is never a command's result: two members would answer differently. Whoever waits
   // is told by stop() that the outcome is unknown.
-  if (!effect) return stop(effect.error());
+  if (!effect) return on_store_failed(effect.error());
   if (stopped_ || machine_.is_within_entry()) return;
   applied_ = entry.id;
   ASSERT(machine_.applied() == applied_.index);
@@ -94,7 +95,7 @@ void Replica::apply_one(const base::Entry& entry) {
 }
 
 void Replica::on_durable(const base::StoreMark& mark) {
-  if (!is_running() || incoming_.is_installing()) return;  // of a store that has had its day
+  if (!is_running() || is_fenced_ || incoming_.is_installing()) return;  // of a store that has had its day
   ASSERT(mark >= durable_);
   ASSERT(mark.applied <= applied_.index);
   durable_ = mark;

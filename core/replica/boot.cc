@@ -9,11 +9,12 @@ namespace replica {
 Boot::Boot(const io::World& world, StateMachine& machine, BootListener& listener)
     : world_(world), machine_(machine), listener_(listener) {}
 
-void Boot::start(const wal::Options& options, wal::State initial, StateMachineListener& stores) {
+void Boot::start(const wal::Options& options, wal::State initial, StateMachineListener& stores, RepairListener* repair) {
   ASSERT(stage_ == Stage::idle);
   options_ = options;
   initial_ = std::move(initial);
   stores_ = &stores;
+  repair_ = repair;
   stage_ = Stage::reading_log;
   queue_ = world_.workers.open_queue("boot");
   queue_->submit(*this);
@@ -36,11 +37,15 @@ void Boot::finished() {
   if (!*recovered_) return finish(base::fail(recovered_->error()));
   stage_ = Stage::opening_store;
   const wal::State& state = (*recovered_)->state;
+  if (repair_ != nullptr) {
+    if (const auto fence = repair_->fence_of(state.identity.member, state.store_mark.generation)) return complete(base::fail(*fence));
+  }
   machine_.open(state.store_mark, state.start.last_dropped.index.next(), *stores_, *this);
 }
 
 void Boot::complete(base::Status status) {
   ASSERT(stage_ == Stage::opening_store);
+  is_store_damaged_ = !status && status.error().code == base::Code::damaged;
   if (!status) return finish(base::fail(status.error()));
   // The store only ever holds what was committed, hence durable in the log: if it is ahead, the log lost something.
   const wal::State& state = (*recovered_)->state;
@@ -53,6 +58,12 @@ void Boot::complete(base::Status status) {
                                  "cluster, remove it, delete its data directory and add it again."));
   }
   finish(std::move(*recovered_));
+}
+
+Booted Boot::take_log() {
+  ASSERT(is_store_damaged_);
+  failed_behind_log_ = false;
+  return std::move(**recovered_);
 }
 
 void Boot::finish(base::Result<Booted> booted) {

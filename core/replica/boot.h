@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/base/result.h"
+#include "core/replica/repair.h"
 #include "core/replica/state_machine.h"
 #include "io/world.h"
 #include "storage/wal/wal.h"
@@ -28,11 +29,14 @@ class Boot final : private io::Job, private io::Completion {
  public:
   Boot(const io::World& world, StateMachine& machine, BootListener& listener);
 
-  // `initial` creates the log when there is none. `stores` hears from the state machine from now on.
-  void start(const wal::Options& options, wal::State initial, StateMachineListener& stores);
+  // `initial` creates the log when there is none. `stores` hears from the state machine from now on. `repair` may be null.
+  void start(const wal::Options& options, wal::State initial, StateMachineListener& stores, RepairListener* repair);
 
   // What the log says, if the start failed behind it; null otherwise.
   const wal::State* log_of_failure() const { return failed_behind_log_ ? &(*recovered_)->state : nullptr; }
+  // The start failed because the store is damaged. The log is sound, and take_log() hands it over, once.
+  bool is_store_damaged() const { return is_store_damaged_; }
+  Booted take_log();
 
  private:
   enum class Stage : std::uint8_t { idle, reading_log, opening_store, done };
@@ -46,6 +50,8 @@ class Boot final : private io::Job, private io::Completion {
   StateMachine& machine_;
   BootListener& listener_;
   StateMachineListener* stores_ = nullptr;
+  RepairListener* repair_ = nullptr;
+  bool is_store_damaged_ = false;
   Stage stage_ = Stage::idle;
   wal::Options options_;
   wal::State initial_;

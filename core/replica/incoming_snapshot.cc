@@ -56,10 +56,10 @@ class IncomingSnapshot::Sink final : public SnapshotSink, private io::Completion
 IncomingSnapshot::IncomingSnapshot(const io::World& world, StateMachine& machine, IncomingSnapshotListener& listener)
     : world_(world), machine_(machine), listener_(listener) {}
 
-std::unique_ptr<SnapshotSink> IncomingSnapshot::receive(const Arrived& what, base::StoreGeneration open) {
+std::unique_ptr<SnapshotSink> IncomingSnapshot::receive(const Arrived& what, base::StoreGeneration open, RepairListener* repair) {
   if (!is_free() || world_.clock.now() < no_room_until_) return nullptr;
   store_ = {base::StoreGeneration(open.value() + 1), what.snapshot.last.index};
-  std::unique_ptr<SnapshotSink> sink = machine_.receive_snapshot(store_);
+  std::unique_ptr<SnapshotSink> sink = repair != nullptr ? repair->receive_store(what.from, store_) : machine_.receive_snapshot(store_);
   if (sink == nullptr) return nullptr;
   return std::make_unique<Sink>(*this, what, std::move(sink));
 }

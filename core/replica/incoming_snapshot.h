@@ -13,6 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/raft/message.h"
+#include "core/replica/repair.h"
 #include "core/replica/snapshot.h"
 #include "core/replica/state_machine.h"
 #include "io/completion.h"
@@ -42,8 +43,8 @@ class IncomingSnapshot final : private io::Completion {
   IncomingSnapshot(const io::World& world, StateMachine& machine, IncomingSnapshotListener& listener);
 
   // The transport's: where the pieces go, into the store after that of generation `open`. Null: not now, since there is one already, the
-  // last one found no room on the disk, or the state machine declines.
-  std::unique_ptr<SnapshotSink> receive(const Arrived& what, base::StoreGeneration open);
+  // last one found no room on the disk, or the state machine declines. Of a fenced replica `repair` takes the state machine's place.
+  std::unique_ptr<SnapshotSink> receive(const Arrived& what, base::StoreGeneration open, RepairListener* repair = nullptr);
   // For raft to decide; once.
   std::optional<Arrived> take_arrived();
   // Raft wants the one that was taken last: the log is to name this store.

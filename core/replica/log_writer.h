@@ -26,6 +26,7 @@ class LogWriterListener {
   // `promises` are the messages that may leave now.
   virtual void on_log_written(const raft::Persisted& persisted, std::vector<raft::Outbound> promises) = 0;
   virtual void on_log_failed(const base::Error& error) = 0;  // final
+  virtual void on_log_damaged(const wal::DamagedSegment& segment) { static_cast<void>(segment); }
 
  protected:
   ~LogWriterListener() = default;
@@ -45,6 +46,8 @@ class LogWriter final : private io::Completion, private wal::WalListener {
   void add_install(base::LogStart start, const base::StoreMark& mark);
   // An install is not durable yet.
   bool is_installing() const { return is_install_waiting_ || is_install_in_flight_; }
+
+  bool has_waiting_store_mark() const { return store_mark_.has_value(); }
 
   // Starts a write if there is something to write and none is under way. `committed` travels along as a hint, as far as the log
   // on disk reaches then.
@@ -72,6 +75,7 @@ class LogWriter final : private io::Completion, private wal::WalListener {
 
   void complete(base::Status status) override;
   void on_wal_failed(const base::Error& error) override { listener_.on_log_failed(error); }
+  void on_wal_damaged(const wal::DamagedSegment& segment) override { listener_.on_log_damaged(segment); }
   void take_batch();
   void drop_tail(base::LogIndex from);
   bool is_idle() const;  // nothing waits

@@ -114,10 +114,10 @@ std::vector<base::MemberId> OutgoingSnapshots::take_failed() {
   return out;
 }
 
-void OutgoingSnapshots::cancel_needless(const raft::Raft& raft) {
+void OutgoingSnapshots::cancel_needless(const raft::Raft& raft, bool is_fenced) {
   std::erase_if(failures_, [&](const auto& one) { return raft.progress(one.first) == nullptr; });
   for (auto sent = sent_.begin(); sent != sent_.end();) {
-    if (raft.progress(*sent) != nullptr) {
+    if (raft.progress(*sent) != nullptr && !is_fenced) {
       ++sent;
       continue;
     }
@@ -128,7 +128,7 @@ void OutgoingSnapshots::cancel_needless(const raft::Raft& raft) {
     sent = sent_.erase(sent);
   }
   for (auto recipient = recipients_.begin(); recipient != recipients_.end();) {
-    if (raft.progress(recipient->first) != nullptr) ++recipient;
+    if (raft.progress(recipient->first) != nullptr && !is_fenced) ++recipient;
     else recipient = forget(recipient, "the member left the cluster, or leadership changed");
   }
 }

@@ -37,8 +37,8 @@ class OutgoingSnapshots {
   base::Result<bool> on_over(base::MemberId to, const base::Status& status);
   // Once a tick: who did not get one, and may be tried again.
   std::vector<base::MemberId> take_failed();
-  // Only a leader sends them, and only to members of its group.
-  void cancel_needless(const raft::Raft& raft);
+  // Only a leader sends them, and only to members of its group. A fenced one sends none.
+  void cancel_needless(const raft::Raft& raft, bool is_fenced = false);
 
   // Once a tick: how far they are. Who has caught up is none any more.
   void look(const raft::Raft& raft);

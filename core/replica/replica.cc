@@ -79,12 +79,12 @@ void Replica::close(io::Completion& done) {
 }
 
 void Replica::on_log_failed(const base::Error& error) { stop(error); }
-void Replica::on_failed(const base::Error& error) { stop(error); }
+void Replica::on_failed(const base::Error& error) { on_store_failed(error); }
 
 // --- requests ---------------------------------------------------------------------------------------
 
 base::Status Replica::gate(std::uint64_t unapplied_entries_max) const {
-  if (!is_running()) return base::fail(base::Code::unavailable, "the member is not running");
+  if (!is_running() || is_fenced_) return base::fail(base::Code::unavailable, "the member is not running");
   // Etcd's gate (behaviour reference §9): what the group has agreed on faster than this member applies it.
   const std::uint64_t unapplied = raft_->committed().since(applied_.index);
   if (unapplied > unapplied_entries_max) {
@@ -197,7 +197,8 @@ void Replica::on_end_of_turn() {
   if (closing_ != nullptr) return closing_->complete({});
   if (!is_running()) return;
   take_arrived();
-  flush_proposals();
+  if (is_fenced_) on_fenced_turn();
+  if (!is_fenced_ || raft_->role() != raft::Role::leader) flush_proposals();
   flush_reads();
   apply_slice();
   if (stopped_) return;
@@ -209,6 +210,7 @@ void Replica::on_timer() {
   if (!is_running()) return;
   world_.clock.arm(*this, world_.clock.now() + options_.tick_interval);
   is_refused_ = false;
+  if (is_fenced_) return on_fenced_tick();
   watch_heartbeats();
   for (const base::MemberId peer : outgoing_.take_failed()) step(raft::SnapshotOver{peer});
   step(raft::Tick{election_jitter_ticks()});
@@ -268,7 +270,7 @@ void Replica::on_log_written(const raft::Persisted& persisted, std::vector<raft:
   timeline_.reached(Milestone::synced, persisted.last.index, world_.clock.now());
   send(promises);
   step(persisted);
-  if (incoming_.waits_for_log() && !writer_->is_installing()) incoming_.install();
+  if (incoming_.waits_for_log() && !writer_->is_installing() && !is_fenced_) incoming_.install();
   wake();
 }
 
@@ -282,6 +284,7 @@ void Replica::on_message(base::MemberId from, raft::Message message) {
     world_.observer.on_event(io::Forwarding{io::Forwarding::Step::received, from, first_command(*proposal)});
   }
   if (!is_running()) return;
+  if (is_fenced_ && ignore_when_fenced(message)) return wake();
   if (!has_room_for(message)) {
     world_.observer.reached(base::Mark::append_without_room);
     return machine_.want_durable();  // it may not know that the log waits for it
@@ -339,7 +342,8 @@ void Replica::perform() {
   send(output_.after_persist);  // what had nothing to wait for
   for (const raft::ReadReady& ready : output_.reads) reads_.on_ready(ready);
   for (const base::MemberId peer : output_.snapshots) {
-    if (const base::Status begun = outgoing_.begin(peer, *raft_); !begun) return stop(begun.error());
+    send_snapshot(peer);
+    if (stopped_) return;
   }
   for (const raft::Recall& recall : output_.recalls) recalls_.ask(recall, writer_->log());
   // reads_refused: they are asked again, or refused when there is another leader.
@@ -468,10 +472,15 @@ void Replica::ask_again() {
 
 // --- snapshots --------------------------------------------------------------------------------------
 
+void Replica::send_snapshot(base::MemberId to) {
+  if (!is_running() || is_fenced_ || raft_->progress(to) == nullptr) return;
+  if (const base::Status begun = outgoing_.begin(to, *raft_); !begun) on_store_failed(begun.error());
+}
+
 void Replica::on_snapshot_over(base::MemberId peer, base::Status status) {
   if (!is_running()) return;
   const base::Result<bool> arrived = outgoing_.on_over(peer, status);
-  if (!arrived) return stop(arrived.error());
+  if (!arrived) return on_store_failed(arrived.error());
   if (!*arrived) return;
   step(raft::SnapshotOver{peer});
   wake();
@@ -483,6 +492,7 @@ std::unique_ptr<SnapshotSink> Replica::on_snapshot_offered(base::MemberId from, 
     world_.observer.reached(base::Mark::snapshot_declined_busy);
     return nullptr;
   }
+  if (is_fenced_) return receive_when_fenced(from, snapshot);
   if (snapshot.term < raft_->term() || snapshot.last.index <= raft_->committed() || raft_->log().contains(snapshot.last)) {
     // Raft has no use for its state, and says so, or how far it is: the leader would offer it again and again.
     world_.observer.reached(base::Mark::snapshot_declined);
@@ -499,6 +509,7 @@ void Replica::on_snapshot_arrived() { wake(); }
 void Replica::take_arrived() {
   const std::optional<IncomingSnapshot::Arrived> what = incoming_.take_arrived();
   if (what) step(raft::Received{what->from, what->snapshot});
+  if (what && is_fenced_ && !incoming_.is_installing()) name_new_store(what->snapshot.last);
 }
 
 // Raft wants it: its log begins behind it from now on.
@@ -514,7 +525,7 @@ void Replica::begin_install(const raft::Snapshot& snapshot) {
 
 void Replica::on_snapshot_installed(const base::Result<base::StoreMark>& store) {
   if (!is_running()) return;
-  if (!store) return stop(store.error());
+  if (!store) return on_store_failed(store.error());
   durable_ = *store;
   applied_ = {raft_->log().term_at(durable_.applied), durable_.applied};
   ASSERT(machine_.applied() == applied_.index);

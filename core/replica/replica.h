@@ -32,6 +32,7 @@
 #include "core/replica/proposals.h"
 #include "core/replica/rate_limiter.h"
 #include "core/replica/reads.h"
+#include "core/replica/repair.h"
 #include "core/replica/state_machine.h"
 #include "core/replica/timeline.h"
 #include "core/replica/transport.h"
@@ -49,6 +50,7 @@ struct Options {
   // A disaster's way out: at start the log is continued so that this member is the whole group, with all that is in its log, unless it is
   // alone already. What others have beyond that is lost, and no other member of the old group may ever run again.
   bool goes_on_alone = false;
+  RepairListener* repair = nullptr;  // outlives the replica; null: damage stops it
 
   wal::Options wal;
   base::Duration tick_interval = std::chrono::milliseconds(100);
@@ -145,6 +147,18 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // Requires: started and not stopped; fewer than election_ticks.
   void hasten_election(std::uint32_t ticks);
 
+  // --- self-repair (repair.h). All but is_fenced() require Options::repair, or a leader, and a replica that has started. ---
+  // The store is damaged or has diverged. May be called from within a call of the replica's.
+  void fence();
+  bool is_fenced() const { return is_fenced_; }
+  base::StoreGeneration store_generation() const { return durable_.generation; }
+  // Sends a member a snapshot, although its log may be complete. No effect unless this member leads and is not sending it one already.
+  void send_snapshot(base::MemberId to);
+  // As wal::Wal::allow_repair().
+  void allow_log_repair() { writer_->log().allow_repair(); }
+  // Drops the entries of the damaged WAL segment as soon as the store holds them.
+  void drop_damaged_log() { drops_damaged_log_ = true; }
+
   // For tests of size: bytes that propose() adds to the command.
   static std::uint64_t record_overhead_bytes(std::string_view user);
 
@@ -179,6 +193,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   void on_booted(base::Result<Booted> booted) override;
   void on_log_written(const raft::Persisted& persisted, std::vector<raft::Outbound> promises) override;
   void on_log_failed(const base::Error& error) override;
+  void on_log_damaged(const wal::DamagedSegment& segment) override;
   void on_durable(const base::StoreMark& mark) override;
   void on_room() override;
   void on_failed(const base::Error& error) override;
@@ -224,6 +239,15 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   bool slow_down(const raft::Message& message);  // true: it is for this leader's log, and waits
   Rate room_for_proposals();                     // in the log, now
   std::uint32_t election_jitter_ticks();
+  // repair.cc
+  void on_store_failed(const base::Error& error);  // fences or stops
+  void on_fenced_tick();
+  void on_fenced_turn();
+  bool ignore_when_fenced(const raft::Message& message);
+  std::unique_ptr<SnapshotSink> receive_when_fenced(base::MemberId from, const raft::Snapshot& snapshot);
+  void name_new_store(base::EntryId last);
+  void drop_damaged_entries();
+
   void stop(const base::Error& why);
   void halt(const std::string& why);  // nothing happens by itself any more; whoever waits is refused
 
@@ -276,6 +300,10 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   base::Term jitter_term_;
   std::uint32_t jitter_ticks_ = 0;
   bool has_jitter_ = false;
+  bool is_fenced_ = false;
+  bool is_store_replaced_ = false;
+  bool drops_damaged_log_ = false;
+  std::set<base::MemberId> asked_to_lead_;  // by this fenced leader
 
   Boot boot_;
   std::unique_ptr<LogWriter> writer_;  // last: destroyed first

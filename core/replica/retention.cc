@@ -85,6 +85,7 @@ void Replica::look_after_recipients() {
   const WalSpace room{kept.bytes, kept.bytes_max, log.size_bytes() / std::max<std::uint64_t>(log.entry_count(), 1)};
   pace_.set(outgoing_.pace(log.last().index, room), world_.clock.now());
   if (!incoming_.is_installing()) truncate_log();
+  if (!incoming_.is_installing() && drops_damaged_log_) drop_damaged_entries();
 }
 
 // Forwarded proposals wait in the same queue as local ones.

@@ -29,11 +29,13 @@ void Replica::start() {
   initial.identity = options_.identity;
   initial.start.configuration = raft::encode(options_.configuration);
   initial.store_mark = {base::StoreGeneration(1), base::LogIndex()};
-  boot_.start(options_.wal, std::move(initial), *this);
+  boot_.start(options_.wal, std::move(initial), *this, options_.repair);
 }
 
 void Replica::on_booted(base::Result<Booted> booted) {
   if (stopped_) return;
+  is_fenced_ = boot_.is_store_damaged() && options_.repair != nullptr && options_.repair->on_store_damaged(booted.error());
+  if (is_fenced_) booted = boot_.take_log();
   if (!booted) return stop(booted.error());
   identity_ = booted->state.identity;
   if (const base::Status good = check_boot(booted->state); !good) return stop(good.error());
@@ -106,21 +108,22 @@ void Replica::begin(const wal::State& state, std::optional<Booted> log) {
   remembered.last_dropped = state.start.last_dropped;
   remembered.configuration = *raft::decode_configuration(state.start.configuration);
   remembered.entries = state.entries;
-  remembered.applied = machine_.applied();
+  const base::LogIndex applied = is_fenced_ ? durable_.applied : machine_.applied();
+  remembered.applied = applied;
   raft::Options options;
   options.self = identity_.member;
   options.election_ticks = options_.election_ticks;
   options.flow = options_.flow;
   options.uncommitted_bytes_max = options_.kept_bytes_max / 2;
   raft_ = std::make_unique<raft::Raft>(options, std::move(remembered));
-  applied_ = {raft_->log().term_at(machine_.applied()), machine_.applied()};
+  applied_ = {raft_->log().term_at(applied), applied};
   commit_observed_ = applied_.index;
   configurations_told_ = raft_->configuration_count();
   is_certain_told_ = raft_->is_configuration_certain();
   proposals_.begin(world_.random.draw("request-id", {}));
   reads_.begin(world_.random.draw("read-token", {}));
   world_.observer.on_event(io::Recovered{raft_->log().first_index(), last, {durable_.generation, applied_.index},
-                                         machine_.state_hash(), identity_.member, state.start.configuration});
+                                         is_fenced_ ? base::Hash128() : machine_.state_hash(), identity_.member, state.start.configuration});
   LogWriterListener& written = *this;
   if (log) writer_ = std::make_unique<LogWriter>(world_, options_.wal, std::move(*log), options_.write_batch_bytes, written);
   world_.clock.arm(*this, world_.clock.now());
@@ -128,7 +131,7 @@ void Replica::begin(const wal::State& state, std::optional<Booted> log) {
   apply_slice();
   if (stopped_) return;
   // A store without room brings its mark no further, and the log in front of it may be what takes the room.
-  if (machine_.is_short_of_space()) truncate_log();
+  if (!is_fenced_ && machine_.is_short_of_space()) truncate_log();
   part_told_ = {raft_->term(), io::Part::follower, identity_.member, base::MemberId::none};
   listener_.on_started();
   if (stopped_ || transport_ == nullptr) return;

@@ -67,6 +67,10 @@ void DurabilityOracle::on_started(std::string_view name, Member& member, const i
   if (wrote.store.applied < wrote.last.index) {
     accuse(name, "truncated its WAL through " + entry_text(wrote.last) + ", but its store is only at " + store_text(wrote.store));
   }
+  if (!wrote.is_reset && member.is_fenced && member.generation < wrote.store.generation) {
+    member.generation = wrote.store.generation;
+    if (!truth_.is_store_durable(name, wrote.store.generation)) accuse(name, "named the store " + store_text(wrote.store) + " in its WAL before that store was fully durable");
+  }
   if (!wrote.is_reset) {
     if (member.generation < wrote.store.generation && member.generation != base::StoreGeneration()) {
       accuse(name, "switched its WAL to a different store, " + store_text(wrote.store) + ", without discarding the WAL's old entries");
@@ -140,6 +144,7 @@ void DurabilityOracle::on_recovered(std::string_view name, Member& member, const
     if (member.newest != nullptr && (member.newest->is_reset || member.durable_end != last)) adopt(member);
   }
   member.newest.reset();
+  member.is_fenced = false;
   member.generation = recovered.store.generation;
   if (last != member.read_end && !has_come_through) {
     const bool is_longer = last.index > member.read_end.index;

@@ -38,6 +38,8 @@ class DurabilityOracle final : public Oracle {
   // It has come back with a log that ends there, and whatever it had promised besides rotted where nobody could notice (Ledger). To be told
   // before the oracle hears of that.
   void on_forgotten(std::string_view member, base::EntryId last);
+  // It runs without its store, so its log may name a new one and keep its entries (PromiseOracle checks those).
+  void on_fenced_start(std::string_view member) { members_[std::string(member)].is_fenced = true; }
   std::uint64_t checked_count() const { return checked_count_; }  // writes that were found durable
 
  private:
@@ -65,6 +67,7 @@ class DurabilityOracle final : public Oracle {
     base::EntryId read_end;                 // likewise, or where it ended when the member came up since: what it read it wrote anew, durably
     base::Term answered;                    // the last term in which it acknowledged anything
     base::LogIndex acknowledged;            // in that term
+    bool is_fenced = false;
   };
 
   void on_started(std::string_view name, Member& member, const io::WroteStart& wrote);

@@ -128,6 +128,8 @@ void Ledger::on_recovered(std::string_view name, Member& member, const io::Recov
   member.has_forgotten = false;
   member.is_reading = false;
   member.generation = recovered.store.generation;
+  if (member.has_given_up_store && member.generation > member.spoilt) member.is_store_spoilt = member.has_given_up_store = false;
+  member.copies.erase(member.copies.begin(), member.copies.lower_bound(recovered.first_kept));
   const auto has = [&](base::LogIndex index, base::Term term) { return index <= recovered.last.index && logs_.terms_up_to(recovered.last, index).front() == term; };
   std::vector<base::EntryId> forgotten;
   while (!member.copies.empty() && !has(member.copies.rbegin()->first, member.copies.rbegin()->second.term)) {
@@ -168,6 +170,7 @@ bool Ledger::has_forgotten(std::string_view name) const {
 void Ledger::on_store_spoilt(std::string_view name) {
   ASSERT(is_kept_);
   member(name).is_store_spoilt = true;
+  member(name).spoilt = member(name).generation;
   note(name, Loss::store);
   judge();
 }
@@ -179,6 +182,13 @@ void Ledger::on_log_spoilt(std::string_view name) {
   note(name, Loss::log);
   judge();
 }
+
+bool Ledger::was_store_corrupted(std::string_view name) const {
+  const Member* const one = find(name);
+  return one != nullptr && (one->is_store_spoilt || !truth_.is_store_intact(name, one->generation));
+}
+
+void Ledger::on_store_given_up(std::string_view name) { member(name).has_given_up_store = true; }
 
 void Ledger::on_disk_lost(std::string_view name) {
   ASSERT(is_kept_);

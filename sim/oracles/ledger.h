@@ -63,6 +63,10 @@ class Ledger final : public Oracle {
   void on_store_spoilt(std::string_view member);
   // A file of its log is, or will be.
   void on_log_spoilt(std::string_view member);
+  // A fault has hit the store that its WAL may name: since its last start, or its last snapshot.
+  bool was_store_corrupted(std::string_view member) const;
+  // The member gives up its store. A later generation that it starts with is a new one.
+  void on_store_given_up(std::string_view member);
   void on_disk_lost(std::string_view member);
   // It refuses its files, or has none, and will never come back.
   void on_gone(std::string_view member);
@@ -111,6 +115,8 @@ class Ledger final : public Oracle {
     std::shared_ptr<Write> vote;                 // the last one that carried another term or vote; null: none
     base::StoreGeneration generation;
     bool is_store_spoilt = false;
+    base::StoreGeneration spoilt;  // the newest that a fault has hit
+    bool has_given_up_store = false;
     bool is_disk_lost = false;
     bool is_gone = false;
     std::optional<base::LogIndex> cut;           // since it started last: from here on all copies that it had promised were spoilt

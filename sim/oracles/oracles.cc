@@ -18,6 +18,8 @@ Oracles::Oracles(const Truth& truth, Founders founders, base::Duration election_
       votes_(truth, configurations_, findings),
       calm_(findings),
       forwarding_(truth, findings),
+      promises_(logs_, ledger_, findings),
+      fence_(ledger_, findings),
       all_{&logs_, &configurations_, &ledger_, &committed_, &changes_, &durability_, &raft_, &state_, &timer_, &votes_, &calm_, &forwarding_} {}
 
 void Oracles::on_start(std::string_view member) {
@@ -25,8 +27,10 @@ void Oracles::on_start(std::string_view member) {
 }
 
 void Oracles::on_event(std::string_view member, const io::Event& event) {
+  const io::Recovered* const fenced = fence_.has_given_up(member) ? std::get_if<io::Recovered>(&event) : nullptr;
   for (Oracle* oracle : all_) {
-    oracle->on_event(member, event);
+    fenced != nullptr && oracle == &state_ ? state_.on_fenced_start(member, *fenced) : oracle->on_event(member, event);
+    if (fenced != nullptr && oracle == &durability_) durability_.on_fenced_start(member);
     if (oracle != &ledger_) continue;
     const auto* recovered = std::get_if<io::Recovered>(&event);
     if (recovered != nullptr && ledger_.has_forgotten(member)) durability_.on_forgotten(member, recovered->last);

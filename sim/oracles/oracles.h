@@ -14,6 +14,7 @@
 #include "sim/oracles/group_log.h"
 #include "sim/oracles/ledger.h"
 #include "sim/oracles/raft_oracle.h"
+#include "sim/oracles/repair_oracles.h"
 #include "sim/oracles/stability_oracle.h"
 #include "sim/oracles/state_oracle.h"
 #include "sim/oracles/timer_oracle.h"
@@ -45,9 +46,13 @@ class Oracles {
   void on_store_spoilt(std::string_view member);  // a file of it is, or will be by the next write
   void on_log_spoilt(std::string_view member);    // likewise
   void at_end();
+  // Adds the oracles of self-repair. Call it before the first event.
+  void expect_repairs() { all_.insert(all_.begin() + 3, {&promises_, &fence_}); }
 
   Ledger& ledger() { return ledger_; }
   StabilityOracle& calm() { return calm_; }
+  PromiseOracle& promises() { return promises_; }
+  FenceOracle& fence() { return fence_; }
   ForwardingOracle& forwarding() { return forwarding_; }
   const RaftOracle& raft() const { return raft_; }
   const Configurations& configurations() const { return configurations_; }
@@ -71,8 +76,10 @@ class Oracles {
   VoteOracle votes_;
   StabilityOracle calm_;
   ForwardingOracle forwarding_;
+  PromiseOracle promises_;
+  FenceOracle fence_;
   SnapshotCounts snapshots_;
-  const std::vector<Oracle*> all_;
+  std::vector<Oracle*> all_;
 };
 
 }  // namespace sim

@@ -25,6 +25,8 @@ class StateOracle final : public Oracle {
   void on_wipe(std::string_view member) override;
   void on_store_spoilt(std::string_view member);
   void on_log_spoilt(std::string_view member);
+  // In place of io::Recovered, of a member that starts without its store.
+  void on_fenced_start(std::string_view name, const io::Recovered& recovered) { member(name).applied = recovered.store.applied; }
 
   base::LogIndex applied(std::string_view member) const;  // as it said last
 

@@ -164,6 +164,13 @@ inline std::uint32_t voters_of(const Plan& plan) { return plan.members - plan.le
 // Numbers of members are numbers of their machines: those of the spares come last.
 inline std::uint32_t machines_of(const Plan& plan) { return plan.members + plan.spares; }
 
+// The size that makes members repair themselves: 1 for their stores, 2 for everything.
+inline constexpr std::string_view kSelfRepairSize = "self_repair";
+inline std::uint64_t self_repair_of(const Plan& plan) {
+  const auto found = plan.sizes.find(std::string(kSelfRepairSize));
+  return found == plan.sizes.end() ? 0 : found->second;
+}
+
 // What the messages of a machine's member say besides (peer::Options::further_fields); nothing, unless it is of a later version.
 std::string further_fields_of(const Plan& plan, std::uint32_t machine);
 

@@ -156,6 +156,9 @@ constexpr Promise kPromises[] = {
     {"recovery", "a member can restart from its own files, unless a disk fault has corrupted them"},
     {"progress", "after all faults have ended, the cluster becomes available again and every client gets its responses"},
     {"calm", "without faults and requests, the cluster is stable and holds no resources for disconnected clients"},
+    {"promises", "a member keeps its ID only as long as it has its vote and every entry that it has acknowledged"},
+    {"fence", "only a corrupted or diverged store is replaced, and a fenced store is never used again"},
+    {"repaired", "after all faults have ended, every damaged member serves as a voter again, without an operator"},
     {"turns", "a member splits its work into short turns, so that no request blocks the others for long"},
     {"process", "the code under test does not crash, and sends no message that Raft forbids"},
 };

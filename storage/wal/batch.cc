@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint32_t kBatchMagic = 0x3142534c;  // `LSB1`
 constexpr std::size_t kChecksumBytes = 8;
 
-enum class RecordKind : std::uint8_t { entry = 1, hard_state = 2, store_mark = 3, log_start = 4, reset = 5 };
+enum class RecordKind : std::uint8_t { entry = 1, hard_state = 2, store_mark = 3, log_start = 4, reset = 5, anchor = 6 };
 
 constexpr std::uint64_t kEntryFixedBytes = 17;
 constexpr std::uint64_t kLogStartFixedBytes = 24;
@@ -72,6 +72,14 @@ base::Status decode_record(std::uint8_t kind, base::ByteReader body, Contents& o
       out.oldest_segment = SegmentNumber(body.u64());
       if (!body.ok()) return malformed("a truncated log start record");
       start.configuration = std::string(body.raw(body.remaining()));
+      return {};
+    }
+    case RecordKind::anchor: {
+      base::LogStart& anchor = out.anchor.emplace();
+      anchor.last_dropped.term = base::Term(body.u64());
+      anchor.last_dropped.index = base::LogIndex(body.u64());
+      if (!body.ok()) return malformed("a truncated anchor");
+      anchor.configuration = std::string(body.raw(body.remaining()));
       return {};
     }
     case RecordKind::reset:
@@ -136,6 +144,16 @@ void BatchWriter::add_reset() {
   ASSERT(!is_sealed_);
   base::ByteWriter out(buffer_);
   write_record_header(out, RecordKind::reset, 0);
+  ++record_count_;
+}
+
+void BatchWriter::add_anchor(const base::LogStart& anchor) {
+  ASSERT(!is_sealed_);
+  base::ByteWriter out(buffer_);
+  write_record_header(out, RecordKind::anchor, 16 + anchor.configuration.size());
+  out.u64(anchor.last_dropped.term.value());
+  out.u64(anchor.last_dropped.index.value());
+  out.raw(anchor.configuration);
   ++record_count_;
 }
 

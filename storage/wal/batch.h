@@ -32,6 +32,7 @@ class BatchWriter {
   void add(const base::StoreMark& mark);
   void add(const base::LogStart& start, SegmentNumber oldest_segment);
   void add_reset();
+  void add_anchor(const base::LogStart& anchor);
 
   // What seal() will return, padding included.
   std::uint64_t padded_bytes() const { return round_up_to_sector(buffer_.size()); }
@@ -54,6 +55,7 @@ struct Contents {
   std::optional<base::LogStart> start;
   SegmentNumber oldest_segment;  // meaningful with `start`
   bool is_reset = false;         // no entry of an earlier batch counts any more
+  std::optional<base::LogStart> anchor;  // where the log would begin without the older segments
   std::vector<base::Entry> entries;
 };
 

@@ -113,7 +113,8 @@ base::Status Housekeeping::RetireJob::remove(SegmentNumber segment) const {
   const std::string& directory = owner.options_.directory;
   const base::Status removed = owner.disk_.remove(path_of(directory, {FileKind::spare, segment}));
   if (removed || removed.error().code != base::Code::not_found) return removed;
-  return owner.disk_.remove(segment_path(directory, segment));
+  const base::Status other = owner.disk_.remove(segment_path(directory, segment));
+  return other || other.error().code != base::Code::not_found ? other : base::Status();  // a damaged one may be missing
 }
 
 void Housekeeping::RetireJob::run() {

@@ -72,6 +72,7 @@ class Joining {
     std::move(scan.batches.begin(), scan.batches.end(), std::back_inserter(log_.batches));
     log_.last_header = scan.header;
     log_.last_first_batch = first;
+    log_.first_batches[scan.header.number] = first;
     log_.last_end = scan.end;
     log_.last_chain = scan.chain;
     stops_at(path, scan.end);
@@ -125,11 +126,11 @@ class Joining {
 
 }  // namespace
 
-base::Result<Judged> judge(std::string_view directory, std::vector<FoundSegment> found) {
+base::Result<Judged> judge(std::string_view directory, std::vector<FoundSegment> found, SegmentNumber from) {
   ASSERT(!found.empty());
   const base::Result<SegmentNumber> oldest = oldest_needed(directory, found);
   if (!oldest) return base::fail(oldest.error());
-  if (const base::Status status = check_segments(directory, *oldest, found); !status) return base::fail(status.error());
+  if (const base::Status status = check_segments(directory, std::max(*oldest, from), found); !status) return base::fail(status.error());
   Joining joining(directory);
   for (FoundSegment& segment : found) {
     if (const base::Status status = joining.add(*segment.scan); !status) return base::fail(status.error());

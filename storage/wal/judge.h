@@ -3,6 +3,7 @@
 // A pure function, so that every damage can be tried in a table.
 #pragma once
 
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct Judged {
   BatchNumber batches_end;            // behind the last of them
   BatchNumber proven;                 // every batch below was durable; invariant: <= batches_end
   std::vector<SegmentHeader> headers;  // of the segments that are needed, numbers consecutive; those below are leftovers
+  std::map<SegmentNumber, BatchNumber> first_batches;  // of those that have one
   // Of the segment that holds the last batch; segments after it were never used.
   SegmentHeader last_header;
   BatchNumber last_first_batch;
@@ -31,6 +33,7 @@ struct Judged {
 };
 
 // Requires: `found` is not empty, in order of number. Errors: damaged, and the errors of the scans that matter.
-base::Result<Judged> judge(std::string_view directory, std::vector<FoundSegment> found);
+// Segments below `from` count as leftovers. Requires: not all are.
+base::Result<Judged> judge(std::string_view directory, std::vector<FoundSegment> found, SegmentNumber from = {});
 
 }  // namespace wal

@@ -1,6 +1,6 @@
 wal_deps = [io_dep, base_dep]
-wal_sources = files('archive.cc', 'batch.cc', 'format.cc', 'housekeeping.cc', 'judge.cc', 'recover.cc', 'replay.cc', 'scan.cc',
-  'segments.cc', 'wal.cc')
+wal_sources = files('archive.cc', 'batch.cc', 'format.cc', 'housekeeping.cc', 'judge.cc', 'recover.cc', 'replay.cc', 'salvage.cc', 'scan.cc',
+  'scrub.cc', 'segments.cc', 'wal.cc')
 wal_lib = static_library('lockstep_wal', wal_sources, kwargs: library_settings, dependencies: wal_deps)
 wal_dep = declare_dependency(link_with: wal_lib, include_directories: root_inc, dependencies: wal_deps)
 

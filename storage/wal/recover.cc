@@ -13,6 +13,7 @@
 #include "storage/wal/create.h"
 #include "storage/wal/judge.h"
 #include "storage/wal/replay.h"
+#include "storage/wal/salvage.h"
 #include "storage/wal/segments.h"
 #include "storage/wal/wal.h"
 
@@ -68,6 +69,7 @@ struct Beginning {
   BatchNumber batch;
   SegmentNumber oldest;               // the segments needed besides begin here
   std::vector<base::Entry> entries;   // written again
+  std::optional<base::LogStart> anchor = {};
 };
 
 base::Result<std::unique_ptr<Segments>> begin_with(io::Disk& disk, const Options& options, const SegmentHeader& header, BatchWriter& writer,
@@ -97,6 +99,7 @@ base::Result<std::unique_ptr<Segments>> begin(io::Disk& disk, io::Random& random
     writer.add(tail.hard_state);
     writer.add(tail.store_mark);
     writer.add(tail.start, beginning.oldest);
+    if (beginning.anchor) writer.add_anchor(*beginning.anchor);
     for (const base::Entry& entry : beginning.entries) writer.add(entry);
   };
   BatchWriter writer;
@@ -134,15 +137,24 @@ base::Result<Recovered> create(io::Disk& disk, io::Random& random, const Options
 struct Log {
   Judged judged;
   Replayed replayed;
+  bool has_anchors = false;
 };
 
-base::Result<Log> read_log(io::Disk& disk, const Options& options, const Identity& expected, const Listing& listing) {
+std::vector<FoundSegment> scan_all(io::Disk& disk, const Options& options, const Listing& listing) {
   std::vector<FoundSegment> found;
   for (const SegmentNumber number : listing.segments) {
     found.push_back({number, scan_file(disk, options.directory, {FileKind::segment, number})});
   }
-  base::Result<Judged> judged = judge(options.directory, std::move(found));
+  return found;
+}
+
+enum class History : bool { kept, dropped };
+
+base::Result<Log> read_log(io::Disk& disk, const Options& options, const Identity& expected, const Listing& listing, History history) {
+  std::vector<FoundSegment> found = scan_all(disk, options, listing);
+  base::Result<Judged> judged = history == History::kept ? judge(options.directory, std::move(found)) : judge_without_history(options.directory, found);
   if (!judged) return base::fail(judged.error());
+  const bool has_anchors = std::any_of(judged->batches.begin(), judged->batches.end(), [](const ScannedBatch& one) { return one.contents.anchor.has_value(); });
   const Identity& identity = judged->last_header.identity;
   if (expected != Identity{} && expected != identity) {
     return base::fail(base::Code::invalid,
@@ -152,7 +164,7 @@ base::Result<Log> read_log(io::Disk& disk, const Options& options, const Identit
   }
   base::Result<Replayed> replayed = replay(std::move(judged->batches));
   if (!replayed) return damaged(options.directory, replayed.error().detail);
-  return Log{std::move(*judged), std::move(*replayed)};
+  return Log{std::move(*judged), std::move(*replayed), has_anchors};
 }
 
 // Which batches are written again, and into which segment.
@@ -174,6 +186,11 @@ Beginning plan(const Log& log) {
   const Replayed& replayed = log.replayed;
   for (std::size_t i = 0; i < replayed.entries.size(); ++i) {
     if (replayed.origins[i].batch >= out.batch) out.entries.push_back(replayed.entries[i]);
+  }
+  if (log.has_anchors) out.anchor = replayed.start;
+  for (const base::Entry& entry : std::span(replayed.entries).first(out.anchor ? replayed.entries.size() - out.entries.size() : 0)) {
+    out.anchor->last_dropped = entry.id;
+    if (entry.kind == base::EntryKind::configuration) out.anchor->configuration = entry.bytes();
   }
   const bool all_written_again = out.entries.size() == replayed.entries.size();
   out.oldest = all_written_again ? out.segment : replayed.origins.front().segment;
@@ -203,6 +220,8 @@ void add_closed(const Log& log, const Beginning& beginning, Segments& segments) 
   std::size_t next = 0;  // both are in the order of the log, so each entry is looked at once
   for (const SegmentHeader& header : log.judged.headers) {
     ClosedSegment closed = {header.number, header.bytes, {}};
+    const auto later = log.judged.first_batches.upper_bound(header.number);
+    closed.batches_end = later == log.judged.first_batches.end() ? beginning.batch : later->second;
     for (; next < replayed.entries.size() && replayed.origins[next].segment <= header.number; ++next) {
       const Origin& origin = replayed.origins[next];
       if (origin.segment == header.number && origin.batch < beginning.batch) closed.last = replayed.entries[next].id.index;
@@ -241,8 +260,8 @@ base::Result<std::unique_ptr<Segments>> go_on_in_place(io::Disk& disk, const Opt
 }
 
 base::Result<Recovered> reopen(io::Disk& disk, io::Random& random, const Options& options, const State& initial,
-                               const Listing& listing) {
-  base::Result<Log> log = read_log(disk, options, initial.identity, listing);
+                               const Listing& listing, History history = History::kept) {
+  base::Result<Log> log = read_log(disk, options, initial.identity, listing, history);
   if (!log) return base::fail(log.error());
   const Identity identity = log->judged.last_header.identity;
   Beginning beginning = plan(*log);
@@ -259,13 +278,14 @@ base::Result<Recovered> reopen(io::Disk& disk, io::Random& random, const Options
   const base::EntryId last = replayed.entries.empty() ? replayed.start.last_dropped : replayed.entries.back().id;
   const Segments::Tail tail = {replayed.start, replayed.hard_state, replayed.store_mark, last};
   base::Result<std::unique_ptr<Segments>> segments = begin(disk, random, options, identity, tail, beginning);
-  if (!segments && segments.error().code == base::Code::no_space) {
+  if (!segments && segments.error().code == base::Code::no_space && history == History::kept) {
     static_cast<void>(disk.remove(path_of(options.directory, {FileKind::unfinished, beginning.segment})).has_value());
     beginning = stay(*log);
     segments = go_on_in_place(disk, options, log->judged, tail, entries_in(replayed, log->judged.last_header.number));
   }
   if (!segments) return base::fail(segments.error());
   add_closed(*log, beginning, **segments);
+  (*segments)->note_configurations(replayed.entries);
   std::vector<FileName> after;
   for (const SegmentNumber number : listing.segments) {
     if (number < beginning.oldest) after.push_back({FileKind::segment, number});
@@ -307,6 +327,21 @@ base::Status create(io::Disk& disk_now, io::Random& random, const Options& optio
   if (listing->is_log()) return base::fail(base::Code::invalid, options.directory + ": there is a WAL already");
   const base::Result<Recovered> created = create(disk, random, options, state, listing->junk);
   return created ? base::Status() : base::fail(created.error());
+}
+
+base::Result<Salvage> salvage(io::Disk& disk_now, const Options& options) {
+  io::RetryingDisk disk(disk_now);
+  const base::Result<Listing> listing = list_log(disk, options.directory);
+  if (!listing) return base::fail(listing.error());
+  return salvage_of(options.directory, scan_all(disk, options, *listing));
+}
+
+base::Status drop_history(io::Disk& disk_now, io::Random& random, const Options& options) {
+  io::RetryingDisk disk(disk_now);
+  const base::Result<Listing> listing = list_log(disk, options.directory);
+  if (!listing) return base::fail(listing.error());
+  const base::Result<Recovered> reopened = reopen(disk, random, options, {}, *listing, History::dropped);
+  return reopened ? base::Status() : base::fail(reopened.error());
 }
 
 base::Result<bool> exists(io::Disk& disk_now, const Options& options) {

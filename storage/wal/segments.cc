@@ -135,11 +135,33 @@ void Segments::apply(const Batch& batch) {
   }
   for (ClosedSegment& segment : closed_) segment.last = std::min(segment.last, dropped_above);
   current_last_ = std::min(current_last_, dropped_above);
+  std::erase_if(configurations_, [&](const base::Entry& one) {
+    return one.id.index > dropped_above || one.id.index <= tail_.start.last_dropped.index;
+  });
+  note_configurations(batch.entries);
+}
+
+void Segments::note_configurations(std::span<const base::Entry> entries) {
+  for (const base::Entry& entry : entries) {
+    if (entry.kind == base::EntryKind::configuration) configurations_.push_back(entry);
+  }
+}
+
+base::LogStart Segments::anchor() const {
+  return {tail_.last, configurations_.empty() ? tail_.start.configuration : std::string(configurations_.back().bytes())};
+}
+
+ClosedSegment Segments::at_or_after(SegmentNumber number) const {
+  const bool wraps = number > current_.header.number;
+  for (const ClosedSegment& segment : closed_) {
+    if (wraps || segment.number >= number) return segment;
+  }
+  return {current_.header.number, current_.header.bytes, current_last_, next_batch};
 }
 
 void Segments::switch_to(OpenSegment next) {
   ASSERT(next.header.number == current_.header.number.next());
-  closed_.push_back({current_.header.number, current_.header.bytes, current_last_});
+  closed_.push_back({current_.header.number, current_.header.bytes, current_last_, next_batch});
   current_ = std::move(next);
   current_last_ = {};
 }

@@ -22,6 +22,7 @@ struct OpenSegment {
   std::unique_ptr<io::LogFile> file;
   std::uint64_t end = kFirstBatchOffset;  // where the next batch goes
   std::uint64_t chain = 0;                // what the next batch is chained to
+  BatchNumber first_batch;                // 0 if recovery wrote it
 };
 
 // A segment that is full, or was when the member started.
@@ -29,6 +30,7 @@ struct ClosedSegment {
   SegmentNumber number;
   std::uint64_t bytes = 0;  // length of the file
   base::LogIndex last;      // highest log index of its entries that still count; 0 when none do
+  BatchNumber batches_end = {};  // the next segment's first batch
 };
 
 // How long a segment is that must hold a first batch of `padded_bytes`, and the empty batch behind it.
@@ -85,6 +87,14 @@ class Segments {
   // Takes the segments below `oldest` off the account.
   std::vector<ClosedSegment> take_below(SegmentNumber oldest);
 
+  // Remembers the configurations among entries that the log gains.
+  void note_configurations(std::span<const base::Entry> entries);
+  // The log's last entry, with the configuration in force there.
+  base::LogStart anchor() const;
+  // The oldest segment from this number on, which may be the current one; otherwise the oldest of all.
+  ClosedSegment at_or_after(SegmentNumber number) const;
+  bool has(SegmentNumber number) const { return at_or_after(number).number == number; }
+
   // The one with the entry of this index; none if no segment has it.
   std::optional<ClosedSegment> holder_of(base::LogIndex index) const;
 
@@ -101,6 +111,7 @@ class Segments {
   std::vector<ClosedSegment> closed_;
   OpenSegment current_;
   base::LogIndex current_last_;  // as ClosedSegment::last
+  std::vector<base::Entry> configurations_;  // of the kept entries, in order
 };
 
 }  // namespace wal

@@ -9,6 +9,7 @@
 #include "core/base/release.h"
 #include "storage/wal/archive.h"
 #include "storage/wal/housekeeping.h"
+#include "storage/wal/scrub.h"
 #include "storage/wal/segments.h"
 #include "storage/wal/write_operation.h"
 
@@ -16,7 +17,7 @@ namespace wal {
 
 // An append is encoded at once. It then waits for the empty batch in flight, if there is one, and for the next segment, if
 // it does not fit the current one; is written; and completes when it is durable.
-class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, io::Timer, io::EndOfTurn {
+class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, ScrubListener, io::Timer, io::EndOfTurn {
  public:
   Impl(const io::World& world, Options options, Recovered recovered, WalListener& listener);
   Impl(const Impl&) = delete;
@@ -28,6 +29,8 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, io::Ti
   void give_up_waiting();
   void close(io::Completion& done);
   Archive& archive() { return archive_; }
+  void allow_repair();
+  std::optional<base::LogIndex> damaged_through() const;
   void read(base::LogIndex first, std::uint64_t bytes_max, EntryReader& reader);
   std::uint64_t segment_count() const { return segments_->closed_count() + 1 + (housekeeping_.prepared() ? 1 : 0); }
 
@@ -56,6 +59,8 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, io::Ti
   void on_prepared(base::Status status) override;
   void on_retired(base::Status status) override;
   void on_entries(std::vector<base::Entry> entries) override;
+  void on_scrubbed(SegmentNumber segment, base::Status status) override;
+  ClosedSegment to_scrub(SegmentNumber from) const override;
   void on_timer() override;        // the log is idle: prove its last batch; or it waits for room: look again
   void on_end_of_turn() override;  // of the turn after: what must not complete inside a call
 
@@ -73,6 +78,7 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, io::Ti
   bool begins_segment_ = false;     // it does not fit the current one, and carries the whole state
   bool begins_log_ = false;         // it says where the log begins
   bool is_reset_ = false;           // and a snapshot took the place of what was in it
+  std::optional<base::LogStart> anchor_;  // the end of the log before it
   base::EntryId first_;             // of its entries; 0/0 when it has none
   base::EntryId last_;
   SegmentNumber oldest_announced_;  // segments below go once it is durable
@@ -91,6 +97,9 @@ class Wal::Impl final : WriteListener, HousekeepingListener, EntryReader, io::Ti
   WriteOperation operation_;
   base::Instant written_at_;  // what is under way, or was last
   EntryReader* reader_ = nullptr;
+  bool writes_anchors_ = false;
+  SegmentNumber damaged_;  // the newest one that the scrub has reported
+  Scrub scrub_{world_, options_, *this};
   Archive archive_;
   Housekeeping housekeeping_;
 };
@@ -136,6 +145,8 @@ void Wal::Impl::append(const Batch& batch, io::Completion& done) {
     return world_.loop.on_next_turn(*this);
   }
   if (batch.is_reset) archive_.lose_through(batch.start->last_dropped.index);
+  const bool replaces_entries = !batch.entries.empty() && batch.entries.front().id.index <= segments_->tail().last.index;
+  anchor_ = writes_anchors_ && !batch.is_reset && !replaces_entries ? std::optional(segments_->anchor()) : std::nullopt;
   segments_->apply(batch);
   encode(batch);
   stage_ = Stage::waiting;
@@ -159,7 +170,7 @@ void Wal::Impl::encode(const Batch& batch) {
   for (const base::Entry& entry : batch.entries) batch_.add(entry);
 
   const OpenSegment& current = segments_->current();
-  begins_segment_ = current.end + batch_.padded_bytes() + kSectorBytes > current.header.bytes;
+  begins_segment_ = current.end + batch_.padded_bytes() + kSectorBytes > current.header.bytes || current.header.number == damaged_;
   if (!begins_segment_) return;
   const Segments::Tail& tail = segments_->tail();
   oldest_announced_ = segments_->oldest_needed_after_switch();
@@ -167,6 +178,7 @@ void Wal::Impl::encode(const Batch& batch) {
   batch_.add(tail.hard_state);
   batch_.add(tail.store_mark);
   batch_.add(tail.start, oldest_announced_);
+  if (anchor_) batch_.add_anchor(*anchor_);
   if (batch.is_reset) batch_.add_reset();
   for (const base::Entry& entry : batch.entries) batch_.add(entry);
   if (batch.is_reset) world_.observer.reached(base::Mark::log_reset_in_next_segment);
@@ -204,6 +216,7 @@ void Wal::Impl::write(BatchWriter& writer) {
   const std::string_view bytes = writer.seal(current.header, {number, number, current.chain});
   ASSERT(current.end + bytes.size() <= current.header.bytes);
   const std::uint64_t offset = current.end;
+  if (offset == kFirstBatchOffset) current.first_batch = number;
   segments_->next_batch = number.next();
   current.end += bytes.size();
   current.chain = writer.checksum();
@@ -256,7 +269,11 @@ void Wal::Impl::on_written(base::Status status) {
 
 void Wal::Impl::on_batch_durable() {
   world_.observer.on_event(io::LogSynced{segments_->tail().last.index});
-  archive_.take(segments_->take_below(oldest_announced_));
+  std::vector<ClosedSegment> obsolete = segments_->take_below(oldest_announced_);
+  for (ClosedSegment& segment : obsolete) {
+    if (segment.number == damaged_) segment.bytes = 0;  // so it is not recycled
+  }
+  archive_.take(obsolete);
   prepare_ahead();
   world_.clock.arm(*this, world_.clock.now() + options_.idle_proof_delay);
 }
@@ -361,17 +378,47 @@ void Wal::Impl::on_entries(std::vector<base::Entry> entries) {
   reader_->on_entries(std::move(entries));
 }
 
+void Wal::Impl::allow_repair() {
+  if (closing_ == nullptr && !std::exchange(writes_anchors_, true)) scrub_.start(housekeeping_.queue());
+}
+
+ClosedSegment Wal::Impl::to_scrub(SegmentNumber from) const {
+  ClosedSegment segment = segments_->at_or_after(from);
+  const bool is_being_written = segment.number == segments_->current().header.number && operation_.is_running();
+  const bool is_first = segments_->current().first_batch.next() == segment.batches_end;
+  if (is_being_written) segment.batches_end = is_first ? BatchNumber() : segment.batches_end.previous();
+  return segment;
+}
+
+void Wal::Impl::on_scrubbed(SegmentNumber segment, base::Status status) {
+  if (closing_ != nullptr) return close_when_idle();
+  // After any other error the segment is read again in the next pass.
+  if (status || status.error().code != base::Code::damaged || failed_ || !segments_->has(segment) || segments_->has(damaged_)) return;
+  damaged_ = segment;
+  listener_.on_wal_damaged({segment.value(), segment_path(options_.directory, segment), status.error()});
+}
+
+std::optional<base::LogIndex> Wal::Impl::damaged_through() const {
+  if (!segments_->has(damaged_)) return std::nullopt;
+  base::LogIndex through;
+  for (SegmentNumber number = segments_->at_or_after({}).number; number <= damaged_; number = number.next()) {
+    through = std::max(through, segments_->at_or_after(number).last);
+  }
+  return through;
+}
+
 void Wal::Impl::close(io::Completion& done) {
   ASSERT(stage_ == Stage::idle);
   ASSERT(closing_ == nullptr);
   closing_ = &done;
   world_.clock.disarm(*this);
+  scrub_.stop();
   archive_.keep_behind(std::nullopt);
   close_when_idle();
 }
 
 void Wal::Impl::close_when_idle() {
-  if (closing_ == nullptr || operation_.is_running() || housekeeping_.is_busy() || archive_.is_reading()) return;
+  if (closing_ == nullptr || operation_.is_running() || housekeeping_.is_busy() || archive_.is_reading() || scrub_.is_busy()) return;
   world_.loop.on_next_turn(*this);
 }
 
@@ -394,6 +441,8 @@ base::LogIndex Wal::lost_through() const { return impl_->archive().lost_through(
 Wal::Kept Wal::kept() const { return {impl_->archive().bytes(), impl_->archive().bytes_max()}; }
 void Wal::read(base::LogIndex first, std::uint64_t bytes_max, EntryReader& reader) { impl_->read(first, bytes_max, reader); }
 bool Wal::is_reading() const { return impl_->archive().is_reading(); }
+void Wal::allow_repair() { impl_->allow_repair(); }
+std::optional<base::LogIndex> Wal::damaged_through() const { return impl_->damaged_through(); }
 std::uint64_t Wal::segment_count() const { return impl_->segment_count(); }
 
 }  // namespace wal

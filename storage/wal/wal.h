@@ -40,6 +40,7 @@ struct Options {
   base::Duration room_retry_delay = std::chrono::milliseconds(200);  // between looks at a full disk
   // Of segments that the log needs no more and keep_behind() keeps; half of the room that they and the disk have at most.
   std::uint64_t kept_bytes_max = std::uint64_t{8} << 30U;
+  base::Duration scrub_delay = std::chrono::seconds(4);  // between the checks of two segments (scrub.h)
 };
 
 // Everything that a log says about a member.
@@ -91,12 +92,20 @@ struct Batch {
   bool is_reset = false;
 };
 
+struct DamagedSegment {
+  std::uint64_t number = 0;
+  std::string path;
+  base::Error error;
+};
+
 // Learns of what fails while nothing is being appended: the empty batch of an idle log, the next segment.
 class WalListener {
  public:
   // Once at most, not after an append has failed or close() was called, and not inside a call: on the turn that learned of it, after
   // the completion of an append that ended well on the same turn. As final as the error of an append. May close the log, not destroy it.
   virtual void on_wal_failed(const base::Error& error) = 0;
+  // On a turn of its own, after allow_repair(). The next batch goes into a sound segment. No further one is reported until this one is gone.
+  virtual void on_wal_damaged(const DamagedSegment& segment) { static_cast<void>(segment); }
 
  protected:
   ~WalListener() = default;
@@ -145,6 +154,11 @@ class Wal {
   // The orderly end: completes, without an error, when nothing of this log is in flight and no job of it runs.
   // Requires: !is_writing(). Nothing is appended afterwards.
   void close(io::Completion& done);
+
+  // From now on each new segment gets an anchor, which earlier versions cannot read, and segments are scrubbed. May be called again.
+  void allow_repair();
+  // A damaged segment goes with the first batch whose start is at or above this index. None: no segment is known to be damaged.
+  std::optional<base::LogIndex> damaged_through() const;
 
   // For status and tests.
   std::uint64_t segment_count() const;

@@ -162,7 +162,7 @@ std::optional<ErrorId> objection(const MemberChange& change, const GroupFacts& f
       if (const auto why = risk(change, facts)) return why;
       if (member != nullptr) return ErrorId::member_exist;
       if (is_url_taken(change, configuration)) return ErrorId::peer_url_exist;
-      const std::uint64_t learners = configuration.members.size() - configuration.voter_count();
+      const std::uint64_t learners = learner_count(configuration);
       if (change.is_learner && learners >= facts.learners_max) return ErrorId::too_many_learners;
       return std::nullopt;
     }
@@ -197,7 +197,7 @@ raft::Configuration target_of(const MemberChange& change, const raft::Configurat
   switch (change.kind) {
     case ChangeKind::add: target.members.insert(at, configuration_member(change.id, change.peer_urls, change.is_learner)); break;
     case ChangeKind::remove: target.members.erase(at); break;
-    case ChangeKind::update: *at = configuration_member(change.id, change.peer_urls, at->is_learner); break;
+    case ChangeKind::update: *at = with_succession(configuration_member(change.id, change.peer_urls, at->is_learner), succession_of(*at)); break;
     case ChangeKind::promote: *at = configuration_member(change.id, context_urls(*at), false); break;
   }
   return target;

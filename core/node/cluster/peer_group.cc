@@ -24,7 +24,7 @@ void add_missing(std::vector<io::Address>& addresses, const PeerAddresses& more,
 void PeerGroup::begin(bool hastens_election) {
   const replica::Replica& replica = member_.replica();
   first_ = peers_of(replica.first_configuration(), replica.identity().member);
-  for (const base::MemberId removed : machine_.members().removed()) first_.erase(removed);
+  for (const base::MemberId removed : removed_members()) first_.erase(removed);
   find_known();
   join(hastens_election);
   member_.set_hello_listener(this);
@@ -71,7 +71,7 @@ void PeerGroup::hear(const etcdserverpb::MemberListResponse& list) {
   raft::Configuration told;
   for (const etcdserverpb::Member& member : list.members()) {
     const base::MemberId id(member.id());
-    if (machine_.members().is_removed(id)) continue;
+    if (removed_members().contains(id)) continue;
     told.members.push_back(configuration_member(id, {member.peerurls().begin(), member.peerurls().end()}, member.islearner()));
   }
   const PeerAddresses peers = peers_of(told, member_.replica().identity().member);
@@ -80,7 +80,7 @@ void PeerGroup::hear(const etcdserverpb::MemberListResponse& list) {
 }
 
 void PeerGroup::on_addresses_said(base::MemberId from, const std::vector<io::Address>& addresses) {
-  if (machine_.members().is_removed(from)) return;
+  if (removed_members().contains(from)) return;
   const auto said = said_.find(from);
   if (said != said_.end() && said->second == addresses) return;
   if (said == said_.end() && known_.count(from) == 0) forget_strangers();
@@ -105,10 +105,12 @@ PeerAddresses PeerGroup::strangers() const {
   return strangers;
 }
 
+std::set<base::MemberId> PeerGroup::removed_members() const { return machine_ != nullptr ? machine_->members().removed() : std::set<base::MemberId>(); }
+
 void PeerGroup::forget_removed() {
   const base::Instant now = world_.clock.now();
   std::optional<base::Instant> next;
-  for (const base::MemberId removed : machine_.members().removed()) {
+  for (const base::MemberId removed : removed_members()) {
     if (known_.count(removed) == 0) continue;
     const base::Instant at = removed_at_.try_emplace(removed, now).first->second;
     if (now - at >= patience_) {

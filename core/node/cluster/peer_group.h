@@ -12,6 +12,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "core/api/cluster.pb.h"
@@ -24,8 +25,8 @@ namespace node {
 
 class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::HelloListener {
  public:
-  // `patience`: how long those who were removed are still known.
-  PeerGroup(const io::World& world, peer::Member& member, const Machine& machine, base::Duration patience)
+  // `patience`: how long those who were removed are still known. A fenced member has no `machine`, and so knows of no removal.
+  PeerGroup(const io::World& world, peer::Member& member, const Machine* machine, base::Duration patience)
       : world_(world), member_(member), machine_(machine), patience_(patience) {}
   ~PeerGroup() { stop(); }
 
@@ -46,6 +47,7 @@ class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::
   void on_timer() override { follow(); }
   void on_end_of_turn() override;
   void on_addresses_said(base::MemberId from, const std::vector<io::Address>& addresses) override;
+  std::set<base::MemberId> removed_members() const;
   void forget_removed();
   void forget_strangers();
   void find_known();
@@ -53,7 +55,7 @@ class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::
 
   const io::World& world_;
   peer::Member& member_;
-  const Machine& machine_;
+  const Machine* const machine_;
   const base::Duration patience_;
   PeerAddresses last_;   // what the log said last of each, also of those who have left; settled or not
   PeerAddresses first_;  // where the log begins, and what was told

@@ -11,5 +11,8 @@ inline constexpr std::string_view kPeerRemovedPath = "/lockstep.etcd.Peers/Remov
 inline constexpr std::string_view kPeerChangeMemberPath = "/lockstep.etcd.Peers/ChangeMember";
 inline constexpr std::string_view kPeerDamagedPath = "/lockstep.etcd.Peers/Damaged";
 inline constexpr std::string_view kPeerStatePath = "/lockstep.etcd.Peers/State";
+inline constexpr std::string_view kPeerReportPath = "/lockstep.etcd.Peers/RepairReport";
+inline constexpr std::string_view kPeerRepairPath = "/lockstep.etcd.Peers/Repair";
+inline constexpr std::string_view kPeerFencePath = "/lockstep.etcd.Peers/Fence";
 
 }  // namespace node

@@ -24,7 +24,12 @@ void DamageNotice::begin(const wal::Identity& self, const PeerAddresses& others,
   lockstep::records::DamagedMember message;
   message.set_cluster_id(self.cluster.value());
   message.set_member_id(self.member.value());
-  message_ = message.SerializeAsString();
+  begin(std::move(addresses), kPeerDamagedPath, message.SerializeAsString(), within);
+}
+
+void DamageNotice::begin(std::vector<io::Address> addresses, std::string_view path, std::string message, base::Duration within) {
+  path_ = path;
+  message_ = std::move(message);
   until_ = world_.clock.now() + within;
   peer::PeerQuestionListener& listener = *this;
   if (!addresses.empty()) question_ = std::make_unique<peer::PeerQuestion>(world_, std::move(addresses), listener);
@@ -38,7 +43,7 @@ void DamageNotice::stop() {
 
 void DamageNotice::ask() {
   world_.clock.arm(*this, until_);
-  if (question_ != nullptr) question_->ask(kPeerDamagedPath, kDamageHeardWithin, message_);
+  if (question_ != nullptr) question_->ask(path_, kDamageHeardWithin, message_);
 }
 
 void DamageNotice::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> answer) {
@@ -53,9 +58,7 @@ void DamageNotice::on_timer() {
 
 void DamageNotice::end(bool is_reported) {
   stop();
-  world_.observer.log(io::Level::error, is_reported ? "another member has raised the CORRUPT alarm for this member"
-                                                    : "no other member could raise the CORRUPT alarm for this member");
-  listener_.on_damage_reported();
+  listener_.on_damage_reported(is_reported);
 }
 
 }  // namespace node

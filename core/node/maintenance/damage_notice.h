@@ -2,7 +2,8 @@
 // exits.
 //   idle -> asking (each address in turn, the last leader first) -> waiting -> asking ... -> idle: alarm active, or timed out
 //
-// The member cannot propose the alarm itself, because its replica has stopped.
+// The member cannot propose the alarm itself, because its replica has stopped. The leader notifies a member that has diverged in the same
+// way.
 #pragma once
 
 #include <memory>
@@ -20,7 +21,7 @@ namespace node {
 class DamageNoticeListener {
  public:
   // Called on a separate turn.
-  virtual void on_damage_reported() = 0;
+  virtual void on_damage_reported(bool is_confirmed) = 0;
 
  protected:
   ~DamageNoticeListener() = default;
@@ -33,6 +34,8 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
 
   // Call it only once. `within` is the timeout for all attempts together.
   void begin(const wal::Identity& self, const PeerAddresses& others, base::MemberId leader, base::Duration within);
+  // Sends any request, until a member confirms it. Requires: idle.
+  void begin(std::vector<io::Address> addresses, std::string_view path, std::string message, base::Duration within);
   void stop();  // does not notify the listener; no effect when idle
 
  private:
@@ -43,6 +46,7 @@ class DamageNotice final : private peer::PeerQuestionListener, private io::Timer
 
   const io::World& world_;
   DamageNoticeListener& listener_;
+  std::string_view path_;
   std::string message_;
   base::Instant until_;
   std::unique_ptr<peer::PeerQuestion> question_;

@@ -19,7 +19,8 @@ constexpr int kUndecidedMax = 3;
 
 }  // namespace
 
-std::string state_hashes_message(const Machine& machine) {
+lockstep::records::StateMarks state_hashes(const Context& context) {
+  const Machine& machine = context.machine;
   lockstep::records::StateMarks message;
   message.set_cluster_id(machine.cluster().value());
   message.set_member_id(machine.member().value());
@@ -29,13 +30,24 @@ std::string state_hashes_message(const Machine& machine) {
     mark.set_high(state.high);
     mark.set_low(state.low);
   }
-  return message.SerializeAsString();
+  if (context.repairs == nullptr || context.config.self_repair == RepairMode::off) return message;
+  message.set_store_generation(context.replica.store_generation().value());
+  message.set_build(context.world.random.replay_hook().text(context.config.build));  // another program may replay it
+  message.set_may_repair(context.repairs->may_repair());
+  message.set_has_diverged_recently(context.repairs->has_diverged_recently());
+  return message;
+}
+
+std::map<base::LogIndex, base::Hash128> hashes_of(const lockstep::records::StateMarks& message) {
+  std::map<base::LogIndex, base::Hash128> hashes;
+  for (const lockstep::records::StateMark& mark : message.marks()) hashes[base::LogIndex(mark.index())] = {mark.high(), mark.low()};
+  return hashes;
 }
 
 StateCheck::StateCheck(Context& context) : LeaderCheck(context, context.tuning.state_check_interval) {}
 
 void StateCheck::begin_check() {
-  if (group_size() == 1) return over();
+  if (group_size() == 1 || fencing_ != base::MemberId::none) return over();
   ask(kPeerStatePath, {});
 }
 
@@ -44,21 +56,25 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
   const base::MemberId self = context_.replica.identity().member;
   MemberStates states;
   states[self] = context_.machine.state_marks().all();
+  Reports reports = {{self, state_hashes(context_)}};
   for (const PeerResponse& one : answers) {
     lockstep::records::StateMarks message;
     if (!one.answer || !parse(message, *one.answer)) continue;
     // A different member may be listening at that address by now.
     if (message.cluster_id() != context_.replica.identity().cluster.value() || message.member_id() != one.member.value()) continue;
-    for (const lockstep::records::StateMark& mark : message.marks()) {
-      states[one.member][base::LogIndex(mark.index())] = {mark.high(), mark.low()};
-    }
+    if (!message.marks().empty()) states[one.member] = hashes_of(message);
+    reports[one.member] = std::move(message);
+  }
+  std::set<base::MemberId> learners;
+  for (const raft::Member& member : context_.replica.configuration().members) {
+    if (member.is_learner) learners.insert(member.id);
   }
   std::set<base::MemberId> known;
   for (const auto& [alarm, stored] : context_.machine.alarms().all()) {
     if (alarm.first == etcdserverpb::CORRUPT) known.insert(alarm.second);
   }
   const std::optional<StateDifference> difference =
-      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known));
+      recorded_difference(context_.world.random.replay_hook(), find_difference(states, group_size(), known, learners));
   context_.world.observer.log(io::Level::debug, "compared state hashes", {{"members", static_cast<std::int64_t>(states.size())}});
   if (!difference || (difference->member == base::MemberId::none && known.count(base::MemberId::none) > 0)) {
     undecided_count_ = 0;
@@ -72,8 +88,48 @@ void StateCheck::on_answers(const std::vector<PeerResponse>& answers) {
                                {"member-in-minority", std::string_view(difference->member == base::MemberId::none ? "unknown" : member)}});
   if (!difference->is_certain && ++undecided_count_ < kUndecidedMax) return;
   undecided_count_ = 0;
-  alarm_.raise(difference->member);
-  context_.application->on_state_difference(difference->member, last_equal_index(states, known));
+  if (!repair(*difference, reports)) alarm_.raise(difference->member);
+  if (!context_.is_stopping) context_.application->on_state_difference(difference->member, last_equal_index(states, known));
+}
+
+// A divergence comes from a bug or from bad memory, and the majority may be the one that is wrong. So only an isolated case is repaired.
+bool StateCheck::repair(const StateDifference& difference, const Reports& reports) {
+  const auto named = reports.find(difference.member);
+  if (named == reports.end() || !named->second.may_repair() || context_.config.self_repair == RepairMode::off) return false;
+  if (context_.machine.members().level() < Level::self_repair) return false;
+  // A fenced member does not respond, so this leader remembers it.
+  const base::Instant now = context_.world.clock.now();
+  if (repaired_ != base::MemberId::none && now - repaired_at_ < std::chrono::hours(24)) return false;
+  for (const auto& [member, report] : reports) {
+    if (report.build() != named->second.build() || report.has_diverged_recently()) return false;
+  }
+  repaired_ = difference.member;
+  repaired_at_ = now;
+  const std::string reason = "the store differs from that of a majority of the voters at log index " + to_text(difference.index);
+  if (difference.member == context_.replica.identity().member) {
+    context_.repairs->fence_diverged(reason);
+    return true;
+  }
+  lockstep::records::FenceRequest request;
+  request.set_cluster_id(named->second.cluster_id());
+  request.set_member_id(named->second.member_id());
+  request.set_store_generation(named->second.store_generation());
+  request.set_reason(reason);
+  fencing_ = difference.member;
+  notice_.begin(peers_of(context_.replica.configuration(), base::MemberId::none)[fencing_], kPeerFencePath, request.SerializeAsString(),
+                std::chrono::seconds(5));
+  return true;
+}
+
+void StateCheck::on_damage_reported(bool is_confirmed) {
+  const base::MemberId member = std::exchange(fencing_, base::MemberId::none);
+  if (!is_confirmed) alarm_.raise(member);
+}
+
+void StateCheck::break_off() {
+  undecided_count_ = 0;
+  notice_.stop();
+  if (std::exchange(fencing_, base::MemberId::none) != base::MemberId::none) repaired_ = {};
 }
 
 }  // namespace node

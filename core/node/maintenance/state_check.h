@@ -1,8 +1,8 @@
 // core/node/maintenance/state_check.h: every few seconds the leader compares the state hash that each member maintains.
 //
 // The check does not read the store: members remember their hash at some log indices, and it must be equal on all of them. At the first
-// difference the leader raises the CORRUPT alarm for the member that differs from the majority, or for ID 0 if there is no majority.
-// Nothing is repaired automatically.
+// difference the leader has the member that differs from a majority of the voters repair itself. If that is not allowed, or the member does
+// not confirm it, the leader raises the CORRUPT alarm for it; without a majority, for ID 0.
 //
 // A missing response is not a difference, because the member may be down or run an earlier version. Members with an alarm are skipped.
 #pragma once
@@ -10,23 +10,34 @@
 #include <string>
 #include <vector>
 
+#include "core/api/checks.pb.h"
+#include "core/node/maintenance/damage_notice.h"
 #include "core/node/maintenance/leader_check.h"
+#include "core/node/maintenance/state_comparison.h"
 
 namespace node {
 
-// Serializes this member's recent state hashes. The caller seals the message.
-std::string state_hashes_message(const Machine& machine);
+// This member's recent state hashes.
+lockstep::records::StateMarks state_hashes(const Context& context);
+std::map<base::LogIndex, base::Hash128> hashes_of(const lockstep::records::StateMarks& message);
 
-class StateCheck final : public LeaderCheck {
+class StateCheck final : public LeaderCheck, private DamageNoticeListener {
  public:
   explicit StateCheck(Context& context);
 
  private:
   void begin_check() override;
   void on_answers(const std::vector<PeerResponse>& answers) override;
-  void break_off() override { undecided_count_ = 0; }
+  void break_off() override;
+  void on_damage_reported(bool is_confirmed) override;
+  using Reports = std::map<base::MemberId, lockstep::records::StateMarks>;
+  bool repair(const StateDifference& difference, const Reports& reports);
 
   int undecided_count_ = 0;  // consecutive checks that found a difference but no majority
+  base::MemberId fencing_;    // the member that is being asked to fence its store
+  base::MemberId repaired_;   // the last one that was asked
+  base::Instant repaired_at_;
+  DamageNotice notice_{context_.world, *this};
 };
 
 }  // namespace node

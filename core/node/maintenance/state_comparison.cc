@@ -23,11 +23,13 @@ bool are_equal(const StatesAtIndex& states) {
   return std::all_of(states.begin(), states.end(), [&](const auto& one) { return one.second == states.front().second; });
 }
 
-StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t group_size) {
+StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t member_count, const std::set<base::MemberId>& learners) {
+  const std::size_t group_size = member_count - learners.size();
   StateDifference found;
   found.index = index;
   const auto count_of = [&](const base::Hash128& state) {
-    return static_cast<std::size_t>(std::count_if(states.begin(), states.end(), [&](const auto& one) { return one.second == state; }));
+    const auto agrees = [&](const auto& one) { return one.second == state && !learners.contains(one.first); };
+    return static_cast<std::size_t>(std::count_if(states.begin(), states.end(), agrees));
   };
   const bool has_majority =
       std::any_of(states.begin(), states.end(), [&](const auto& one) { return count_of(one.second) * 2 > group_size; });
@@ -35,21 +37,39 @@ StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::si
     found.states += (found.states.empty() ? "" : ", ") + to_text(member) + ": " + to_text(state);
     if (has_majority && found.member == base::MemberId::none && count_of(state) * 2 <= group_size) found.member = member;
   }
-  found.is_certain = has_majority || states.size() == group_size;
+  found.is_certain = has_majority || states.size() == member_count;
   return found;
 }
 
 }  // namespace
 
 // A difference persists, so any index that shows it will do. Prefer the one that most members remember, and then the newest.
-std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known) {
+std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known,
+                                               const std::set<base::MemberId>& learners) {
   const std::map<base::LogIndex, StatesAtIndex> all = by_index(states, known);
   const std::pair<const base::LogIndex, StatesAtIndex>* best = nullptr;
   for (const auto& one : all) {
     if (are_equal(one.second)) continue;
     if (best == nullptr || one.second.size() >= best->second.size()) best = &one;
   }
-  return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size));
+  return best == nullptr ? std::nullopt : std::optional(judge(best->first, best->second, group_size, learners));
+}
+
+std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters) {
+  std::set<base::MemberId> majority;
+  for (const auto& [index, at_index] : by_index(states, {})) {
+    std::map<std::string, std::set<base::MemberId>> by_state;
+    std::size_t count = 0;
+    for (const auto& [member, state] : at_index) {
+      if (voters.contains(member) && by_state[to_text(state)].insert(member).second) ++count;
+    }
+    if (2 * count <= voters.size()) continue;
+    majority.clear();
+    for (const auto& [state, members] : by_state) {
+      if (2 * members.size() > voters.size()) majority = members;
+    }
+  }
+  return majority;
 }
 
 base::LogIndex last_equal_index(const MemberStates& states, const std::set<base::MemberId>& known) {

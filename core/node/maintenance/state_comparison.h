@@ -24,8 +24,13 @@ struct StateDifference {
 };
 
 // Compares the indices that at least two members remember. A majority is counted over the whole cluster, not over the members that
-// responded. Members in `known` are already known to be corrupt, and are skipped.
-std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known);
+// responded. Members in `known` are already known to be corrupt, and are skipped. `learners` are among the `group_size` members, and
+// do not count for a majority.
+std::optional<StateDifference> find_difference(const MemberStates& states, std::size_t group_size, const std::set<base::MemberId>& known,
+                                               const std::set<base::MemberId>& learners = {});
+
+// The voters that agree at the newest index that a majority of them remembers. Empty unless they are a majority.
+std::set<base::MemberId> agreeing_majority(const MemberStates& states, const std::set<base::MemberId>& voters);
 
 // The newest index that all of these members remember with the same state; 0 if there is none.
 base::LogIndex last_equal_index(const MemberStates& states, const std::set<base::MemberId>& known);

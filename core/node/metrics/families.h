@@ -17,6 +17,7 @@ void add_peer_families(MetricsText& text, const Context& context);              
 void add_call_families(MetricsText& text, const Context& context, const rpc::Server& server);  // grpc_server_, and bytes of clients
 void add_process_families(MetricsText& text, const ProcessStats& process);                     // process_, os_, and the disk
 void add_own_families(MetricsText& text, const Context& context, const rpc::Server& server);   // lockstep_
+void add_repair_families(MetricsText& text, const Repairs& repairs, bool is_in_progress);      // lockstep_repair
 
 // All of these, and the application's.
 MetricsText all_families(const Context& context, const rpc::Server& server,

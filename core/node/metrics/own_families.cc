@@ -9,7 +9,21 @@
 
 namespace node {
 
+void add_repair_families(MetricsText& text, const Repairs& repairs, bool is_in_progress) {
+  const std::vector<RepairRecord>& records = repairs.records();
+  for (int number = 0; number < kRepairCauseCount; ++number) {
+    const auto cause = static_cast<RepairCause>(number);
+    text.counter("lockstep_repairs_total", "Self-repairs that this data directory has begun, by cause.",
+                 std::count_if(records.begin(), records.end(), [cause](const RepairRecord& one) { return one.cause == cause; }),
+                 {{"cause", std::string(to_text(cause))}});
+  }
+  text.gauge("lockstep_repair_last_timestamp_seconds", "When the last self-repair began, in Unix time; 0 if there was none.",
+             records.empty() ? 0 : records.back().seconds);
+  text.gauge("lockstep_repair_in_progress", "1 while this member repairs itself and serves no clients.", is_in_progress ? 1 : 0);
+}
+
 void add_own_families(MetricsText& text, const Context& context, const rpc::Server& server) {
+  if (context.repairs != nullptr && context.config.self_repair != RepairMode::off) add_repair_families(text, *context.repairs, false);
   const io::Measures& measures = context.world.observer.measures();
   text.times("lockstep_turn_duration_seconds", "Duration of one turn of the event loop. A long turn delays all requests.",
              measures.of(io::Timed::turn));

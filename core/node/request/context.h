@@ -52,6 +52,7 @@ struct Context : MemberParts {
   std::uint64_t held_bytes = 0;               // of calls that wait for a login to be applied (held_call.h)
   Quota* quota = nullptr;                     // null: there is none, not even a default
   bool is_serving = false;                    // the client listeners have been opened
+  Repairs* repairs = nullptr;                 // null only in tests
 };
 
 // The gates before a request is looked at (behaviour reference §2.1, gate 2), and whether there is a member to

@@ -55,6 +55,7 @@ wal::Options log_options(const Tuning& tuning) {
   wal::Options options;
   options.segment_bytes = tuning.log_segment_bytes;
   options.kept_bytes_max = tuning.kept_on_disk_bytes_max;
+  options.scrub_delay = tuning.log_scrub_delay;
   return options;
 }
 

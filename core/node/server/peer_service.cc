@@ -37,6 +37,14 @@ void PeerService::add_constant(std::string_view path, std::string_view text) {
       path, handlers_.emplace_back([sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view) { call.respond(sealed); }));
 }
 
+void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
+  server_->add_unary(path, handlers_.emplace_back([path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+    const std::optional<std::string_view> bytes = request.empty() ? request : peer::unseal(request, path);
+    const std::optional<std::string> response = bytes ? ungated(*bytes) : std::nullopt;
+    response ? call.respond(peer::seal(*response, path)) : call.fail({rpc::StatusCode::unavailable, "the member cannot respond now"});
+  }));
+}
+
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {
   call.respond(peer::seal(member_list(context_->machine, context_->replica.settled_configuration()), kPeerMembersPath));
 }
@@ -55,7 +63,7 @@ void PeerService::report_damage(rpc::UnaryCall& call, std::string_view request) 
 }
 
 void PeerService::say_state(rpc::UnaryCall& call, std::string_view /*request*/) {
-  call.respond(peer::seal(state_hashes_message(context_->machine), kPeerStatePath));
+  call.respond(peer::seal(state_hashes(*context_).SerializeAsString(), kPeerStatePath));
 }
 
 void PeerService::list_removed(rpc::UnaryCall& call, std::string_view /*request*/) {

@@ -6,6 +6,9 @@
 //   /lockstep.etcd.Peers/Members        () -> etcdserverpb.MemberListResponse, of what can no longer be undone, as far as this member knows
 //   /lockstep.etcd.Peers/Removed        () -> the same form: the header, and the ids of those that were removed
 //   /lockstep.etcd.Peers/ChangeMember   encode_change() -> etcdserverpb.MemberAddResponse, or etcd's error; only the leader decides
+//   /lockstep.etcd.Peers/RepairReport   () -> lockstep.records.RepairReport, also from a damaged member
+//   /lockstep.etcd.Peers/Repair         lockstep.records.RepairRequest -> (); only the leader acts
+//   /lockstep.etcd.Peers/Fence          lockstep.records.FenceRequest -> () when that store is durably fenced, or replaced
 //
 // Requests that have a message, and all responses, are sealed (core/peer/sealed.h). The methods are unavailable until the member has opened
 // its files, except for Level. So is GET /members (cluster/members_page.h). The application adds its own methods.
@@ -13,6 +16,8 @@
 
 #include <deque>
 #include <functional>
+#include <optional>
+#include <string>
 #include <string>
 #include <string_view>
 
@@ -39,6 +44,9 @@ class PeerService {
   void add(std::string_view path, Method method);
   // A method that always responds with this text.
   void add_constant(std::string_view path, std::string_view text);
+  // A method that is called at any time, with the unsealed request. If it returns nullopt, the call fails as unavailable.
+  using UngatedMethod = std::function<std::optional<std::string>(std::string_view request)>;
+  void add_ungated(std::string_view path, UngatedMethod method);
 
   // The member has opened its files.
   void begin(ClusterContext& cluster, CorruptAlarm& alarm) {

@@ -23,7 +23,7 @@ bool is_learner(const raft::Configuration& configuration, base::MemberId id) {
 RunningMember::RunningMember(const MemberParts& parts, Application& application, peer::Member& member, Listener& listener)
     : replica_(parts.replica),
       listener_(listener),
-      peer_group_(parts.world, member, parts.machine, kRemovedGracePeriod),
+      peer_group_(parts.world, member, &parts.machine, kRemovedGracePeriod),
       membership_(parts.world, parts.config, replica_, parts.machine, parts.links),
       group_watch_(parts.world, parts.config.election_timeout, replica_, parts.leadership, peer_group_, *this),
       application_(application.run(parts)),

@@ -1,5 +1,7 @@
 #include "core/node/server/server.h"
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -7,8 +9,10 @@
 #include "core/node/cluster/founding.h"
 #include "core/node/cluster/published_members.h"
 #include "core/node/cluster/publisher.h"
+#include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "core/node/maintenance/damage_notice.h"
+#include "core/node/repair/self_repair.h"
 #include "core/node/server/application.h"
 #include "core/node/server/client_port.h"
 #include "core/node/server/early_client_listener.h"
@@ -24,7 +28,8 @@ namespace node {
 
 // The stage only moves forward, and any stage can go to stopping:
 //   idle -> starting (startup.h) -> booting (the files are opened) -> publishing -> serving -> stopping -> stopped
-// A failure leaves the stage unchanged and sets failed_.
+// A failure leaves the stage unchanged and sets failed_. A member that repairs itself stays in `starting` or `booting`, until it stops for
+// a restart.
 class Server::Impl final : private io::EndOfTurn,
                            private StartupListener,
                            private replica::ReplicaListener,
@@ -34,6 +39,7 @@ class Server::Impl final : private io::EndOfTurn,
                            private DamageNoticeListener,
                            private io::Completion,
                            private FoundingListener,
+                           private RepairHost,
                            private RunningMember::Listener {
  public:
   Impl(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names, ClusterFinder* finder);
@@ -53,19 +59,22 @@ class Server::Impl final : private io::EndOfTurn,
   class Stopping final : public io::Completion, public io::Timer {
    public:
     explicit Stopping(Impl& impl) : impl_(impl) {}
-    void begin(io::Completion& done);
+    // Without `done`, the listener is asked for a restart at the end. A later call with `done` cancels that.
+    void begin(io::Completion* done);
     void complete(base::Status status) override;  // the current step has finished
     void on_timer() override;                     // the grace period for requests has ended
-    bool is_asked() const { return done_ != nullptr; }
+    bool is_asked() const { return is_asked_; }
 
    private:
-    enum class Step : std::uint8_t { none, requests, group, store, workers, done };
+    enum class Step : std::uint8_t { none, requests, group, store, repair, workers, done };
     void leave_group();
     void close_store();
+    void wait_for_repair();
     void wait_for_workers();
 
     Impl& impl_;
     io::Completion* done_ = nullptr;
+    bool is_asked_ = false;
     Step step_ = Step::none;
   };
 
@@ -74,18 +83,24 @@ class Server::Impl final : private io::EndOfTurn,
   void on_startup_over(base::Result<Joined> beginning) override;
   void on_started() override;
   void on_leader(base::MemberId leader) override;
-  void on_stopped(const base::Error& why) override { fail(why); }
+  void on_stopped(const base::Error& why) override;
   void on_published() override;
   void on_configuration() override { membership_notifier_.note(); }
   void on_group_applied() override { membership_notifier_.note(); }
   void on_membership_changed() override;
   void on_removal_due() override { fail_removed(); }
   void on_removed_elsewhere() override { fail_removed(); }
-  void on_read_failed(const base::Error& error) override { fail(error); }
-  void on_damage_reported() override { tell_failure(); }
+  void on_read_failed(const base::Error& error) override;
+  void on_damage_reported(bool is_confirmed) override;
   void complete(base::Status status) override;  // of the initial check
   void on_founded() override;
+  void on_repair_step(RepairStep step) override;
+  void on_fenced() override;
+  void restart() override;
+  void on_repair_failed(const base::Error& error) override { fail(error); }
 
+  void on_repairs_loaded();
+  void serve_repair_probes();
   void adopt_peer_urls();
   void publish();
   void found(AgreedLevel level);
@@ -94,6 +109,7 @@ class Server::Impl final : private io::EndOfTurn,
   void fail_removed();
   void tell_failure();
   void stop_background();
+  void stop_serving_work();
   void log_ready();
   void log_served(const io::Address& address, std::string_view traffic);
 
@@ -105,6 +121,9 @@ class Server::Impl final : private io::EndOfTurn,
   Stage stage_ = Stage::idle;
   std::optional<base::Error> failed_;  // final
   bool is_removed_ = false;            // the failure is this member's removal
+  bool is_fenced_ = false;             // the store of a running member was fenced
+  bool is_restart_due_ = false;
+  base::MemberId configured_;          // the ID by the flags, of a member without a WAL
   bool had_log_ = false;               // it has run before
   bool is_notification_due_ = false;   // notify the listener of stage_ or failed_ on the next turn
 
@@ -113,6 +132,7 @@ class Server::Impl final : private io::EndOfTurn,
   PublishedMembers published_members_{machine_};
   PeerService peer_service_{config_.understood_level};
   Startup startup_;
+  SelfRepair repair_;
   peer::Member member_;  // its server's handlers belong to the fields above
   RequestTimeouts timeouts_;
   Leadership leadership_;
@@ -134,6 +154,7 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
       config_(application_->config()),
       listener_(listener),
       startup_(world_, config_, log_options(tuning_), names, finder, *this),
+      repair_(world_, config_, tuning_, log_options(tuning_), store_options(tuning_), member_, machine_, *this),
       member_(world_, machine_, *this, tuning_.peer),
       timeouts_(world_.clock, config_.request_timeout()),
       membership_notifier_(world_, *this),
@@ -146,6 +167,8 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
 
 Server::Impl::~Impl() {
   if (running_ != nullptr) running_->context().is_stopped = true;  // calls that end now must start no new work
+  repair_.stop();
+  repair_.release();
   world_.loop.forget(*this);
   world_.clock.disarm(stopping_);
 }
@@ -156,7 +179,24 @@ void Server::Impl::start() {
   ASSERT(stage_ == Stage::idle);
   application_->on_starting();
   stage_ = Stage::starting;
-  startup_.start();
+  repair_.load([this] { on_repairs_loaded(); });
+}
+
+void Server::Impl::on_repairs_loaded() {
+  if (!repair_.is_replacing()) return startup_.start();
+  if (base::Status listening = on_flags_checked(); !listening) return fail(listening.error());
+  serve_repair_probes();
+  repair_.resume();
+}
+
+// A client port with TLS cannot turn gRPC clients away before their first call, so its connections wait, as they do during any start.
+void Server::Impl::serve_repair_probes() {
+  std::vector<io::Address> addresses = config_.listen_metrics;
+  addresses.insert(addresses.end(), config_.listen_http.begin(), config_.listen_http.end());
+  std::copy_if(config_.listen_client.begin(), config_.listen_client.end(), std::back_inserter(addresses),
+               [](const io::Address& one) { return one.security == io::Security::none; });
+  probes_.reset();
+  probes_ = std::make_unique<StartingProbes>(world_, early_listener_, std::move(addresses), &repair_);
 }
 
 // Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
@@ -167,6 +207,11 @@ base::Status Server::Impl::on_flags_checked() {
   if (config_.listen_peer.empty()) return {};
   rpc::Server& peers = member_.server();
   peer_service_.add_to(peers);
+  if (config_.understood_level >= Level::self_repair) {
+    peer_service_.add_ungated(kPeerReportPath, [this](std::string_view /*request*/) { return repair_.report(); });
+    peer_service_.add_ungated(kPeerRepairPath, [this](std::string_view request) { return repair_.on_repair_request(request); });
+    peer_service_.add_ungated(kPeerFencePath, [this](std::string_view request) { return repair_.on_fence_request(request); });
+  }
   application_->add_to(peer_service_);
   for (const io::Address& address : config_.listen_peer) {
     const base::Result<io::Address> bound = peers.listen(address);
@@ -179,17 +224,21 @@ base::Status Server::Impl::on_flags_checked() {
 
 void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   ASSERT(stage_ == Stage::starting);
-  if (!beginning) return fail(beginning.error());
+  if (!beginning && startup_.has_asked_to_join()) repair_.on_empty({});
+  if (!beginning) return repair_.on_start_failed(beginning.error(), false, base::MemberId::none);
   const bool has_log = beginning->identity.member == base::MemberId::none;
   had_log_ = has_log;
   if (config_.is_joining && !has_log) listener_.on_identified(beginning->identity.member);
   stage_ = Stage::booting;
   replica::Options options = replica_options(config_, tuning_);
   options.identity = beginning->identity;
+  options.repair = repair_.listener();
+  configured_ = options.identity.member;
   options.configuration = std::move(beginning->configuration);
   if (!has_log && !config_.listen_metrics.empty())
     probes_ = std::make_unique<StartingProbes>(world_, early_listener_, config_.listen_metrics);
   peer::BootstrapOptions bootstrap{peers_of(options.configuration, options.identity.member), config_.is_joining, &published_members_};
+  if (!has_log) repair_.on_empty(bootstrap.members);
   member_.start(std::move(options), std::move(bootstrap));
 }
 
@@ -200,6 +249,10 @@ void Server::Impl::on_started() {
   listener_.on_identified(identity.member);
   world_.observer.log(io::Level::info, had_log_ ? "restarting local member" : "starting local member",
                       {{"cluster-id", to_text(identity.cluster)}, {"local-member-id", to_text(identity.member)}});
+  if (member_.replica().is_fenced()) {
+    serve_repair_probes();
+    return repair_.on_started_fenced();
+  }
   if (base::Status opened = check_opened(); !opened) return fail(opened.error());
   if (machine_.members().is_removed(identity.member)) return fail_removed();
   stage_ = Stage::publishing;
@@ -210,6 +263,7 @@ void Server::Impl::on_started() {
   const MemberParts parts{
       world, config_, tuning_, member_.replica(), machine_, timeouts_, leadership_, member_.transport(), running_listener, world.loop};
   running_ = std::make_unique<RunningMember>(parts, *application_, member_, running_listener);
+  repair_.on_running(running_->context());
   peer_service_.begin(running_->cluster_context(), running_->alarm_for_others());
   clients_ = std::make_unique<ClientPort>(running_->cluster_context(), early_listener_);
   if (base::Status listening = clients_->listen_for_metrics(); !listening) return fail(listening.error());
@@ -251,7 +305,7 @@ void Server::Impl::adopt_peer_urls() {
 base::Status Server::Impl::check_opened() {
   if (base::Status opened = application_->check_opened(); !opened) return opened;
   const raft::Configuration& group = member_.replica().configuration();
-  const std::size_t learners = group.members.size() - group.voter_count();
+  const std::size_t learners = learner_count(group);
   if (!group.is_joint() && learners > config_.max_learners) {
     return base::fail(base::Code::invalid,
                       std::string(wire_error(ErrorId::too_many_learners).text) + ": start this member with a higher --max-learners");
@@ -262,6 +316,7 @@ base::Status Server::Impl::check_opened() {
 void Server::Impl::on_leader(base::MemberId leader) {
   leadership_.on_leader(leader, world_.clock.now());
   if (running_ != nullptr) running_->on_leader(leader);
+  if (running_ != nullptr) repair_.on_cluster_changed();
   if (!foundings_.empty()) foundings_.back()->on_leader();
   const std::string self = to_text(member_.replica().identity().member);
   const std::string term = to_text(member_.replica().status().term);
@@ -310,6 +365,7 @@ const std::vector<io::Address>& Server::Impl::client_addresses() const {
 // --- membership -------------------------------------------------------------------------------------
 
 void Server::Impl::on_membership_changed() {
+  if (!failed_ && !stopping_.is_asked()) repair_.on_cluster_changed();
   if (running_ == nullptr || running_->context().is_stopped || failed_) return;
   running_->on_group();
   if (clients_ != nullptr) clients_->set_learner(running_->context().is_learner);
@@ -317,6 +373,34 @@ void Server::Impl::on_membership_changed() {
 }
 
 // --- failure ----------------------------------------------------------------------------------------
+
+void Server::Impl::on_stopped(const base::Error& why) {
+  const bool is_start = stage_ == Stage::booting && !member_.replica().is_fenced() && !failed_ && !stopping_.is_asked();
+  is_start ? repair_.on_start_failed(why, true, configured_) : fail(repair_.explained(why));
+}
+
+void Server::Impl::on_read_failed(const base::Error& error) {
+  if (failed_ || stopping_.is_asked() || !repair_.on_read_failed(error)) fail(repair_.explained(error));
+}
+
+void Server::Impl::on_repair_step(RepairStep step) {
+  if (step == RepairStep::wal_damaged && stage_ == Stage::booting) serve_repair_probes();
+  listener_.on_repair_step(step);
+}
+
+void Server::Impl::on_fenced() {
+  running_->refuse_requests();
+  if (failed_ || stopping_.is_asked()) return;
+  is_fenced_ = true;
+  stop_serving_work();
+  world_.loop.on_next_turn(*this);
+}
+
+void Server::Impl::restart() {
+  if (failed_ || stopping_.is_asked()) return;
+  is_restart_due_ = true;
+  world_.loop.on_next_turn(*this);
+}
 
 // Notifies the listener on a separate turn, because our caller is still on the stack.
 void Server::Impl::fail(base::Error error) {
@@ -340,6 +424,12 @@ void Server::Impl::fail_removed() {
 
 // Stops this member's background work.
 void Server::Impl::stop_background() {
+  repair_.stop();
+  stop_serving_work();
+}
+
+void Server::Impl::stop_serving_work() {
+  repair_.stop_running();
   membership_notifier_.forget();
   probes_.reset();
   if (!foundings_.empty()) foundings_.back()->stop();
@@ -348,7 +438,12 @@ void Server::Impl::stop_background() {
 }
 
 void Server::Impl::on_end_of_turn() {
-  if (!std::exchange(is_notification_due_, false)) return;
+  if (is_fenced_) clients_->close();
+  if (is_restart_due_ && !failed_) {
+    world_.observer.log(io::Level::info, "restarting the member to continue its repair");
+    return stopping_.begin(nullptr);
+  }
+  if (!std::exchange(is_notification_due_, false) || (is_fenced_ && !failed_)) return;
   if (!failed_) return listener_.on_ready();
   early_listener_.close();
   if (clients_ != nullptr) clients_->close();
@@ -362,6 +457,12 @@ void Server::Impl::on_end_of_turn() {
   damage_notice_.begin(self->identity, others, leadership_.leader(), config_.request_timeout());
 }
 
+void Server::Impl::on_damage_reported(bool is_confirmed) {
+  world_.observer.log(io::Level::error, is_confirmed ? "another member has raised the CORRUPT alarm for this member"
+                                                     : "no other member could raise the CORRUPT alarm for this member");
+  tell_failure();
+}
+
 void Server::Impl::tell_failure() {
   world_.observer.log(io::Level::error, "member stopped after a fatal error", {{"error", std::string_view(failed_->detail)}});
   listener_.on_failed(*failed_);
@@ -370,16 +471,17 @@ void Server::Impl::tell_failure() {
 // --- stop -------------------------------------------------------------------------------------------
 
 void Server::Impl::stop(io::Completion& done) {
-  ASSERT(!stopping_.is_asked());
   world_.observer.log(io::Level::info, "closing " + std::string(application_->name()) + " server",
                       {{"name", std::string_view(config_.name)}});
   world_.loop.forget(*this);
   damage_notice_.stop();
-  stopping_.begin(done);
+  stopping_.begin(&done);
 }
 
-void Server::Impl::Stopping::begin(io::Completion& done) {
-  done_ = &done;
+void Server::Impl::Stopping::begin(io::Completion* done) {
+  ASSERT(done_ == nullptr);
+  done_ = done;
+  if (std::exchange(is_asked_, true)) return;
   impl_.stop_background();
   impl_.early_listener_.close();
   if (!impl_.startup_.stop(*this)) return;  // complete() continues
@@ -400,7 +502,8 @@ void Server::Impl::Stopping::complete(base::Status /*status*/) {
     case Step::none: impl_.stage_ = Stage::stopping; return leave_group();
     case Step::requests: impl_.world_.clock.disarm(*this); return leave_group();
     case Step::group: return close_store();
-    case Step::store: return wait_for_workers();
+    case Step::store: return wait_for_repair();
+    case Step::repair: return wait_for_workers();
     case Step::workers: break;
     case Step::done: ASSERT(false && "stopped twice");
   }
@@ -408,7 +511,7 @@ void Server::Impl::Stopping::complete(base::Status /*status*/) {
   impl_.stage_ = Stage::stopped;
   impl_.world_.observer.log(io::Level::info, "closed " + std::string(impl_.application_->name()) + " server",
                             {{"name", std::string_view(impl_.config_.name)}});
-  done_->complete({});
+  done_ != nullptr ? done_->complete({}) : impl_.listener_.on_restart_needed();
 }
 
 void Server::Impl::Stopping::leave_group() {
@@ -422,6 +525,11 @@ void Server::Impl::Stopping::close_store() {
   step_ = Step::store;
   if (!impl_.machine_.is_open()) return complete({});
   impl_.machine_.close(*this);
+}
+
+void Server::Impl::Stopping::wait_for_repair() {
+  step_ = Step::repair;
+  if (!impl_.repair_.wait(*this)) complete({});
 }
 
 void Server::Impl::Stopping::wait_for_workers() {

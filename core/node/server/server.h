@@ -33,6 +33,10 @@ class ServerListener {
   virtual void on_failed(const base::Error& error) = 0;
   // The member no longer serves, because it was removed from the cluster. This is not a failure.
   virtual void on_removed(const base::Error& why) { on_failed(why); }
+  // Self-repair continues with a new server. This one has stopped and closed its files: destroy it, and start another one.
+  virtual void on_restart_needed() { on_failed({base::Code::unavailable, "the member must be restarted to continue its repair"}); }
+  // Called in the middle of a turn. Nothing of the server may be called from it.
+  virtual void on_repair_step(RepairStep step) { static_cast<void>(step); }
 
  protected:
   ~ServerListener() = default;

@@ -1,12 +1,13 @@
 // core/node/server/starting_probes.h: answers health probes on the metrics listeners while a member without data waits for its peers.
 //
 // That wait lasts until the operator starts enough members (core/peer/bootstrap_check.h), and a failed liveness probe must not get the
-// process killed meanwhile.
+// process killed meanwhile. The same holds while a member repairs itself.
 #pragma once
 
 #include <memory>
 #include <vector>
 
+#include "core/node/repairs.h"
 #include "core/node/server/early_client_listener.h"
 #include "core/rpc/http.h"
 #include "core/rpc/server.h"
@@ -17,8 +18,9 @@ namespace node {
 class StartingProbes final : private io::Timer, private rpc::HttpHandler {
  public:
   // Takes over these listeners of `early_listener` after a second, and returns them when it is destroyed. Earlier requests wait, as they do
-  // at every start. All references outlive it.
-  StartingProbes(const io::World& world, EarlyClientListener& early_listener, const std::vector<io::Address>& addresses);
+  // at every start. With `repairs` the member is being repaired, and it takes them over at once. All references outlive it.
+  StartingProbes(const io::World& world, EarlyClientListener& early_listener, std::vector<io::Address> addresses,
+                 const Repairs* repairs = nullptr);
   ~StartingProbes();
   StartingProbes(const StartingProbes&) = delete;
   StartingProbes& operator=(const StartingProbes&) = delete;
@@ -28,7 +30,8 @@ class StartingProbes final : private io::Timer, private rpc::HttpHandler {
   void handle(rpc::HttpCall& call) override;
 
   const io::World world_;
-  const std::vector<io::Address>& addresses_;
+  const std::vector<io::Address> addresses_;
+  const Repairs* const repairs_;
   std::unique_ptr<rpc::Server> server_;
 };
 

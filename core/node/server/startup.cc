@@ -65,6 +65,7 @@ void Startup::on_cluster_found(base::Result<FoundCluster> found) {
 
 void Startup::begin_without_log() {
   if (config_.is_joining) {
+    has_asked_to_join_ = true;
     JoinListener& listener = *this;
     question_ = std::make_unique<JoinQuestion>(world_, config_, names_, listener);
     return question_->start();

@@ -42,6 +42,7 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   void start();
   // Stops notifying the listener. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
   bool stop(io::Completion& done);
+  bool has_asked_to_join() const { return has_asked_to_join_; }
 
  private:
   void run() override;       // checks for a WAL
@@ -61,6 +62,7 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   StartupListener& listener_;
   std::unique_ptr<io::WorkQueue> queue_;
   bool is_looking_ = false;
+  bool has_asked_to_join_ = false;
   std::optional<base::Result<bool>> has_log_;  // owned by the job until it has finished
   io::Completion* stopped_ = nullptr;
   UrlAddresses addresses_;

@@ -83,8 +83,10 @@ base::Result<std::unique_ptr<sqlite::RowSnapshot>> Machine::take_rows(unsigned t
 
 std::unique_ptr<replica::SnapshotSink> Machine::receive_snapshot(const base::StoreMark& mark) {
   sqlite::Receiver::Attempt* const attempt = stores_.receive(mark);
-  return attempt == nullptr ? nullptr : std::make_unique<Sink>(*attempt);
+  return attempt == nullptr ? nullptr : sink_for(*attempt);
 }
+
+std::unique_ptr<replica::SnapshotSink> Machine::sink_for(sqlite::Receiver::Attempt& attempt) { return std::make_unique<Sink>(attempt); }
 
 void Machine::on_store_replaced() {
   marks_.forget();

@@ -67,6 +67,9 @@ class Machine : public replica::StateMachine, protected sqlite::BackendListener,
   const Members& members() const { return stores_.current().members(); }
   const Alarms& alarms() const { return stores_.current().alarms(); }
 
+  // Hands a snapshot's chunks to a receiver's attempt.
+  static std::unique_ptr<replica::SnapshotSink> sink_for(sqlite::Receiver::Attempt& attempt);
+
   // Of the entries that were applied since the store was opened.
   const StateHashes& state_marks() const { return marks_; }
   // For work that needs none of the member's state. close() waits for it.

@@ -31,8 +31,27 @@ class ChecksScenario final : public Scenario {
   }
 };
 
+class RepairScenario final : public Scenario {
+ public:
+  std::string_view name() const override { return "repair"; }
+
+  Plan draw_plan(std::uint64_t seed) const override {
+    io::sim::Decisions decisions(seed);
+    Plan plan;
+    plan.scenario = name();
+    plan.seed = seed;
+    draw_repair(decisions, kv_workload(decisions), plan);
+    return plan;
+  }
+
+  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
+    return make_group(plan, {}, findings);
+  }
+};
+
 }  // namespace
 
+std::unique_ptr<Scenario> make_repair() { return std::make_unique<RepairScenario>(); }
 std::unique_ptr<Scenario> make_checks() { return std::make_unique<ChecksScenario>(); }
 
 }  // namespace sim::etcd

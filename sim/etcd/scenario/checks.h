@@ -12,5 +12,7 @@
 namespace sim::etcd {
 
 std::unique_ptr<Scenario> make_checks();
+// Members that repair themselves, while one disk after the other is corrupted or lost.
+std::unique_ptr<Scenario> make_repair();
 
 }  // namespace sim::etcd

@@ -36,6 +36,9 @@ std::optional<base::Duration> CorruptionOracle::corrupted_at(std::uint32_t machi
 
 void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now) {
   const base::MemberId member(request.memberid());
+  if (self_repair_of(plan_) > 0) {
+    return findings_.report(VerdictKind::liveness, "repaired", "a CORRUPT alarm was raised for member ID " + to_text(member) + " instead of a repair", {});
+  }
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     if (member == base::MemberId::none || !roster_.is_started_for(machine, member)) continue;
     const std::optional<base::Duration> since = corrupted_at(machine, now);
@@ -53,7 +56,7 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
 }
 
 void CorruptionOracle::at_end(base::Duration now) {
-  if (!looks_for_rot(plan_)) return;
+  if (!looks_for_rot(plan_) || self_repair_of(plan_) > 0) return;
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     const std::optional<base::Duration> since = corrupted_at(machine, now);
     if (!since || accused_.count(machine) > 0 || now - *since <= kFoundWithin || machines_->has_intact_store(machine)) continue;

@@ -19,7 +19,14 @@ void MemberOracle::on_committed(const base::Entry& entry) {
   if (entry.kind != base::EntryKind::configuration) return;
   const base::Result<raft::Configuration> configuration = raft::decode_configuration(entry.bytes());
   if (!configuration) return;  // another oracle reports this
-  if (const Group next = group_of(*configuration); !is_single_change(groups_.back(), next)) {
+  // A successor takes the place of the learner at its URLs in one step.
+  Group before = groups_.back();
+  const Group next = group_of(*configuration);
+  for (const raft::Member& member : configuration->members) {
+    if (!node::succession_of(member).is_successor || before.contains(member.id)) continue;
+    std::erase_if(before, [&](const auto& one) { return one.second == next.at(member.id) && !next.contains(one.first); });
+  }
+  if (!is_single_change(before, next)) {
     findings_.safety(kName, "one committed change leads from " + to_text(groups_.back()) + " to " + to_text(next) +
                                 ", which is more than any request asks for");
   }

@@ -59,6 +59,14 @@ void MemberProgram::on_ready() {
   host_.on_ready();
 }
 
+void MemberProgram::on_repair_step(node::RepairStep step) {
+  setup_->on_damaged();
+  const RepairEvent event = step == node::RepairStep::store_damaged  ? RepairEvent::store_given_up
+                            : step == node::RepairStep::store_fenced ? RepairEvent::store_fenced
+                                                                     : RepairEvent::other;
+  host_.on_repair(event, to_text(step));
+}
+
 // A member that failed to join had an outdated member list, and retries with a newer one, unless it is no longer meant to join.
 void MemberProgram::on_failed(const base::Error& error) {
   if (error.code == base::Code::damaged) setup_->on_damaged();

@@ -41,6 +41,8 @@ class MemberProgram final : public io::sim::Program, private node::ServerListene
   void on_ready() override;
   void on_removed(const base::Error&) override { host_.on_removed(); }
   void on_failed(const base::Error& error) override;
+  void on_restart_needed() override { host_.on_restart_needed(); }
+  void on_repair_step(node::RepairStep step) override;
   const io::World& server_world() const { return tape_ != nullptr ? tape_->world() : member_world_.world(); }
 
   const io::World& world_;

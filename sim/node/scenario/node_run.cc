@@ -6,7 +6,11 @@
 #include "core/node/ids.h"
 #include "sim/addresses.h"
 #include "sim/node/backup/saver.h"
+#include "core/api/level.pb.h"
+#include "core/node/command.h"
+#include "core/node/parse.h"
 #include "sim/node/checks/corruption_oracle.h"
+#include "sim/node/checks/node_command.h"
 #include "sim/node/checks/status_oracle.h"
 #include "sim/node/members/operators.h"
 #include "sim/node/metrics/metrics_oracle.h"
@@ -157,6 +161,9 @@ std::map<std::string, std::uint64_t> NodeRun::counts() const {
 
 void NodeRun::on_committed(const base::Entry& entry) {
   replay(entry);
+  lockstep::FeatureLevel raised;
+  const std::optional<std::string_view> raise = repairs_from_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
+  if (raise && node::parse(raised, *raise) && node::Level{raised.level()} >= node::Level::self_repair) repairs_from_ = entry.id.index;
   upgrades_.on_committed(entry, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());
 }

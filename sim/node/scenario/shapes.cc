@@ -51,7 +51,55 @@ void draw_rot_in_stores(io::sim::Decisions& decisions, Plan& plan) {
             [](const Action& a, const Action& b) { return a.at != b.at ? a.at < b.at : a.id < b.id; });
 }
 
+// Each member in turn gets one to three faults. They wait for each other (sim/repair_run.h).
+void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan) {
+  using std::chrono::milliseconds;
+  const bool replaces_ids = self_repair_of(plan) > 1;
+  const std::uint64_t first = decisions.below("plan-repair-first", {}, plan.members);
+  base::Duration at = seconds(2);
+  std::uint32_t id = 10'000;
+  for (std::uint32_t turn = 0; turn < plan.members; ++turn) {
+    const auto member = static_cast<std::uint32_t>((first + turn) % plan.members);
+    for (std::uint64_t left = 1 + decisions.below("plan-repair-faults", {turn}, 3); left > 0; --left) {
+      at += decisions.between("plan-repair-at", {id}, milliseconds(1), milliseconds(3000));
+      Action action{.id = id++, .kind = ActionKind::bit_rot, .at = at, .member = member};
+      const std::uint64_t kind = decisions.below("plan-repair-kind", {action.id}, replaces_ids ? 10 : 5);
+      action.part = kind < 4 ? Part::store : kind == 4 ? Part::store_wal : Part::log;
+      if (kind == 3 || kind == 5) action.kind = ActionKind::misdirected_write;
+      if (replaces_ids && left == 1 && kind % 2 == 0) action.kind = ActionKind::lost_disk;
+      if (action.kind != ActionKind::bit_rot) action.lasting = decisions.between("plan-repair-lasting", {action.id}, milliseconds(1), milliseconds(1500));
+      plan.actions.push_back(action);
+    }
+  }
+  // Most steps of a repair occur while the member is not ready.
+  for (std::uint64_t left = decisions.below("plan-repair-crashes", {}, 12); left > 0; --left) {
+    Action crash{.id = id++, .kind = left % 2 == 0 ? ActionKind::power_loss : ActionKind::process_kill, .lasting = milliseconds(20)};
+    crash.at = decisions.between("plan-repair-crash-at", {crash.id}, seconds(2), plan.faults_until);
+    crash.member = static_cast<std::uint32_t>(decisions.below("plan-repair-crash-member", {crash.id}, plan.members));
+    plan.actions.push_back(crash);
+  }
+  std::erase_if(plan.actions, [&plan](const Action& action) { return action.at >= plan.faults_until; });
+  sort_by_time(plan.actions);
+}
+
 }  // namespace
+
+void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::uint32_t kOperations = 300;
+  plan.members = decisions.happens("plan-has-five", {}, 150'000) ? 5 : 3;
+  plan.faults_until = seconds(15) * plan.members;
+  plan.duration = plan.faults_until + seconds(60);
+  plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 4));
+  draw_node_sizes(decisions, plan);
+  draw_group_sizes(decisions, plan);
+  draw_check_sizes(decisions, plan);
+  plan.sizes[std::string(kSelfRepairSize)] = decisions.happens("plan-keeps-ids", {}, 200'000) ? 1 : 2;
+  draw_faults(decisions, Budget::within, plan);
+  draw_more_faults(decisions, plan);
+  plan.broken.clear();
+  draw_damage_in_turn(decisions, plan);
+  workload(kOperations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
+}
 
 void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));

@@ -19,5 +19,7 @@ void draw_cluster(io::sim::Decisions& decisions, const DrawWorkload& workload, P
 void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 // Members that scrub their stores. In one seed of three a bit flips in the store of a minority, and no other fault occurs.
 void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// Members that repair themselves. Under all other faults, one disk after the other is corrupted or lost.
+void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 
 }  // namespace sim

@@ -35,6 +35,12 @@ void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan) {
 }
 
 bool use_check_size(std::string_view name, std::uint64_t value, node::Config& config, node::Tuning& tuning) {
+  if (name == kSelfRepairSize) {
+    config.self_repair = value > 1 ? node::RepairMode::all : value > 0 ? node::RepairMode::store : node::RepairMode::off;
+    tuning.repairs_per_day = 1000;
+    tuning.log_scrub_delay = std::chrono::milliseconds(700);
+    return true;
+  }
   if (name == kScrubBytes) {
     tuning.store_scrub_bytes = value;
     config.reports_damage = value > 0;

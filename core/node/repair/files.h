@@ -1,0 +1,34 @@
+// core/node/repair/files.h: the records of a member's repairs, and the quarantine (docs/formats/repair.md). Only for jobs.
+//
+// Each function may be repeated after a crash or an error.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/node/repairs.h"
+#include "io/disk.h"
+
+namespace node {
+
+inline constexpr std::string_view kRepairsDirectory = "repairs";
+inline constexpr std::string_view kQuarantineDirectory = "quarantine";
+
+// Oldest first. Makes their names durable. Ignores other files.
+base::Result<std::vector<RepairRecord>> read_repairs(io::Disk& disk);
+base::Status write_repair(io::Disk& disk, const RepairRecord& record);
+// Each requires a pending record.
+base::Status finish_repair(io::Disk& disk, const RepairRecord& record);
+base::Status cancel_repair(io::Disk& disk, const RepairRecord& record);
+
+// These put files into the record's directory in the quarantine, and delete the directories of earlier repairs. Missing files are ignored.
+// Copies a file that is still in use, if there is space.
+base::Status quarantine_copy(io::Disk& disk, const RepairRecord& record, const std::string& path);
+// Moves the files. It deletes them instead if the disk has no space for their replacement.
+base::Status quarantine_files(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& paths);
+// Likewise for all files in these directories, which are left empty.
+base::Status quarantine_directories(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& directories);
+
+}  // namespace node

@@ -1,0 +1,98 @@
+#include "core/node/repair/repair_context.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "io/retrying_disk.h"
+
+namespace node {
+
+namespace {
+
+std::uint64_t unix_seconds(const io::World& world) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(world.clock.wall_now().nanoseconds, 0) / 1'000'000'000);
+}
+
+}  // namespace
+
+void RepairContext::submit(Work work, std::function<void()> done) {
+  if (is_stopped_) return;
+  tasks_.push_back({std::move(work), std::move(done)});
+  if (tasks_.size() == 1) on_timer();
+}
+
+void RepairContext::on_timer() {
+  if (queue_ == nullptr) queue_ = world.workers.open_queue("repair");
+  running_ = &tasks_.front();
+  queue_->submit(*this);
+}
+
+void RepairContext::run() {
+  io::RetryingDisk disk(world.disk);
+  status_ = running_->work(disk);
+}
+
+void RepairContext::finished() {
+  running_ = nullptr;
+  if (waiting_ != nullptr) return std::exchange(waiting_, nullptr)->complete({});
+  if (is_stopped_) return;
+  if (!status_ && status_.error().code == base::Code::no_space) {
+    world.observer.log(io::Level::warn, "self-repair waits for disk space", {{"error", std::string_view(status_.error().detail)}});
+    return world.clock.arm(*this, world.clock.now() + std::chrono::seconds(1));
+  }
+  if (!status_) return host.on_repair_failed(status_.error());
+  const std::function<void()> done = std::move(tasks_.front().done);
+  tasks_.pop_front();
+  if (!tasks_.empty()) on_timer();
+  done();
+}
+
+void RepairContext::stop() {
+  is_stopped_ = true;
+  world.clock.disarm(*this);
+}
+
+bool RepairContext::wait(io::Completion& done) {
+  if (running_ != nullptr) waiting_ = &done;
+  return running_ != nullptr;
+}
+
+RepairRecord RepairContext::begin(RepairCause cause, base::MemberId member, std::uint64_t subject, const std::string& reason) {
+  for (const RepairRecord& record : records) {
+    if (record.cause == cause && record.member == member && record.subject == subject) return record;
+  }
+  const bool has_new_id = cause == RepairCause::wal || cause == RepairCause::empty;
+  records.push_back({records.empty() ? 1 : records.back().number + 1, unix_seconds(world), cause, member, subject, has_new_id, reason});
+  return records.back();
+}
+
+const RepairRecord* RepairContext::fence_of(base::MemberId member, base::StoreGeneration store) const {
+  const auto found = std::find_if(records.begin(), records.end(), [&](const RepairRecord& one) {
+    return (one.cause == RepairCause::store || one.cause == RepairCause::divergence) && one.member == member && one.subject == store.value();
+  });
+  return found == records.end() ? nullptr : &*found;
+}
+
+// The wall clock may have been set back since.
+bool RepairContext::is_recent(const RepairRecord& record) const {
+  constexpr std::uint64_t kDaySeconds = 86'400;
+  const std::uint64_t now = unix_seconds(world);
+  return std::max(now, record.seconds) - std::min(now, record.seconds) < kDaySeconds;
+}
+
+bool RepairContext::is_limit_reached() const {
+  const auto count = std::count_if(records.begin(), records.end(), [this](const RepairRecord& one) { return is_recent(one); });
+  return static_cast<std::uint64_t>(count) >= tuning.repairs_per_day;
+}
+
+base::Error RepairContext::refusal(base::Error error, std::string_view why) const {
+  world.observer.log(io::Level::error, "self-repair refused", {{"reason", why}});
+  if (!error.detail.ends_with('.')) error.detail += '.';
+  error.detail.append(" Self-repair was refused: ").append(why);
+  return error;
+}
+
+void RepairContext::refuse(const base::Error& error, std::string_view why) { host.on_repair_failed(refusal(error, why)); }
+
+}  // namespace node

@@ -1,0 +1,126 @@
+#include "core/node/repair/replacement.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/node/repair/files.h"
+#include "storage/sqlite/backend.h"
+#include "storage/wal/create.h"
+
+namespace node {
+
+namespace {
+
+// The record keeps these, because the member's flags may not list its peers, and its WAL will be gone.
+std::string peer_urls_text(const SurveyResult& result) {
+  std::string text;
+  for (const etcdserverpb::Member& member : result.members.members()) {
+    if (member.id() == result.patient.value()) continue;
+    for (const std::string& url : member.peerurls()) text += url + "\n";
+  }
+  return text;
+}
+
+base::Status replace_files(io::Disk& disk, io::Random& random, const RepairRecord& record, const wal::Options& log, const wal::State& state) {
+  const base::Result<std::vector<std::string>> names = disk.list("");
+  if (!names) return base::fail(names.error());
+  std::vector<std::string> directories = {log.directory};
+  const std::string prefix = sqlite::BackendOptions().directory_prefix;
+  std::copy_if(names->begin(), names->end(), std::back_inserter(directories), [&](const std::string& name) {
+    return name.starts_with(prefix) && name.find_first_not_of("0123456789", prefix.size()) == std::string::npos;
+  });
+  if (base::Status moved = quarantine_directories(disk, record, directories); !moved) return moved;
+  if (base::Status created = wal::create(disk, random, log, state); !created) return created;
+  return finish_repair(disk, record);
+}
+
+}  // namespace
+
+Replacement::Replacement(RepairContext& context, wal::Options log, RepairCause cause, Patient patient, const PeerAddresses& peers,
+                         std::optional<base::Error> failure)
+    : context_(context),
+      log_(std::move(log)),
+      cause_(cause),
+      old_id_(patient.member),
+      failure_(std::move(failure)),
+      survey_(context.world, std::move(patient), peers, *this) {}
+
+Replacement::Replacement(RepairContext& context, wal::Options log, const RepairRecord& pending, const PeerAddresses& peers)
+    : Replacement(context, std::move(log), pending.cause, {{}, pending.member}, peers, std::nullopt) {
+  record_ = pending;
+}
+
+void Replacement::on_start_failed(const base::Error& error, base::MemberId seen) {
+  failure_ = error;
+  seen_ = seen;
+}
+
+void Replacement::fill(RepairReport& report) const {
+  report.set_condition(record_ ? RepairReport::REPAIRING : RepairReport::DAMAGED);
+  report.mutable_state()->set_member_id((record_ ? record_->member : old_id_).value());
+  if (record_) report.set_new_id(record_->subject);
+}
+
+void Replacement::on_survey(const SurveyResult& result) { record_ ? request(result, *record_) : look_up(result); }
+
+void Replacement::look_up(const SurveyResult& result) {
+  if (failure_ && result.removed.contains(old_id_)) return context_.refuse(*failure_, "this member was removed from the cluster");
+  if (failure_ && !result.refusal.empty()) return context_.refuse(*failure_, result.refusal);
+  if (result.leader == base::MemberId::none) {
+    if (failure_) survey_.log_waiting();
+    return;
+  }
+  const etcdserverpb::Member* const listed = result.find(result.patient);
+  const bool has_run = listed != nullptr && (cause_ == RepairCause::wal || result.patient == seen_ || listed->clienturls_size() > 0 ||
+                                             result.successors.contains(result.patient));
+  if (has_run) return draw_id(result);
+  if (failure_) context_.host.on_repair_failed(*failure_);
+}
+
+void Replacement::draw_id(const SurveyResult& result) {
+  survey_.stop();
+  if (context_.is_limit_reached()) {
+    return context_.refuse(failure_.value_or(base::Error{base::Code::invalid, "the member has lost its WAL"}), RepairContext::kLimitText);
+  }
+  const base::MemberId new_id(std::max<std::uint64_t>(context_.world.random.draw("member-id", {result.patient.value()}), 1));
+  const RepairRecord record = context_.begin(cause_, result.patient, new_id.value(), peer_urls_text(result));
+  context_.world.observer.log(io::Level::warn, "the member has lost its WAL, and will return under a new ID",
+                              {{"old-member-id", to_text(result.patient)}, {"new-member-id", to_text(new_id)}});
+  context_.submit([record](io::Disk& disk) { return write_repair(disk, record); },
+                  [this] {
+                    context_.host.on_repair_step(RepairStep::id_drawn);
+                    context_.host.restart();
+                  });
+}
+
+void Replacement::request(const SurveyResult& result, const RepairRecord& record) {
+  const base::MemberId new_id(record.subject);
+  if (result.leader == base::MemberId::none) return survey_.log_waiting();
+  if (result.find(record.member) != nullptr) return survey_.request(result, record.member, new_id);
+  if (result.find(new_id) != nullptr) return join(result, record);
+  // The operator has removed the member meanwhile, and it stays out.
+  survey_.stop();
+  context_.submit([record](io::Disk& disk) { return cancel_repair(disk, record); }, [this] { context_.host.restart(); });
+}
+
+void Replacement::join(const SurveyResult& result, const RepairRecord& record) {
+  survey_.stop();
+  raft::Configuration configuration;
+  for (const etcdserverpb::Member& one : result.members.members()) {
+    const base::MemberId id(one.id());
+    const raft::Member member = configuration_member(id, {one.peerurls().begin(), one.peerurls().end()}, one.islearner());
+    configuration.members.push_back(with_succession(member, {result.successors.contains(id), false}));
+  }
+  wal::State state;
+  state.identity = {base::ClusterId(result.members.header().cluster_id()), base::MemberId(record.subject)};
+  state.start.configuration = raft::encode(configuration);
+  state.store_mark = {base::StoreGeneration(1), base::LogIndex()};
+  context_.submit([this, record, state](io::Disk& disk) { return replace_files(disk, context_.world.random, record, log_, state); },
+                  [this] {
+                    context_.world.observer.log(io::Level::warn, "the cluster has replaced the member's ID; moved the old files to the quarantine");
+                    context_.host.on_repair_step(RepairStep::id_replaced);
+                    context_.host.restart();
+                  });
+}
+
+}  // namespace node

@@ -1,0 +1,321 @@
+#include "core/node/repair/self_repair.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/node/parse.h"
+#include "core/node/repair/files.h"
+#include "storage/wal/salvage.h"
+
+namespace node {
+
+namespace {
+
+constexpr std::string_view kNeedsAll = "only --self-repair=all lets a member return under a new ID";
+
+void add_peer(PeerAddresses& peers, const std::vector<std::string>& urls) {
+  std::vector<io::Address> addresses;
+  for (const std::string& url : urls) {
+    if (base::Result<io::Address> address = peer_address(url)) addresses.push_back(std::move(*address));
+  }
+  const auto is_known = [&](const auto& one) { return one.second == addresses; };
+  if (!addresses.empty() && std::none_of(peers.begin(), peers.end(), is_known)) peers[base::MemberId(peers.size() + 1)] = addresses;
+}
+
+PeerAddresses with_peers_of_flags(PeerAddresses peers, const Config& config) {
+  for (const InitialMember& one : config.initial_cluster) {
+    if (one.name != config.name) add_peer(peers, one.peer_urls);
+  }
+  return peers;
+}
+
+Patient patient_of(const Config& config, const wal::Identity& identity) {
+  Patient patient{identity.cluster, identity.member, config.initial_advertise_peer_urls};
+  for (const InitialMember& one : config.initial_cluster) {
+    if (one.name == config.name) patient.peer_urls.insert(patient.peer_urls.end(), one.peer_urls.begin(), one.peer_urls.end());
+  }
+  return patient;
+}
+
+// Whether the other voters are a majority, or will be after their promotion.
+bool can_spare(const raft::Configuration& configuration, base::MemberId self) {
+  const auto votes = [](const raft::Member& one) { return !one.is_learner || succession_of(one).becomes_voter; };
+  return !configuration.is_voter(self) || std::count_if(configuration.members.begin(), configuration.members.end(), votes) >= 3;
+}
+
+}  // namespace
+
+SelfRepair::SelfRepair(const io::World& world, const Config& config, const Tuning& tuning, wal::Options log, sqlite::BackendOptions store,
+                       peer::Member& member, const Machine& machine, RepairHost& host)
+    : context_(world, config, tuning, host), log_(std::move(log)), store_(std::move(store)), member_(member), machine_(machine) {}
+
+bool SelfRepair::is_on() const {
+  const Config& config = context_.config;
+  return config.self_repair != RepairMode::off && config.understood_level >= Level::self_repair && !config.force_new_cluster;
+}
+
+bool SelfRepair::has_diverged_recently() const {
+  return std::any_of(records().begin(), records().end(),
+                     [this](const RepairRecord& one) { return one.cause == RepairCause::divergence && context_.is_recent(one); });
+}
+
+// --- start ------------------------------------------------------------------------------------------
+
+void SelfRepair::load(std::function<void()> done) {
+  if (!is_on()) return done();
+  const auto loaded = std::make_shared<std::vector<RepairRecord>>();
+  const auto work = [loaded](io::Disk& disk) -> base::Status {
+    base::Result<std::vector<RepairRecord>> read = read_repairs(disk);
+    if (!read) return base::fail(read.error());
+    *loaded = std::move(*read);
+    return {};
+  };
+  context_.submit(work, [this, loaded, then = std::move(done)] {
+    context_.records = std::move(*loaded);
+    then();
+  });
+}
+
+bool SelfRepair::is_replacing() const { return !records().empty() && records().back().is_pending; }
+
+void SelfRepair::resume() {
+  PeerAddresses peers;
+  for (std::string_view urls = records().back().reason; !urls.empty();) {
+    const std::string_view url = urls.substr(0, urls.find('\n'));
+    add_peer(peers, {std::string(url)});
+    urls.remove_prefix(std::min(url.size() + 1, urls.size()));
+  }
+  replacement_ = std::make_unique<Replacement>(context_, log_, records().back(), with_peers_of_flags(std::move(peers), context_.config));
+}
+
+void SelfRepair::on_empty(const PeerAddresses& peers) {
+  const PeerAddresses all = peers.empty() ? with_peers_of_flags({}, context_.config) : peers;
+  if (!is_on() || context_.config.self_repair != RepairMode::all || all.empty()) return;
+  replacement_ = std::make_unique<Replacement>(context_, log_, RepairCause::empty, patient_of(context_.config, {}), all, std::nullopt);
+}
+
+void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base::MemberId configured) {
+  const bool has_run = error.code == base::Code::invalid && error.detail.find("has already been bootstrapped") != std::string::npos;
+  if (replacement_ != nullptr && (has_run || (error.code == base::Code::invalid && !is_booting))) {
+    return replacement_->on_start_failed(error, has_run ? configured : base::MemberId::none);
+  }
+  if (is_on() && has_run) return context_.refuse(error, kNeedsAll);
+  if (!is_on() || !is_booting || error.code != base::Code::damaged || damage_) return context_.host.on_repair_failed(explained(error));
+  context_.world.observer.log(io::Level::error, "the WAL is damaged", {{"error", std::string_view(error.detail)}});
+  on_step(RepairStep::wal_damaged);
+  const std::optional<replica::Replica::Self> self = member_.replica().self();
+  self ? replace_id(error, self->identity, self->group) : salvage_log(error);
+}
+
+void SelfRepair::salvage_log(const base::Error& error) {
+  const auto saved = std::make_shared<wal::Salvage>();
+  const auto look = [this, saved](io::Disk& disk) -> base::Status {
+    base::Result<wal::Salvage> found = wal::salvage(disk, log_);
+    if (!found) return base::fail(found.error());
+    *saved = std::move(*found);
+    return {};
+  };
+  context_.submit(look, [this, saved, error] {
+    if (saved->first_kept == wal::SegmentNumber()) {
+      return replace_id(error, saved->identity, raft::decode_configuration(saved->configuration).value_or(raft::Configuration()));
+    }
+    const std::size_t count = records().size();
+    const bool is_limit_reached = context_.is_limit_reached();
+    const RepairRecord record = context_.begin(RepairCause::wal_segment, saved->identity.member, saved->first_kept.value() - 1, error.detail);
+    if (is_limit_reached && records().size() > count) return context_.refuse(error, RepairContext::kLimitText);
+    const auto drop = [this, saved, record](io::Disk& disk) {
+      if (base::Status written = write_repair(disk, record); !written) return written;
+      if (base::Status moved = quarantine_files(disk, record, saved->history); !moved) return moved;
+      return wal::drop_history(disk, context_.world.random, log_);
+    };
+    context_.submit(drop, [this] {
+      context_.world.observer.log(io::Level::warn, "dropped damaged WAL segments whose entries are in the store");
+      on_step(RepairStep::wal_dropped);
+      context_.host.restart();
+    });
+  });
+}
+
+void SelfRepair::replace_id(const base::Error& error, const wal::Identity& identity, const raft::Configuration& configuration) {
+  PeerAddresses peers = peers_of(configuration, identity.member);
+  if (peers.empty()) peers = with_peers_of_flags({}, context_.config);
+  if (peers.empty()) return context_.host.on_repair_failed(error);
+  if (context_.config.self_repair != RepairMode::all) return context_.refuse(error, kNeedsAll);
+  replacement_ = std::make_unique<Replacement>(context_, log_, RepairCause::wal, patient_of(context_.config, identity), peers, error);
+}
+
+void SelfRepair::on_started_fenced() {
+  replacement_.reset();
+  store_repair_ = std::make_unique<StoreRepair>(context_, member_, store_, damage_.value_or(base::Error{base::Code::damaged, {}}));
+}
+
+void SelfRepair::on_running(Context& context) {
+  replacement_.reset();
+  running_ = &context;
+  context.repairs = this;
+  successors_ = std::make_unique<Successors>(context);
+  if (is_on()) on_timer();
+}
+
+void SelfRepair::on_timer() {
+  if (has_level()) return member_.replica().allow_log_repair();
+  context_.world.clock.arm(*this, context_.world.clock.now() + context_.config.heartbeat_interval);
+}
+
+void SelfRepair::on_cluster_changed() {
+  if (successors_ != nullptr) successors_->look();
+  if (store_repair_ != nullptr) store_repair_->on_configuration();
+}
+
+// --- the store --------------------------------------------------------------------------------------
+
+std::optional<base::Error> SelfRepair::fence_of(base::MemberId member, base::StoreGeneration store) {
+  const RepairRecord* const record = context_.fence_of(member, store);
+  is_fence_durable_ = record != nullptr;
+  return record == nullptr ? std::nullopt : std::optional(base::Error{base::Code::damaged, record->reason});
+}
+
+bool SelfRepair::on_store_damaged(const base::Error& error) {
+  if (damage_) return refusal_.empty() && member_.replica().is_fenced();
+  damage_ = error;
+  const std::optional<replica::Replica::Self> self = member_.replica().self();
+  if (!self || !can_spare(self->group, self->identity.member)) return false;
+  // Rows that match their checksums but are invalid come from a bug. A member that does not serve yet may not know the current level.
+  if (running_ == nullptr ? machine_.is_open() : running_->is_serving && !has_level()) return false;
+  if (!is_fence_durable_ && context_.is_limit_reached()) {
+    refusal_ = RepairContext::kLimitText;
+    return false;
+  }
+  fence(RepairCause::store, error);
+  return true;
+}
+
+bool SelfRepair::on_read_failed(const base::Error& error) {
+  if (!is_on() || error.code != base::Code::damaged || !on_store_damaged(error)) return false;
+  member_.replica().fence();
+  return true;
+}
+
+base::Error SelfRepair::explained(const base::Error& error) const { return refusal_.empty() ? error : context_.refusal(error, refusal_); }
+
+void SelfRepair::fence_diverged(const std::string& reason) {
+  if (damage_ || running_->is_stopping) return;
+  damage_ = base::Error{base::Code::damaged, reason};
+  fence(RepairCause::divergence, *damage_);
+  member_.replica().fence();
+}
+
+// A starting member writes its record only when the cluster has confirmed the repair, because it does not know the feature level.
+void SelfRepair::fence(RepairCause cause, const base::Error& error) {
+  context_.world.observer.log(io::Level::error, "the store is fenced; this member serves no clients until it has a new one",
+                              {{"error", std::string_view(error.detail)}});
+  on_step(RepairStep::store_damaged);
+  if (running_ == nullptr) return;
+  const replica::Replica& replica = member_.replica();
+  const RepairRecord record = context_.begin(cause, replica.identity().member, replica.store_generation().value(), error.detail);
+  context_.host.on_fenced();
+  context_.submit([record](io::Disk& disk) { return write_repair(disk, record); },
+                  [this] {
+                    is_fence_durable_ = true;
+                    on_step(RepairStep::store_fenced);
+                    context_.host.restart();
+                  });
+}
+
+std::unique_ptr<replica::SnapshotSink> SelfRepair::receive_store(base::MemberId from, const base::StoreMark& mark) {
+  return store_repair_ == nullptr ? nullptr : store_repair_->receive(from, mark);
+}
+
+void SelfRepair::on_store_replaced() {
+  if (store_repair_ == nullptr) return;  // an ordinary snapshot has overtaken the fence, and the restart is due anyway
+  context_.world.observer.log(io::Level::warn, "replaced the store with a snapshot from the leader");
+  on_step(RepairStep::store_replaced);
+  context_.host.restart();
+}
+
+// --- the WAL of a running member ----------------------------------------------------------------------
+
+void SelfRepair::on_log_damaged(const wal::DamagedSegment& segment) {
+  on_step(RepairStep::wal_damaged);
+  if (context_.is_limit_reached()) return context_.refuse(segment.error, RepairContext::kLimitText);
+  context_.world.observer.log(io::Level::error, "a WAL segment is damaged; it is dropped as soon as its entries are in the store",
+                              {{"path", std::string_view(segment.path)}});
+  const RepairRecord record = context_.begin(RepairCause::wal_segment, member_.replica().identity().member, segment.number, segment.error.detail);
+  // The drop does not wait for the record: until it is done, a crash may cost the member its ID.
+  member_.replica().drop_damaged_log();
+  const auto work = [record, path = segment.path](io::Disk& disk) {
+    const base::Status copied = quarantine_copy(disk, record, path);
+    return copied ? write_repair(disk, record) : copied;
+  };
+  context_.submit(work, [this] { on_step(RepairStep::wal_dropped); });
+}
+
+// --- peers ------------------------------------------------------------------------------------------
+
+std::optional<std::string> SelfRepair::report() const {
+  RepairReport report;
+  if (store_repair_ != nullptr) {
+    report.set_condition(store_repair_->is_confirmed() ? RepairReport::REPAIRING : RepairReport::DAMAGED);
+    report.mutable_state()->set_cluster_id(member_.replica().identity().cluster.value());
+    report.mutable_state()->set_member_id(member_.replica().identity().member.value());
+  } else if (replacement_ != nullptr && replacement_->is_damaged()) {
+    replacement_->fill(report);
+  } else if (running_ != nullptr && !running_->is_stopping) {
+    report = sound_report(*running_);
+  } else {
+    return std::nullopt;
+  }
+  return report.SerializeAsString();
+}
+
+std::optional<std::string> SelfRepair::on_repair_request(std::string_view request) {
+  lockstep::records::RepairRequest message;
+  if (running_ == nullptr || running_->is_stopping || !has_level() || !parse(message, request)) return std::nullopt;
+  if (message.cluster_id() != machine_.cluster().value()) return std::nullopt;
+  const base::MemberId member(message.member_id());
+  message.new_id() == 0 ? member_.replica().send_snapshot(member) : successors_->on_request(member, base::MemberId(message.new_id()));
+  return std::string();
+}
+
+std::optional<std::string> SelfRepair::on_fence_request(std::string_view request) {
+  lockstep::records::FenceRequest message;
+  if ((running_ == nullptr && store_repair_ == nullptr) || !parse(message, request)) return std::nullopt;
+  const replica::Replica& replica = member_.replica();
+  if (wal::Identity{base::ClusterId(message.cluster_id()), base::MemberId(message.member_id())} != replica.identity()) return std::nullopt;
+  if (is_fence_durable_ || message.store_generation() < replica.store_generation().value()) return std::string();
+  if (running_ != nullptr && may_repair() && has_level()) fence_diverged(message.reason());
+  return std::nullopt;
+}
+
+// --- stop -------------------------------------------------------------------------------------------
+
+void SelfRepair::stop_running() {
+  context_.world.clock.disarm(*this);
+  if (successors_ != nullptr) successors_->stop();
+}
+
+void SelfRepair::stop() {
+  stop_running();
+  context_.stop();
+  if (store_repair_ != nullptr) store_repair_->stop();
+  if (replacement_ != nullptr) replacement_->stop();
+}
+
+void SelfRepair::release() {
+  successors_.reset();
+  if (store_repair_ != nullptr) store_repair_->release();
+}
+
+bool SelfRepair::wait(io::Completion& done) {
+  if (store_repair_ == nullptr) return context_.wait(done);
+  stopped_ = &done;
+  store_repair_->close(*this);
+  return true;
+}
+
+void SelfRepair::complete(base::Status /*status*/) {
+  if (!context_.wait(*stopped_)) stopped_->complete({});
+}
+
+}  // namespace node

@@ -1,0 +1,107 @@
+// core/node/repair/self_repair.h: decides how a damaged member repairs itself (docs/decisions/0012-self-repair.md).
+//
+// A member ID lives exactly as long as its term, its vote and the entries that it has acknowledged.
+//
+//   damaged or diverged store   fence it, restart, and get a new one (store_repair.h)
+//   damaged WAL history         drop it; this needs no peer
+//   damaged or lost WAL         return under a new ID (replacement.h)
+//
+// Between its phases a repair restarts the server, so a crash takes the same path as the repair itself.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/node/metrics/metrics_text.h"
+#include "core/node/repair/repair_context.h"
+#include "core/node/repair/replacement.h"
+#include "core/node/repair/store_repair.h"
+#include "core/node/repair/successors.h"
+#include "core/replica/repair.h"
+
+namespace node {
+
+class SelfRepair final : public Repairs, private replica::RepairListener, private io::Timer, private io::Completion {
+ public:
+  // All references outlive it; `member` and `machine` need not be constructed yet.
+  SelfRepair(const io::World& world, const Config& config, const Tuning& tuning, wal::Options log, sqlite::BackendOptions store,
+             peer::Member& member, const Machine& machine, RepairHost& host);
+  SelfRepair(const SelfRepair&) = delete;
+  SelfRepair& operator=(const SelfRepair&) = delete;
+  ~SelfRepair() { context_.world.clock.disarm(*this); }
+
+  // --- the member's start, in this order ---
+  // Reads the records. `done` follows on a later turn, or at once if self-repair is off.
+  void load(std::function<void()> done);
+  // Whether the member must continue to replace its ID, instead of opening its files.
+  bool is_replacing() const;
+  void resume();
+  // The member has no WAL. It may be new, or have lost its disk.
+  void on_empty(const PeerAddresses& peers);
+  // For replica::Options.
+  replica::RepairListener* listener() { return is_on() ? this : nullptr; }
+  // Takes over after any error of the start. `is_booting`: the peer::Member has been started.
+  void on_start_failed(const base::Error& error, bool is_booting, base::MemberId configured);
+  // One of these two follows a replica's start.
+  void on_started_fenced();
+  void on_running(Context& context);
+
+  // A read has found the store damaged. Returns true if the member goes on fenced.
+  bool on_read_failed(const base::Error& error);
+  // The error with which a damaged store stops the member, with the reason why it is not repaired.
+  base::Error explained(const base::Error& error) const;
+  // The leader or the configuration has changed.
+  void on_cluster_changed();
+  // Ends the work that needs a running store.
+  void stop_running();
+  void stop();
+  // Call it before the member or the running context is destroyed. Afterwards only snapshots that are being received refer to this object.
+  void release();
+  // Returns false if no job is running. Otherwise `done` completes afterwards. Requires: stop() was called, and the replica is closed.
+  bool wait(io::Completion& done);
+
+  // The methods for peers (server/peer_service.h). Each returns nullopt if the member cannot respond now.
+  std::optional<std::string> report() const;
+  std::optional<std::string> on_repair_request(std::string_view request);
+  std::optional<std::string> on_fence_request(std::string_view request);
+
+  // Repairs
+  const std::vector<RepairRecord>& records() const override { return context_.records; }
+  bool may_repair() const override { return is_on() && !context_.is_limit_reached(); }
+  bool has_diverged_recently() const override;
+  void fence_diverged(const std::string& reason) override;
+  void on_step(RepairStep step) override { context_.host.on_repair_step(step); }
+
+ private:
+  std::optional<base::Error> fence_of(base::MemberId member, base::StoreGeneration store) override;
+  bool on_store_damaged(const base::Error& error) override;
+  std::unique_ptr<replica::SnapshotSink> receive_store(base::MemberId from, const base::StoreMark& mark) override;
+  void on_store_replaced() override;
+  void on_log_damaged(const wal::DamagedSegment& segment) override;
+  void on_timer() override;
+  void complete(base::Status status) override;  // the repair's receiver is closed
+
+  bool is_on() const;
+  bool has_level() const { return running_->machine.members().level() >= Level::self_repair; }
+  void fence(RepairCause cause, const base::Error& error);
+  void salvage_log(const base::Error& error);
+  void replace_id(const base::Error& error, const wal::Identity& identity, const raft::Configuration& configuration);
+
+  RepairContext context_;
+  const wal::Options log_;
+  const sqlite::BackendOptions store_;
+  peer::Member& member_;
+  const Machine& machine_;
+  Context* running_ = nullptr;
+  std::optional<base::Error> damage_;  // of the store
+  std::string_view refusal_;           // why that is not repaired
+  bool is_fence_durable_ = false;
+  io::Completion* stopped_ = nullptr;
+  std::unique_ptr<StoreRepair> store_repair_;
+  std::unique_ptr<Replacement> replacement_;
+  std::unique_ptr<Successors> successors_;
+};
+
+}  // namespace node

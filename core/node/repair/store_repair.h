@@ -1,0 +1,54 @@
+// core/node/repair/store_repair.h: a member that has started fenced gets a new store from the leader, under the same WAL and ID.
+//
+//   waiting (for a sound quorum) -> quarantining -> requesting a snapshot <-> receiving -> the WAL names the new store: restart
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "core/node/cluster/peer_group.h"
+#include "core/node/repair/repair_context.h"
+#include "core/node/repair/survey.h"
+#include "core/peer/member.h"
+#include "storage/sqlite/receiver.h"
+
+namespace node {
+
+class StoreRepair final : private SurveyListener {
+ public:
+  // `damage` is the member's error if the repair is refused. Requires: the replica has started fenced.
+  StoreRepair(RepairContext& context, peer::Member& member, sqlite::BackendOptions options, base::Error damage);
+
+  // A sound quorum has confirmed the repair.
+  bool is_confirmed() const { return stage_ != Stage::waiting; }
+  void on_configuration() {
+    if (peers_ != nullptr) peers_->follow();
+  }
+  // As replica::RepairListener::receive_store().
+  std::unique_ptr<replica::SnapshotSink> receive(base::MemberId from, const base::StoreMark& mark);
+
+  void stop();
+  // Call it after stop(), before the member is destroyed.
+  void release() { survey_.reset(); }
+  // Completes when no job is running. Requires: stop() was called, and the replica is closed.
+  void close(io::Completion& done) { receiver_.close(done); }
+
+ private:
+  enum class Stage : std::uint8_t { waiting, quarantining, requesting };
+
+  void on_survey(const SurveyResult& result) override;
+  void quarantine();
+
+  RepairContext& context_;
+  replica::Replica& replica_;
+  const sqlite::BackendOptions options_;
+  const base::Error damage_;
+  Stage stage_ = Stage::waiting;
+  std::set<base::MemberId> sources_;  // the last sound quorum
+  // These two use the member, which is destroyed before the receiver.
+  std::unique_ptr<PeerGroup> peers_;
+  std::unique_ptr<Survey> survey_;
+  sqlite::Receiver receiver_;
+};
+
+}  // namespace node

@@ -1,0 +1,74 @@
+#include "sim/repair_run.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace sim {
+
+namespace {
+
+constexpr base::Duration kDamageLookInterval = std::chrono::milliseconds(100);
+constexpr base::Duration kNoticedWithin = std::chrono::seconds(3);
+
+}  // namespace
+
+void RepairRun::add(const Action& action) {
+  waiting_.push_back(action);
+  if (waiting_.size() == 1) look();
+}
+
+bool RepairRun::is_voter(const Member& member) const {
+  const Configurations& configurations = course_.oracles.configurations();
+  if (configurations.committed() == nullptr) return false;
+  const raft::Member* const listed = configurations.committed()->configuration.find(configurations.id_of(member.name()));
+  return listed != nullptr && !listed->is_learner && !listed->is_leaving;
+}
+
+bool RepairRun::is_sound(const Member& member) const { return is_voter(member) && course_.oracles.ledger().is_whole(member.name()); }
+
+// A disk may also be lost in the middle of its repair.
+bool RepairRun::may_damage(const Member& member, ActionKind kind) const {
+  const std::optional<base::LogIndex> from = course_.tenant.repairs_from();
+  const bool has_served = std::all_of(course_.members.begin(), course_.members.end(), [](const Member* one) { return one->has_served(); });
+  if (!from || !has_served) return false;
+  return kind == ActionKind::lost_disk || (member.is_ready() && course_.oracles.applied(member.name()) >= *from);
+}
+
+void RepairRun::strike(const Action& action) {
+  waited_ = {};
+  course_.members[action.member]->begin(struck_.emplace_back(action));
+}
+
+void RepairRun::look() {
+  if (course_.is_calm) return;
+  const Action next = waiting_.front();
+  const auto other = std::find_if(course_.members.begin(), course_.members.end(),
+                                  [&](const Member* one) { return one->number() != next.member && !is_sound(*one); });
+  if (other == course_.members.end() && may_damage(*course_.members[next.member], next.kind)) {
+    waiting_.pop_front();
+    strike(next);
+  } else if (other != course_.members.end() && is_voter(**other) && may_damage(**other, ActionKind::bit_rot)) {
+    // Some damage is harmless, and never noticed. Then that member gets a fault that it must notice.
+    waited_ += kDamageLookInterval;
+    const ActionKind kind = self_repair_of(course_.plan) > 1 ? ActionKind::lost_disk : ActionKind::bit_rot;
+    const auto id = static_cast<std::uint32_t>(20'000 + struck_.size());
+    if (waited_ >= kNoticedWithin) strike({.id = id, .kind = kind, .at = next.at, .member = (*other)->number(), .part = Part::store});
+  }
+  if (!waiting_.empty()) course_.sim.after(kDamageLookInterval, [this] { look(); });
+}
+
+std::string RepairRun::obstacle() const {
+  for (const Member* const member : course_.members) {
+    if (member->is_gone()) return "member " + member->name() + " has stopped instead of repairing itself: " + *member->is_gone();
+    if (!member->is_ready()) return "member " + member->name() + " does not serve";
+    if (!is_voter(*member)) return "member " + member->name() + " is not a voter";
+  }
+  return {};
+}
+
+void RepairRun::at_end() const {
+  if (const std::string what = obstacle(); !what.empty())
+    course_.findings.report(VerdictKind::liveness, kName, "long after all faults have ended, " + what, {});
+}
+
+}  // namespace sim
