@@ -116,6 +116,7 @@ foreach name : ['alarm', 'auth', 'clients', 'watch', 'lease', 'lock', 'mirror', 
   test(name + '_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop' / name + '_test.py'), lockstepd_exe], suite: 'long', timeout: 300, env: etcdctl_3_7)
 endforeach
 test('checks_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop/checks_test.py'), lockstepd_exe, etcd_3_7_tools / 'etcdctl'], suite: 'long', timeout: 300)
+test('repair', python, args: [files('interop/repair_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 600)
 # Backups, as etcd's own tools see them.
 test('backup', needs, suite: 'process', timeout: 600,
   args: with_etcd_3_7 + [files('interop/backup_test.py'), lockstepd_exe, lockstep_exe, etcd_3_7_tools])

@@ -176,7 +176,7 @@ Parsed<bool> fill_cluster(const Settings& settings, ProcessOptions& options, nod
   config.is_joining = settings.get("initial-cluster-state") == "existing";
   config.force_new_cluster = boolean_of(settings, "force-new-cluster");
   const std::string_view repair = settings.get("self-repair");
-  if (repair != "off" && repair != "store" && repair != "all") 
+  if (repair != "off" && repair != "store" && repair != "all")
     return failed("--self-repair must be store, all or off, not \"" + std::string(repair) + "\"");
   config.self_repair = repair == "off" ? node::RepairMode::off : repair == "all" ? node::RepairMode::all : node::RepairMode::store;
   config.strict_reconfig_check = boolean_of(settings, "strict-reconfig-check");

@@ -88,6 +88,8 @@ test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: fal
   args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'repair', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_import_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,

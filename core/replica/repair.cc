@@ -1,4 +1,6 @@
 // The replica's part in self-repair (repair.h).
+#include "core/replica/repair.h"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -11,7 +13,7 @@ namespace replica {
 void Replica::on_store_failed(const base::Error& error) {
   if (is_fenced_) return;
   const bool is_damage = error.code == base::Code::damaged && options_.repair != nullptr && is_running();
-  is_damage && options_.repair->on_store_damaged(error) ? fence() : stop(error);
+  is_damage&& options_.repair->on_store_damaged(error) ? fence() : stop(error);
 }
 
 void Replica::fence() {

@@ -27,7 +27,7 @@ class ChecksTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
         flags = ['--feature-gates=CompactHashCheck=true', '--compact-hash-check-time=1s', '--corrupt-check-time=2s',
-                 '--log-level=debug']
+                 '--log-level=debug', '--self-repair=off']
         self.cluster = Cluster(PROGRAM, self.folder, 3, flags=flags)
         self.enterContext(self.cluster)
         self.until(lambda: all(self.ctl('get', 'x', at=name).returncode == 0 for name in self.cluster.names))

@@ -99,6 +99,29 @@ class SecondReleaseTest(unittest.TestCase):
                 keys = etcdctl(cluster.client_url(name), 'get', '--prefix', 'n', '--keys-only').stdout.split()
                 self.assertLessEqual({f'n{number}' for number in writer.acknowledged}, set(keys))
 
+    def test_damage_during_the_upgrade(self) -> None:
+        """Until the level rises, a damaged member exits and raises the alarm. Afterwards it repairs itself."""
+        with self.cluster_of(self.released, self.released, self.released) as cluster:
+            self.wait_until(cluster, 'm0', lambda: level_of(cluster, 'm0') == RELEASED_LEVEL)
+            for name in ('m0', 'm1'):
+                self.start(cluster, name, LOCKSTEPD)
+                self.wait_until_served(cluster, name)
+            store = Path(cluster.directory) / 'm1' / 'store-1'
+            cluster.kill('m1')
+            store.rename(store.with_name('sound'))
+            cluster.start('m1')
+            self.assert_exits_with(cluster, 'm1', 'feature level 7')
+            self.assertIn('CORRUPT', etcdctl(cluster.client_url('m0'), 'alarm', 'list').stdout)
+            store.with_name('sound').rename(store)
+            for name in ('m1', 'm2'):
+                self.start(cluster, name, LOCKSTEPD)
+                self.wait_until_served(cluster, name)
+            self.wait_until(cluster, 'm0', lambda: level_of(cluster, 'm0') > RELEASED_LEVEL)
+            cluster.kill('m1')
+            shutil.rmtree(store)
+            cluster.start('m1')
+            self.wait_until_served(cluster, 'm1')
+
     def test_founders_of_both_releases(self) -> None:
         """They form a cluster whichever is the majority."""
         for programs in ((LOCKSTEPD, self.released), (self.released, LOCKSTEPD, LOCKSTEPD)):

@@ -7,7 +7,9 @@
 
 namespace sim {
 
-void PromiseOracle::accuse(std::string_view name, const std::string& what) { findings_.safety(kName, "member " + std::string(name) + " " + what); }
+void PromiseOracle::accuse(std::string_view name, const std::string& what) {
+  findings_.safety(kName, "member " + std::string(name) + " " + what);
+}
 
 bool PromiseOracle::leads_to(base::EntryId entry, base::EntryId last) const {
   return entry.index == base::LogIndex() || (entry.index <= last.index && logs_.terms_up_to(last, entry.index).front() == entry.term);
@@ -29,7 +31,8 @@ void PromiseOracle::on_event(std::string_view name, const io::Event& event) {
       accuse(name, "discarded its log for a snapshot, although it had acknowledged the later " + entry_text(member.acknowledged));
     member.acknowledged = {};
   } else if (const auto* const vote = std::get_if<io::WroteVote>(&event)) {
-    const bool changes_vote = vote->term == member.synced.term && member.synced.voted_for != base::MemberId::none && vote->voted_for != member.synced.voted_for;
+    const bool changes_vote =
+        vote->term == member.synced.term && member.synced.voted_for != base::MemberId::none && vote->voted_for != member.synced.voted_for;
     if (vote->term < member.synced.term || changes_vote) accuse(name, "forgot its vote of term " + base::to_text(member.synced.term));
     member.written = {vote->term, vote->voted_for};
   } else if (std::holds_alternative<io::LogSynced>(event)) {
@@ -44,14 +47,16 @@ void PromiseOracle::on_recovered(std::string_view name, Member& member, const io
   member.written = member.synced;
   if (member.is_disk_lost) return accuse(name, "runs under its old ID, although its disk was lost");
   if (recovered.first_kept.previous() > recovered.store.applied) {
-    return accuse(name, "dropped its log up to index " + base::to_text(recovered.first_kept.previous()) + ", but its store holds only index " +
-                            base::to_text(recovered.store.applied));
+    return accuse(name, "dropped its log up to index " + base::to_text(recovered.first_kept.previous()) +
+                            ", but its store holds only index " + base::to_text(recovered.store.applied));
   }
   if (ledger_.has_forgotten(name)) member.acknowledged = {};
   if (!leads_to(member.acknowledged, recovered.last)) accuse(name, "restarted without the acknowledged " + entry_text(member.acknowledged));
 }
 
-void FenceOracle::accuse(std::string_view name, const std::string& what) { findings_.safety(kName, "member " + std::string(name) + " " + what); }
+void FenceOracle::accuse(std::string_view name, const std::string& what) {
+  findings_.safety(kName, "member " + std::string(name) + " " + what);
+}
 
 bool FenceOracle::has_given_up(std::string_view name) const {
   const auto found = members_.find(name);

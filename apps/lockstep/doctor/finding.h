@@ -29,6 +29,8 @@ enum class Cause : std::uint8_t {
   disk_full,
   // at risk
   member_silent,
+  repairing,
+  repaired,
   never_started,
   cut_off,
   leaders_differ,

@@ -165,6 +165,16 @@ void judge_silent(const ClusterFacts& facts, Findings& findings) {
            {command(facts, "member remove " + name)}});
       continue;
     }
+    const auto is_repairing = [](const ProbeResult& one) { return one.metrics.value("lockstep_repair_in_progress").value_or(0) > 0; };
+    if (std::any_of(member.silent.begin(), member.silent.end(), is_repairing)) {
+      findings.push_back({Cause::repairing,
+                          name + " is repairing itself",
+                          {name},
+                          "its files are damaged, and it serves no clients",
+                          "Keep the other members running. If the repair does not finish, its log says what it waits for",
+                          {}});
+      continue;
+    }
     if (!is_mute(member) && is_connected_to_peer(facts, member)) {
       findings.push_back({Cause::out_of_reach,
                           name + " is running but unreachable from here",

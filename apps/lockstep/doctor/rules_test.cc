@@ -112,6 +112,13 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"a disk smaller than the quota", 3,
        [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_disk_free_bytes 1e9\nlockstep_disk_size_bytes 1e10\n"); },
        "disk-nearly-full"},
+      {"a recent repair", 3,
+       [](ClusterFacts& facts) {
+         set_metrics(
+             facts, 1,
+             "lockstep_repairs_total{cause=\"store\"} 1\nlockstep_repair_last_timestamp_seconds " + std::to_string(facts.now) + "\n");
+       },
+       "repaired"},
       {"few descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60\nprocess_max_fds 256\n"); },
        "few-descriptors"},
       {"nearly all descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60000\nprocess_max_fds 65536\n"); },

@@ -226,12 +226,30 @@ void judge_disk(const MemberFacts& member, Findings& findings) {
   }
 }
 
+void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Findings& findings) {
+  const Metrics& metrics = member.answer->metrics;
+  const double hours = (static_cast<double>(facts.now) - metrics.value("lockstep_repair_last_timestamp_seconds").value_or(0)) / 3600;
+  std::vector<std::string> causes;
+  for (const Metrics::Sample& sample : metrics.all("lockstep_repairs_total")) {
+    if (sample.value > 0) causes.push_back(std::string(sample.label("cause")) + format(": %.0f", sample.value));
+  }
+  if (causes.empty() || hours >= 24) return;
+  const std::string name = name_of(member.listed);
+  findings.push_back({Cause::repaired,
+                      name + " has repaired itself",
+                      {name},
+                      format("%.1f h ago; repairs by cause: ", std::max(hours, 0.0)) + joined(causes),
+                      "Check its disk and memory, because a third repair within 24 hours is refused. The old files are in quarantine/",
+                      {}});
+}
+
 }  // namespace
 
 void judge_store(const ClusterFacts& facts, Findings& findings) {
   judge_alarms(facts, findings);
   for (const MemberFacts& member : facts.members) {
     if (member.answer) judge_disk(member, findings);
+    if (member.answer) judge_repairs(facts, member, findings);
   }
 }
 

@@ -68,7 +68,7 @@ async function refresh() {
     const stats = await refreshCharts();
     const facts = {
       hasLeader: stats.has_leader, members: [], alarms: [], used: stats.store_bytes, quota: stats.quota_bytes,
-      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max};
+      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max, repairs: stats.repairs};
     byId('where').textContent = location.host;
     if (!isMetricsOnly && byId('login').hidden) {
       try {

@@ -53,6 +53,11 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   page["has_leader"] = context_.leadership.leader() != base::MemberId::none;
   page["store_bytes"] = store_size_in_use(context_.machine.backend());
   page["quota_bytes"] = context_.quota == nullptr ? 0 : context_.quota->bytes();
+  constexpr std::int64_t kDaySeconds = 86'400;
+  for (const node::RepairRecord& repair : context_.repairs == nullptr ? std::vector<node::RepairRecord>() : context_.repairs->records()) {
+    const std::int64_t age = context_.world.clock.wall_now().nanoseconds / 1'000'000'000 - static_cast<std::int64_t>(repair.seconds);
+    if (age < kDaySeconds) page["repairs"].push_back(to_text(repair.cause));
+  }
   page["descriptors"] = history_.process().descriptors;
   page["descriptors_max"] = history_.process().descriptors_max;
   nlohmann::json& reached = page["reached_members"] = nlohmann::json::array();

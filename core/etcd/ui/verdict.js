@@ -3,7 +3,8 @@
 
 const WARNING_SHARE = 0.8;
 
-// `facts`: {hasLeader, members: [{name, isLearner, isReachable, behind}], alarms: [{kind, member}], used, quota, descriptors, descriptorsMax, needsLogin}
+// `facts`: {hasLeader, members: [{name, isLearner, isReachable, behind}], alarms: [{kind, member}], used, quota, descriptors, descriptorsMax, needsLogin,
+// repairs: the causes of those within 24 hours}
 function causesOf(facts) {
   const causes = [];
   const add = (level, what, help) => causes.push({level, what, help});
@@ -38,6 +39,10 @@ function causesOf(facts) {
   }
   if (facts.descriptorsMax > 0 && facts.descriptors >= WARNING_SHARE * facts.descriptorsMax) {
     add('open', 'This member is running out of file descriptors', 'Raise LimitNOFILE, or find the client that opens too many connections.');
+  }
+  if (facts.repairs && facts.repairs.length > 0) {
+    add('open', `This member has repaired itself (${facts.repairs.join(', ')})`,
+        'Check its disk and memory, because a third repair within 24 hours is refused. The old files are in quarantine/.');
   }
   const order = {bad: 0, open: 1};
   return causes.sort((a, b) => order[a.level] - order[b.level]);

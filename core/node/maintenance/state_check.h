@@ -34,8 +34,8 @@ class StateCheck final : public LeaderCheck, private DamageNoticeListener {
   bool repair(const StateDifference& difference, const Reports& reports);
 
   int undecided_count_ = 0;  // consecutive checks that found a difference but no majority
-  base::MemberId fencing_;    // the member that is being asked to fence its store
-  base::MemberId repaired_;   // the last one that was asked
+  base::MemberId fencing_;   // the member that is being asked to fence its store
+  base::MemberId repaired_;  // the last one that was asked
   base::Instant repaired_at_;
   DamageNotice notice_{context_.world, *this};
 };

@@ -23,7 +23,8 @@ bool are_equal(const StatesAtIndex& states) {
   return std::all_of(states.begin(), states.end(), [&](const auto& one) { return one.second == states.front().second; });
 }
 
-StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t member_count, const std::set<base::MemberId>& learners) {
+StateDifference judge(base::LogIndex index, const StatesAtIndex& states, std::size_t member_count,
+                      const std::set<base::MemberId>& learners) {
   const std::size_t group_size = member_count - learners.size();
   StateDifference found;
   found.index = index;

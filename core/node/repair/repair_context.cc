@@ -69,7 +69,8 @@ RepairRecord RepairContext::begin(RepairCause cause, base::MemberId member, std:
 
 const RepairRecord* RepairContext::fence_of(base::MemberId member, base::StoreGeneration store) const {
   const auto found = std::find_if(records.begin(), records.end(), [&](const RepairRecord& one) {
-    return (one.cause == RepairCause::store || one.cause == RepairCause::divergence) && one.member == member && one.subject == store.value();
+    return (one.cause == RepairCause::store || one.cause == RepairCause::divergence) && one.member == member &&
+           one.subject == store.value();
   });
   return found == records.end() ? nullptr : &*found;
 }

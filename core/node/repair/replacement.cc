@@ -21,7 +21,8 @@ std::string peer_urls_text(const SurveyResult& result) {
   return text;
 }
 
-base::Status replace_files(io::Disk& disk, io::Random& random, const RepairRecord& record, const wal::Options& log, const wal::State& state) {
+base::Status replace_files(io::Disk& disk, io::Random& random, const RepairRecord& record, const wal::Options& log,
+                           const wal::State& state) {
   const base::Result<std::vector<std::string>> names = disk.list("");
   if (!names) return base::fail(names.error());
   std::vector<std::string> directories = {log.directory};
@@ -117,7 +118,8 @@ void Replacement::join(const SurveyResult& result, const RepairRecord& record) {
   state.store_mark = {base::StoreGeneration(1), base::LogIndex()};
   context_.submit([this, record, state](io::Disk& disk) { return replace_files(disk, context_.world.random, record, log_, state); },
                   [this] {
-                    context_.world.observer.log(io::Level::warn, "the cluster has replaced the member's ID; moved the old files to the quarantine");
+                    context_.world.observer.log(io::Level::warn,
+                                                "the cluster has replaced the member's ID; moved the old files to the quarantine");
                     context_.host.on_repair_step(RepairStep::id_replaced);
                     context_.host.restart();
                   });

@@ -122,7 +122,8 @@ void SelfRepair::salvage_log(const base::Error& error) {
     }
     const std::size_t count = records().size();
     const bool is_limit_reached = context_.is_limit_reached();
-    const RepairRecord record = context_.begin(RepairCause::wal_segment, saved->identity.member, saved->first_kept.value() - 1, error.detail);
+    const RepairRecord record =
+        context_.begin(RepairCause::wal_segment, saved->identity.member, saved->first_kept.value() - 1, error.detail);
     if (is_limit_reached && records().size() > count) return context_.refuse(error, RepairContext::kLimitText);
     const auto drop = [this, saved, record](io::Disk& disk) {
       if (base::Status written = write_repair(disk, record); !written) return written;
@@ -241,7 +242,8 @@ void SelfRepair::on_log_damaged(const wal::DamagedSegment& segment) {
   if (context_.is_limit_reached()) return context_.refuse(segment.error, RepairContext::kLimitText);
   context_.world.observer.log(io::Level::error, "a WAL segment is damaged; it is dropped as soon as its entries are in the store",
                               {{"path", std::string_view(segment.path)}});
-  const RepairRecord record = context_.begin(RepairCause::wal_segment, member_.replica().identity().member, segment.number, segment.error.detail);
+  const RepairRecord record =
+      context_.begin(RepairCause::wal_segment, member_.replica().identity().member, segment.number, segment.error.detail);
   // The drop does not wait for the record: until it is done, a crash may cost the member its ID.
   member_.replica().drop_damaged_log();
   const auto work = [record, path = segment.path](io::Disk& disk) {

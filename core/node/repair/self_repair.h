@@ -14,7 +14,6 @@
 #include <optional>
 #include <string>
 
-#include "core/node/metrics/metrics_text.h"
 #include "core/node/repair/repair_context.h"
 #include "core/node/repair/replacement.h"
 #include "core/node/repair/store_repair.h"

@@ -14,11 +14,14 @@ StoreRepair::StoreRepair(RepairContext& context, peer::Member& member, sqlite::B
       options_(std::move(options)),
       damage_(std::move(damage)),
       peers_(std::make_unique<PeerGroup>(member.world(), member, nullptr, base::Duration())),
-      receiver_(context.world, options_) {
+      receiver_({context.world.clock, context.world.loop, context.world.disk, context.world.network, context.world.random, *this,
+                 context.world.observer},
+                options_) {
   peers_->begin(false);
   const wal::Identity& self = replica_.identity();
   SurveyListener& listener = *this;
-  survey_ = std::make_unique<Survey>(member.world(), Patient{self.cluster, self.member}, peers_of(replica_.configuration(), self.member), listener);
+  survey_ = std::make_unique<Survey>(member.world(), Patient{self.cluster, self.member}, peers_of(replica_.configuration(), self.member),
+                                     listener);
 }
 
 void StoreRepair::on_survey(const SurveyResult& result) {
@@ -39,7 +42,8 @@ void StoreRepair::quarantine() {
   const base::StoreGeneration store = replica_.store_generation();
   const RepairRecord* const fence = context_.fence_of(self, store);
   const RepairRecord record = fence != nullptr ? *fence : context_.begin(RepairCause::store, self, store.value(), damage_.detail);
-  const auto work = [record, is_new = fence == nullptr, directory = sqlite::directory_of(options_.directory_prefix, store)](io::Disk& disk) {
+  const auto work = [record, is_new = fence == nullptr,
+                     directory = sqlite::directory_of(options_.directory_prefix, store)](io::Disk& disk) {
     const base::Status written = is_new ? write_repair(disk, record) : base::Status();
     return written ? quarantine_directories(disk, record, {directory}) : written;
   };

@@ -14,7 +14,7 @@
 
 namespace node {
 
-class StoreRepair final : private SurveyListener {
+class StoreRepair final : private SurveyListener, private io::Workers {
  public:
   // `damage` is the member's error if the repair is refused. Requires: the replica has started fenced.
   StoreRepair(RepairContext& context, peer::Member& member, sqlite::BackendOptions options, base::Error damage);
@@ -38,6 +38,8 @@ class StoreRepair final : private SurveyListener {
 
   void on_survey(const SurveyResult& result) override;
   void quarantine();
+  // For the receiver. The state machine has one too, and the names of queues must be unique.
+  std::unique_ptr<io::WorkQueue> open_queue(std::string_view /*owner*/) override { return context_.world.workers.open_queue("new store"); }
 
   RepairContext& context_;
   replica::Replica& replica_;

@@ -103,7 +103,8 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
     const bool agrees = last_equal_index(states, {}) != base::LogIndex() && !find_difference(states, 2, {});
     const base::LogIndex applied = states.at(response.member).empty() ? base::LogIndex() : states.at(response.member).rbegin()->first;
     if (!context_.world.random.replay_hook().verdict(agrees) || applied.plus(kLagMax) < goal_) continue;
-    if (!context_.replica.propose_configuration(target_of({ChangeKind::promote, response.member, {}}, context_.replica.configuration()))) continue;
+    if (!context_.replica.propose_configuration(target_of({ChangeKind::promote, response.member, {}}, context_.replica.configuration())))
+      continue;
     context_.world.observer.log(io::Level::info, "promoting a repaired member", {{"member", to_text(response.member)}});
     context_.repairs->on_step(RepairStep::promotion_proposed);
   }

@@ -160,7 +160,8 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
     damaged_.erase(response.member);
     // Another member may be listening at that address by now, and one member may have several addresses.
     const lockstep::records::StateMarks& sender = report.state();
-    const bool is_foreign = patient_.cluster != base::ClusterId() && sender.cluster_id() != 0 && sender.cluster_id() != patient_.cluster.value();
+    const bool is_foreign =
+        patient_.cluster != base::ClusterId() && sender.cluster_id() != 0 && sender.cluster_id() != patient_.cluster.value();
     if (is_foreign || (sender.member_id() != 0 && !senders.insert(sender.member_id()).second)) continue;
     if (report.condition() == RepairReport::DAMAGED) damaged_[response.member] = report;
     reports.push_back(std::move(report));

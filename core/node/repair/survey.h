@@ -31,7 +31,7 @@ struct Patient {
 };
 
 struct SurveyResult {
-  std::string refusal;                      // empty: there is no evidence against a repair
+  std::string refusal;                       // empty: there is no evidence against a repair
   etcdserverpb::MemberListResponse members;  // the leader's list, or that of another sound member; may be empty
   const etcdserverpb::Member* find(base::MemberId member) const;
   base::MemberId patient;  // none if the list does not have it

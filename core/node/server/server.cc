@@ -123,9 +123,9 @@ class Server::Impl final : private io::EndOfTurn,
   bool is_removed_ = false;            // the failure is this member's removal
   bool is_fenced_ = false;             // the store of a running member was fenced
   bool is_restart_due_ = false;
-  base::MemberId configured_;          // the ID by the flags, of a member without a WAL
-  bool had_log_ = false;               // it has run before
-  bool is_notification_due_ = false;   // notify the listener of stage_ or failed_ on the next turn
+  base::MemberId configured_;         // the ID by the flags, of a member without a WAL
+  bool had_log_ = false;              // it has run before
+  bool is_notification_due_ = false;  // notify the listener of stage_ or failed_ on the next turn
 
   // In dependency order; destroyed in reverse.
   Machine& machine_ = application_->machine();

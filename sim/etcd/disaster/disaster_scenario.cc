@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -35,6 +36,7 @@ constexpr std::string_view kDisasterOracle = "disaster";
 // The sizes of a plan. Each names a member, counted from 0.
 constexpr const char* kDiverged = "diverged_member";
 constexpr const char* kSurvivor = "surviving_member";
+constexpr const char* kRepairs = "repairs_divergence";  // a switch
 constexpr base::Duration kLossAt = seconds(7);
 
 ::etcd::ServerConfig disaster_config(const Plan& plan, std::uint32_t member) {
@@ -49,14 +51,17 @@ constexpr base::Duration kLossAt = seconds(7);
   config.election_timeout = milliseconds(500);
   config.tuning.log_segment_bytes = 64U << 10U;
   config.tuning.state_check_interval = seconds(1);
+  if (plan.sizes.contains(kRepairs)) config.self_repair = node::RepairMode::store;
   return config;
 }
 
 // Restores `backup` unless it is empty, and then runs the server. It keeps its events from the Raft oracles.
 class RestoredMember final : public io::sim::Program, io::Observer, io::Job, node::RestoreTimeouts, node::ServerListener {
  public:
-  RestoredMember(const io::World& machine, ::etcd::ServerConfig config, std::string backup, MemberHost& host)
-      : observer_(machine.observer),
+  RestoredMember(const io::World& machine, ::etcd::ServerConfig config, std::string backup, MemberHost& host,
+                 std::function<void()> on_fenced)
+      : on_fenced_(std::move(on_fenced)),
+        observer_(machine.observer),
         world_{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, *this},
         config_(std::move(config)),
         backup_(std::move(backup)),
@@ -81,12 +86,17 @@ class RestoredMember final : public io::sim::Program, io::Observer, io::Job, nod
   bool is_over() override { return false; }
   void on_ready() override { host_.on_ready(); }
   void on_failed(const base::Error& error) override { host_.on_failed(error); }
+  void on_restart_needed() override { host_.on_restart_needed(); }
+  void on_repair_step(node::RepairStep step) override {
+    if (step == node::RepairStep::store_damaged) on_fenced_();
+  }
   void on_event(const io::Event& /*event*/) override {}
   void reached(base::Mark mark) override { observer_.reached(mark); }
   void log(io::Level level, std::string_view message, std::span<const io::LogField> fields) override {
     observer_.log(level, message, fields);
   }
 
+  const std::function<void()> on_fenced_;
   io::Observer& observer_;
   const io::World world_;
   const ::etcd::ServerConfig config_;
@@ -105,6 +115,7 @@ struct Disaster {
   Machines* machines = nullptr;
   bool has_lost = false;            // the others are gone
   bool is_handled = false;          // the alarm is raised, or the survivor has served a write and a read after the faults
+  bool is_repaired = false;         // the diverged member has returned the right value
   std::set<std::string> kept = {};  // keys that the survivor must have
 };
 
@@ -142,10 +153,19 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
 
   void on_message(std::string_view message) override {
     if (count_ % 3 == 2) return on_alarms(message);
+    if (!disaster_.is_loss && count_ % 3 == 1) return on_value(message);
     if (!disaster_.is_loss || member() != disaster_.member) return;
     if (count_ % 3 == 1) return on_range(message);
     disaster_.kept.insert(key());
     has_written_after_faults_ = now() > disaster_.plan.faults_until;
+  }
+
+  void on_value(std::string_view message) {
+    etcdserverpb::RangeResponse response;
+    const bool is_right = node::parse(response, message) && response.kvs_size() > 0 && response.kvs(0).value() == "right";
+    if (member() == disaster_.member && is_right) disaster_.is_handled = disaster_.is_repaired = true;
+    if (!is_right && (member() != disaster_.member || disaster_.is_repaired))
+      disaster_.findings.safety("fence", "member " + member_name(member()) + " serves the diverged value, although it had the right one");
   }
 
   void on_range(std::string_view message) {
@@ -195,8 +215,11 @@ class DisasterRun final : public Tenant {
     config.force_new_cluster = disaster_.has_lost;
     ::etcd::testing::TestBackup backup;
     backup.put("a", !disaster_.is_loss && member == disaster_.member ? "wrong" : "right").put("b", "right");
-    return std::make_unique<RestoredMember>(node.world(), std::move(config), restored_.insert(member).second ? backup.file.bytes() : "",
-                                            host);
+    return std::make_unique<RestoredMember>(
+        node.world(), std::move(config), restored_.insert(member).second ? backup.file.bytes() : "", host, [this, member] {
+          if (member != disaster_.member)
+            disaster_.findings.safety("fence", "member " + member_name(member) + " gave up a store that had not diverged");
+        });
   }
   std::unique_ptr<io::sim::Program> start_client(io::sim::Node& node, std::uint32_t /*client*/) override {
     return std::make_unique<DisasterClient>(node, disaster_);
@@ -215,7 +238,9 @@ class DisasterRun final : public Tenant {
   CommittedListener* committed_listener() override { return nullptr; }
   std::vector<std::string> store_files(base::StoreGeneration /*generation*/) const override { return {}; }
   std::string store_wal_file(base::StoreGeneration /*generation*/) const override { return {}; }
-  std::map<std::string, std::uint64_t> counts() const override { return {{disaster_.is_loss ? "forced_clusters" : "divergences", 1}}; }
+  std::map<std::string, std::uint64_t> counts() const override {
+    return {{disaster_.is_loss ? "forced_clusters" : "divergences", 1}, {"divergences_repaired", disaster_.is_repaired ? 1 : 0}};
+  }
 
  private:
   Disaster disaster_;
@@ -237,6 +262,7 @@ class DisasterScenario final : public Scenario {
     plan.duration = seconds(40);
     const auto member = static_cast<std::uint32_t>(decisions.below("disaster-member", {}, plan.members));
     plan.sizes[decisions.below("disaster-is-loss", {}, 2) == 0 ? kSurvivor : kDiverged] = member;
+    if (plan.sizes.contains(kDiverged) && decisions.below("disaster-repairs", {}, 2) == 0) plan.sizes[kRepairs] = 1;
     for (const RateLimit& limit : rate_limits()) {
       if (shapes_a_fault(limit))
         plan.rates[std::string(limit.name)] = decisions.below("disaster-rate", {io::sim::key(limit.name)}, limit.per_million_max);
@@ -259,8 +285,8 @@ class DisasterScenario final : public Scenario {
   base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const override {
     const bool is_loss = plan.sizes.contains(kSurvivor);
     const auto member = plan.sizes.find(is_loss ? kSurvivor : kDiverged);
-    if (plan.sizes.size() != 1 || member == plan.sizes.end() || member->second >= plan.members || plan.members < 3 || plan.clients > 1 ||
-        plan.faults_until < kLossAt)
+    if (plan.sizes.size() != 1 + plan.sizes.count(kRepairs) || member == plan.sizes.end() || member->second >= plan.members ||
+        plan.members < 3 || plan.clients > 1 || plan.faults_until < kLossAt)
       return base::fail(base::Code::invalid,
                         "the scenario `disaster` needs three members, one client, 7 s of faults, and one size that names a member");
     return std::make_unique<DisasterRun>(Disaster{plan, findings, is_loss, static_cast<std::uint32_t>(member->second)});

@@ -37,7 +37,8 @@ std::optional<base::Duration> CorruptionOracle::corrupted_at(std::uint32_t machi
 void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now) {
   const base::MemberId member(request.memberid());
   if (self_repair_of(plan_) > 0) {
-    return findings_.report(VerdictKind::liveness, "repaired", "a CORRUPT alarm was raised for member ID " + to_text(member) + " instead of a repair", {});
+    return findings_.report(VerdictKind::liveness, "repaired",
+                            "a CORRUPT alarm was raised for member ID " + to_text(member) + " instead of a repair", {});
   }
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     if (member == base::MemberId::none || !roster_.is_started_for(machine, member)) continue;

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "core/node/group.h"
-#include "core/node/ids.h"
-#include "sim/addresses.h"
-#include "sim/node/backup/saver.h"
 #include "core/api/level.pb.h"
 #include "core/node/command.h"
+#include "core/node/group.h"
+#include "core/node/ids.h"
 #include "core/node/parse.h"
+#include "sim/addresses.h"
+#include "sim/node/backup/saver.h"
 #include "sim/node/checks/corruption_oracle.h"
 #include "sim/node/checks/node_command.h"
 #include "sim/node/checks/status_oracle.h"

@@ -67,7 +67,8 @@ void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan) {
       action.part = kind < 4 ? Part::store : kind == 4 ? Part::store_wal : Part::log;
       if (kind == 3 || kind == 5) action.kind = ActionKind::misdirected_write;
       if (replaces_ids && left == 1 && kind % 2 == 0) action.kind = ActionKind::lost_disk;
-      if (action.kind != ActionKind::bit_rot) action.lasting = decisions.between("plan-repair-lasting", {action.id}, milliseconds(1), milliseconds(1500));
+      if (action.kind != ActionKind::bit_rot)
+        action.lasting = decisions.between("plan-repair-lasting", {action.id}, milliseconds(1), milliseconds(1500));
       plan.actions.push_back(action);
     }
   }
