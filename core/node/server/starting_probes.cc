@@ -21,8 +21,9 @@ StartingProbes::~StartingProbes() { world_.clock.disarm(*this); }
 
 void StartingProbes::on_timer() {
   server_ = std::make_unique<rpc::Server>(world_, rpc::ServerOptions());
-  for (const std::string_view path : {"/livez", "/livez/serializable_read", "/readyz", "/readyz/", "/health", "/metrics", "/"})
+  for (const std::string_view path : {"/livez", "/livez/serializable_read", "/readyz", "/readyz/", "/health", "/metrics"})
     server_->add_http(path, *this);
+  if (repairs_ != nullptr) server_->add_http("/", *this);  // every other path
   for (const io::Address& address : addresses_) {
     const base::Result<io::Address> bound = server_->listen(address, rpc::Traffic::pages);
     ASSERT(bound.has_value());  // the listener is open already
@@ -35,7 +36,7 @@ void StartingProbes::handle(rpc::HttpCall& call) {
   if (repairs_ != nullptr && request.path == "/health") return call.respond(health_answer("SELF-REPAIR"));
   if (repairs_ != nullptr && !is_probe) return call.respond(rpc::http_error(503, "the member is repairing itself; use another member"));
   if (request.path == "/health") return call.respond(health_answer(request.parameter("serializable") == "true" ? "" : "RAFT NO LEADER"));
-  if (!is_probe) return call.respond(rpc::http_error(503, "the member is waiting for the other members"));
+  if (request.path.starts_with("/readyz")) return call.respond(rpc::http_error(503, "the member is waiting for the other members"));
   rpc::HttpResponse response;
   response.body = "ok\n";
   if (request.path == "/metrics") {
