@@ -95,7 +95,10 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
     Findings findings;
     CHECK((*named)->make_tenant(plan, findings).has_value());
   }
-  CHECK_EQ(std::count(drawn.begin() + 1, drawn.end(), 0), 1);  // `repair` runs only by its name
+  for (std::size_t index = 1; index < scenarios.size(); ++index) {
+    CAPTURE(index);
+    CHECK_EQ(drawn[index] == 0, scenarios[index]->name() == "repair");  // it runs only by its name
+  }
 }
 
 }  // namespace sim::service

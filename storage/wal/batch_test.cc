@@ -144,7 +144,8 @@ TEST_CASE("records of a newer format are refused as such, nonsense as damage") {
   };
   const std::string entry_ids("\x01\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0", 16);
   const Case cases[] = {
-      {"a kind from the future", 1, std::string("\x06\0\0\0\0", 5), base::Code::invalid},
+      {"a kind from the future", 1, std::string("\x07\0\0\0\0", 5), base::Code::invalid},
+      {"an anchor that is too short", 1, std::string("\x06\0\0\0\0", 5), base::Code::damaged},
       {"an entry kind from the future", 1, std::string("\x01\x11\0\0\0", 5) + entry_ids + "\x03", base::Code::invalid},
       {"a record short of its length", 1, std::string("\x02\x18\0\0\0\x01", 6), base::Code::damaged},
       {"a hard state that is too long", 1, std::string("\x02\x19\0\0\0", 5) + std::string(25, '\0'), base::Code::damaged},

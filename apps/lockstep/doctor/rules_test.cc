@@ -101,7 +101,7 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"the same on lockstepd, which does not count free pages", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).status.store_bytes = 1'700'000'000;
-         set_metrics(facts, 1, "lockstep_feature_level 6\n");
+         set_metrics(facts, 1, "lockstep_feature_level 7\n");
        },
        ""},
       {"a full disk", 3,
