@@ -141,10 +141,10 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool is_ready_ = false;
   bool is_syncing_ = false;
   bool is_stopping_ = false;  // its process was asked to end
-  bool needs_restart_ = false;  // to continue its repair
   bool has_ended_ = false;    // and has
   io::sim::VirtualTime stops_until_;  // then it is killed
   base::Duration stopped_for_{};
+  bool needs_restart_ = false;  // to continue its repair
   bool is_hindered_ = false;  // something was wrong when it was asked
   std::optional<base::Error> failed_;
   const Action* waiting_crash_ = nullptr;

@@ -1,13 +1,12 @@
 #include "apps/daemon/run.h"
 
 #include <link.h>
-#include <span>
-
 #include <unistd.h>
 
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,7 +33,7 @@
 namespace shell {
 namespace {
 
-// A hash of the executable's ELF notes, which include the linker's build ID.
+// A hash of the executable's ELF notes, which include the linker's build ID. LOCKSTEP_BUILD does not cover a service's own code.
 std::string build_id() {
   std::string notes;
   const auto read_notes = [](dl_phdr_info* object, std::size_t /*size*/, void* out) {

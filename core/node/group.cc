@@ -1,10 +1,9 @@
 #include "core/node/group.h"
 
 #include <algorithm>
-
-#include "core/api/checks.pb.h"
 #include <utility>
 
+#include "core/api/checks.pb.h"
 #include "core/base/utf8.h"
 #include "core/node/config.h"
 

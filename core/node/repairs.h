@@ -23,7 +23,7 @@ inline constexpr int kRepairCauseCount = 5;
 // For file names and metric labels.
 std::string_view to_text(RepairCause cause);
 
-// A step that changes files is reported once it is durable.
+// A step that changes files is reported once it is durable, except that a running member reports wal_dropped earlier.
 enum class RepairStep : std::uint8_t {
   store_damaged,  // the member stops using its store, or starts without it
   store_fenced,

@@ -13,7 +13,8 @@ namespace replica {
 void Replica::on_store_failed(const base::Error& error) {
   if (is_fenced_) return;
   const bool is_damage = error.code == base::Code::damaged && options_.repair != nullptr && is_running();
-  is_damage&& options_.repair->on_store_damaged(error) ? fence() : stop(error);
+  if (is_damage && options_.repair->on_store_damaged(error)) return fence();
+  stop(error);
 }
 
 void Replica::fence() {

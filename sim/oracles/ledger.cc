@@ -128,7 +128,10 @@ void Ledger::on_recovered(std::string_view name, Member& member, const io::Recov
   member.has_forgotten = false;
   member.is_reading = false;
   member.generation = recovered.store.generation;
-  if (member.has_given_up_store && member.generation > member.spoilt) member.is_store_spoilt = member.has_given_up_store = false;
+  if (member.has_given_up_store && member.generation > member.corrupted_generation) {
+    member.is_store_spoilt = false;
+    member.has_given_up_store = false;
+  }
   member.copies.erase(member.copies.begin(), member.copies.lower_bound(recovered.first_kept));
   const auto has = [&](base::LogIndex index, base::Term term) { return index <= recovered.last.index && logs_.terms_up_to(recovered.last, index).front() == term; };
   std::vector<base::EntryId> forgotten;
@@ -170,7 +173,7 @@ bool Ledger::has_forgotten(std::string_view name) const {
 void Ledger::on_store_spoilt(std::string_view name) {
   ASSERT(is_kept_);
   member(name).is_store_spoilt = true;
-  member(name).spoilt = member(name).generation;
+  member(name).corrupted_generation = member(name).generation;
   note(name, Loss::store);
   judge();
 }

@@ -63,7 +63,7 @@ class Ledger final : public Oracle {
   void on_store_spoilt(std::string_view member);
   // A file of its log is, or will be.
   void on_log_spoilt(std::string_view member);
-  // A fault has hit the store that its WAL may name: since its last start, or its last snapshot.
+  // A fault has corrupted the store that the member last started with.
   bool was_store_corrupted(std::string_view member) const;
   // The member gives up its store. A later generation that it starts with is a new one.
   void on_store_given_up(std::string_view member);
@@ -115,7 +115,7 @@ class Ledger final : public Oracle {
     std::shared_ptr<Write> vote;                 // the last one that carried another term or vote; null: none
     base::StoreGeneration generation;
     bool is_store_spoilt = false;
-    base::StoreGeneration spoilt;  // the newest that a fault has hit
+    base::StoreGeneration corrupted_generation;  // the newest one that a fault has corrupted
     bool has_given_up_store = false;
     bool is_disk_lost = false;
     bool is_gone = false;

@@ -24,6 +24,15 @@ google::protobuf::RepeatedPtrField<etcdserverpb::Member> members_of(const Machin
   return members;
 }
 
+raft::Configuration configuration_of(const etcdserverpb::MemberListResponse& list) {
+  raft::Configuration configuration;
+  for (const etcdserverpb::Member& one : list.members()) {
+    configuration.members.push_back(
+        configuration_member(base::MemberId(one.id()), {one.peerurls().begin(), one.peerurls().end()}, one.islearner()));
+  }
+  return configuration;
+}
+
 std::string member_list(const Machine& machine, const raft::Configuration& configuration) {
   etcdserverpb::MemberListResponse response;
   fill_header(machine, *response.mutable_header());

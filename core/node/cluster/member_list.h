@@ -16,6 +16,9 @@ namespace node {
 // and operators take an unlisted member as one whose disk may be erased.
 google::protobuf::RepeatedPtrField<etcdserverpb::Member> members_of(const Machine& machine, const raft::Configuration& configuration);
 
+// The IDs, peer URLs and learner flags of a list that another member has sent.
+raft::Configuration configuration_of(const etcdserverpb::MemberListResponse& list);
+
 // A serialized etcdserverpb.MemberListResponse.
 std::string member_list(const Machine& machine, const raft::Configuration& configuration);
 

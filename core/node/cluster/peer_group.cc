@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/node/cluster/member_list.h"
+
 namespace node {
 
 namespace {
@@ -68,12 +70,8 @@ void PeerGroup::join(bool hastens_election) {
 }
 
 void PeerGroup::hear(const etcdserverpb::MemberListResponse& list) {
-  raft::Configuration told;
-  for (const etcdserverpb::Member& member : list.members()) {
-    const base::MemberId id(member.id());
-    if (removed_members().contains(id)) continue;
-    told.members.push_back(configuration_member(id, {member.peerurls().begin(), member.peerurls().end()}, member.islearner()));
-  }
+  raft::Configuration told = configuration_of(list);
+  std::erase_if(told.members, [this](const raft::Member& one) { return removed_members().contains(one.id); });
   const PeerAddresses peers = peers_of(told, member_.replica().identity().member);
   for (const auto& [id, addresses] : peers) add_missing(first_[id], peers, id);
   follow();
@@ -105,7 +103,10 @@ PeerAddresses PeerGroup::strangers() const {
   return strangers;
 }
 
-std::set<base::MemberId> PeerGroup::removed_members() const { return machine_ != nullptr ? machine_->members().removed() : std::set<base::MemberId>(); }
+const std::set<base::MemberId>& PeerGroup::removed_members() const {
+  static const std::set<base::MemberId> kNone;
+  return machine_ != nullptr ? machine_->members().removed() : kNone;
+}
 
 void PeerGroup::forget_removed() {
   const base::Instant now = world_.clock.now();

@@ -47,7 +47,7 @@ class PeerGroup final : private io::Timer, private io::EndOfTurn, private peer::
   void on_timer() override { follow(); }
   void on_end_of_turn() override;
   void on_addresses_said(base::MemberId from, const std::vector<io::Address>& addresses) override;
-  std::set<base::MemberId> removed_members() const;
+  const std::set<base::MemberId>& removed_members() const;
   void forget_removed();
   void forget_strangers();
   void find_known();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/node/cluster/member_list.h"
 #include "core/node/repair/files.h"
 #include "storage/sqlite/backend.h"
 #include "storage/wal/create.h"
@@ -15,7 +16,7 @@ namespace {
 std::string peer_urls_text(const SurveyResult& result) {
   std::string text;
   for (const etcdserverpb::Member& member : result.members.members()) {
-    if (member.id() == result.patient.value()) continue;
+    if (member.id() == result.listed_id.value()) continue;
     for (const std::string& url : member.peerurls()) text += url + "\n";
   }
   return text;
@@ -37,14 +38,14 @@ base::Status replace_files(io::Disk& disk, io::Random& random, const RepairRecor
 
 }  // namespace
 
-Replacement::Replacement(RepairContext& context, wal::Options log, RepairCause cause, Patient patient, const PeerAddresses& peers,
+Replacement::Replacement(RepairContext& context, wal::Options log, RepairCause cause, DamagedMember self, const PeerAddresses& peers,
                          std::optional<base::Error> failure)
     : context_(context),
       log_(std::move(log)),
       cause_(cause),
-      old_id_(patient.member),
+      old_id_(self.member),
       failure_(std::move(failure)),
-      survey_(context.world, std::move(patient), peers, *this) {}
+      survey_(context.world, std::move(self), peers, *this) {}
 
 Replacement::Replacement(RepairContext& context, wal::Options log, const RepairRecord& pending, const PeerAddresses& peers)
     : Replacement(context, std::move(log), pending.cause, {{}, pending.member}, peers, std::nullopt) {
@@ -71,9 +72,9 @@ void Replacement::look_up(const SurveyResult& result) {
     if (failure_) survey_.log_waiting();
     return;
   }
-  const etcdserverpb::Member* const listed = result.find(result.patient);
-  const bool has_run = listed != nullptr && (cause_ == RepairCause::wal || result.patient == seen_ || listed->clienturls_size() > 0 ||
-                                             result.successors.contains(result.patient));
+  const etcdserverpb::Member* const listed = result.find(result.listed_id);
+  const bool has_run = listed != nullptr && (cause_ == RepairCause::wal || result.listed_id == seen_ || listed->clienturls_size() > 0 ||
+                                             result.successors.contains(result.listed_id));
   if (has_run) return draw_id(result);
   if (failure_) context_.host.on_repair_failed(*failure_);
 }
@@ -83,10 +84,10 @@ void Replacement::draw_id(const SurveyResult& result) {
   if (context_.is_limit_reached()) {
     return context_.refuse(failure_.value_or(base::Error{base::Code::invalid, "the member has lost its WAL"}), RepairContext::kLimitText);
   }
-  const base::MemberId new_id(std::max<std::uint64_t>(context_.world.random.draw("member-id", {result.patient.value()}), 1));
-  const RepairRecord record = context_.begin(cause_, result.patient, new_id.value(), peer_urls_text(result));
+  const base::MemberId new_id(std::max<std::uint64_t>(context_.world.random.draw("member-id", {result.listed_id.value()}), 1));
+  const RepairRecord record = context_.begin(cause_, result.listed_id, new_id.value(), peer_urls_text(result));
   context_.world.observer.log(io::Level::warn, "the member has lost its WAL, and will return under a new ID",
-                              {{"old-member-id", to_text(result.patient)}, {"new-member-id", to_text(new_id)}});
+                              {{"old-member-id", to_text(result.listed_id)}, {"new-member-id", to_text(new_id)}});
   context_.submit([record](io::Disk& disk) { return write_repair(disk, record); },
                   [this] {
                     context_.host.on_repair_step(RepairStep::id_drawn);
@@ -106,12 +107,8 @@ void Replacement::request(const SurveyResult& result, const RepairRecord& record
 
 void Replacement::join(const SurveyResult& result, const RepairRecord& record) {
   survey_.stop();
-  raft::Configuration configuration;
-  for (const etcdserverpb::Member& one : result.members.members()) {
-    const base::MemberId id(one.id());
-    const raft::Member member = configuration_member(id, {one.peerurls().begin(), one.peerurls().end()}, one.islearner());
-    configuration.members.push_back(with_succession(member, {result.successors.contains(id), false}));
-  }
+  raft::Configuration configuration = configuration_of(result.members);
+  for (raft::Member& one : configuration.members) one = with_succession(one, {result.successors.contains(one.id), false});
   wal::State state;
   state.identity = {base::ClusterId(result.members.header().cluster_id()), base::MemberId(record.subject)};
   state.start.configuration = raft::encode(configuration);

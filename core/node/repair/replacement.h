@@ -17,7 +17,7 @@ namespace node {
 class Replacement final : private SurveyListener {
  public:
   // Looks up the old ID. Without `failure` the member may just be new, and starts as such meanwhile.
-  Replacement(RepairContext& context, wal::Options log, RepairCause cause, Patient patient, const PeerAddresses& peers,
+  Replacement(RepairContext& context, wal::Options log, RepairCause cause, DamagedMember self, const PeerAddresses& peers,
               std::optional<base::Error> failure);
   // Continues after the restart.
   Replacement(RepairContext& context, wal::Options log, const RepairRecord& pending, const PeerAddresses& peers);

@@ -30,12 +30,12 @@ PeerAddresses with_peers_of_flags(PeerAddresses peers, const Config& config) {
   return peers;
 }
 
-Patient patient_of(const Config& config, const wal::Identity& identity) {
-  Patient patient{identity.cluster, identity.member, config.initial_advertise_peer_urls};
+DamagedMember damaged_member_of(const Config& config, const wal::Identity& identity) {
+  DamagedMember self{identity.cluster, identity.member, config.initial_advertise_peer_urls};
   for (const InitialMember& one : config.initial_cluster) {
-    if (one.name == config.name) patient.peer_urls.insert(patient.peer_urls.end(), one.peer_urls.begin(), one.peer_urls.end());
+    if (one.name == config.name) self.peer_urls.insert(self.peer_urls.end(), one.peer_urls.begin(), one.peer_urls.end());
   }
-  return patient;
+  return self;
 }
 
 // Whether the other voters are a majority, or will be after their promotion.
@@ -92,7 +92,8 @@ void SelfRepair::resume() {
 void SelfRepair::on_empty(const PeerAddresses& peers) {
   const PeerAddresses all = peers.empty() ? with_peers_of_flags({}, context_.config) : peers;
   if (!is_on() || context_.config.self_repair != RepairMode::all || all.empty()) return;
-  replacement_ = std::make_unique<Replacement>(context_, log_, RepairCause::empty, patient_of(context_.config, {}), all, std::nullopt);
+  replacement_ =
+      std::make_unique<Replacement>(context_, log_, RepairCause::empty, damaged_member_of(context_.config, {}), all, std::nullopt);
 }
 
 void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base::MemberId configured) {
@@ -143,7 +144,8 @@ void SelfRepair::replace_id(const base::Error& error, const wal::Identity& ident
   if (peers.empty()) peers = with_peers_of_flags({}, context_.config);
   if (peers.empty()) return context_.host.on_repair_failed(error);
   if (context_.config.self_repair != RepairMode::all) return context_.refuse(error, kNeedsAll);
-  replacement_ = std::make_unique<Replacement>(context_, log_, RepairCause::wal, patient_of(context_.config, identity), peers, error);
+  replacement_ =
+      std::make_unique<Replacement>(context_, log_, RepairCause::wal, damaged_member_of(context_.config, identity), peers, error);
 }
 
 void SelfRepair::on_started_fenced() {

@@ -20,8 +20,8 @@ StoreRepair::StoreRepair(RepairContext& context, peer::Member& member, sqlite::B
   peers_->begin(false);
   const wal::Identity& self = replica_.identity();
   SurveyListener& listener = *this;
-  survey_ = std::make_unique<Survey>(member.world(), Patient{self.cluster, self.member}, peers_of(replica_.configuration(), self.member),
-                                     listener);
+  survey_ = std::make_unique<Survey>(member.world(), DamagedMember{self.cluster, self.member},
+                                     peers_of(replica_.configuration(), self.member), listener);
 }
 
 void StoreRepair::on_survey(const SurveyResult& result) {

@@ -6,6 +6,7 @@
 
 #include "core/api/checks.pb.h"
 #include "core/node/cluster/member_change.h"
+#include "core/node/cluster/published_members.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
@@ -97,8 +98,7 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
     lockstep::records::StateMarks message;
     if (!response.answer || !parse(message, *response.answer) || message.member_id() != response.member.value()) continue;
     if (!may_change() || !to_promote().contains(response.member)) continue;
-    const auto published = context_.machine.members().all().find(response.member);
-    if (published == context_.machine.members().all().end() || !published->second.has_member_attributes()) continue;
+    if (!PublishedMembers(context_.machine).has_run(response.member)) continue;
     const MemberStates states = {{response.member, hashes_of(message)}, {context_.machine.member(), context_.machine.state_marks().all()}};
     const bool agrees = last_equal_index(states, {}) != base::LogIndex() && !find_difference(states, 2, {});
     const base::LogIndex applied = states.at(response.member).empty() ? base::LogIndex() : states.at(response.member).rbegin()->first;

@@ -19,12 +19,12 @@ constexpr base::Duration kSurveyTimeout = std::chrono::seconds(2);
 constexpr int kRefusalRounds = 4;  // meanwhile other damaged members learn of this one
 constexpr std::string_view kLevelTooLow = "it needs feature level 7, which the cluster reaches when all members are upgraded";
 
-base::MemberId find_patient(const Patient& patient, const etcdserverpb::MemberListResponse& list) {
-  const auto is_own = [&](const std::string& url) { return std::count(patient.peer_urls.begin(), patient.peer_urls.end(), url) > 0; };
+base::MemberId find_listed_id(const DamagedMember& self, const etcdserverpb::MemberListResponse& list) {
+  const auto is_own = [&](const std::string& url) { return std::count(self.peer_urls.begin(), self.peer_urls.end(), url) > 0; };
   for (const etcdserverpb::Member& one : list.members()) {
-    const bool is_patient = patient.member != base::MemberId::none ? one.id() == patient.member.value()
-                                                                   : std::any_of(one.peerurls().begin(), one.peerurls().end(), is_own);
-    if (is_patient) return base::MemberId(one.id());
+    const bool matches = self.member != base::MemberId::none ? one.id() == self.member.value()
+                                                             : std::any_of(one.peerurls().begin(), one.peerurls().end(), is_own);
+    if (matches) return base::MemberId(one.id());
   }
   return {};
 }
@@ -42,14 +42,14 @@ std::string refusal_for_quorum(const SurveyResult& result, const std::vector<Rep
     alarmed.erase(report.state().member_id());
     if (report.condition() == RepairReport::DAMAGED && votes(report.state().member_id())) ++damaged;
   }
-  alarmed.erase(result.patient.value());
+  alarmed.erase(result.listed_id.value());
   alarmed.erase(0);
   damaged += static_cast<std::size_t>(std::count_if(alarmed.begin(), alarmed.end(), votes));
   if (damaged == 0 && !result.successors.empty()) return {};  // their promotion will complete the quorum
   const auto& members = result.members.members();
   const auto listed = std::count_if(members.begin(), members.end(), [](const auto& one) { return !one.islearner(); });
   const std::size_t voters = members.empty() ? reports.size() + silent + 1 : static_cast<std::size_t>(listed);
-  if (members.empty() || (result.patient != base::MemberId::none && votes(result.patient.value()))) ++damaged;
+  if (members.empty() || (result.listed_id != base::MemberId::none && votes(result.listed_id.value()))) ++damaged;
   if (2 * damaged < voters) return {};
   return std::to_string(damaged) + " of " + std::to_string(voters) +
          " voters are damaged, so there is no sound quorum. No data was removed. Start a sound member with --force-new-cluster and add the "
@@ -90,7 +90,7 @@ const etcdserverpb::Member* SurveyResult::find(base::MemberId member) const {
   return found == all.end() ? nullptr : &*found;
 }
 
-SurveyResult judge_reports(const Patient& patient, const std::vector<RepairReport>& reports, std::size_t silent) {
+SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairReport>& reports, std::size_t silent) {
   SurveyResult result;
   const RepairReport* best = nullptr;
   MemberStates states;
@@ -101,7 +101,7 @@ SurveyResult judge_reports(const Patient& patient, const std::vector<RepairRepor
     for (const std::uint64_t member : report.removed()) result.removed.emplace(member);
   }
   if (best != nullptr && !parse(result.members, best->members())) best = nullptr;
-  result.patient = find_patient(patient, result.members);
+  result.listed_id = find_listed_id(self, result.members);
   if (best != nullptr) {
     for (const std::uint64_t member : best->successors()) result.successors.emplace(member);
   }
@@ -120,16 +120,8 @@ SurveyResult judge_reports(const Patient& patient, const std::vector<RepairRepor
   return result;
 }
 
-PeerAddresses peers_of(const etcdserverpb::MemberListResponse& list, base::MemberId self) {
-  raft::Configuration configuration;
-  for (const etcdserverpb::Member& one : list.members()) {
-    configuration.members.push_back(configuration_member(base::MemberId(one.id()), {one.peerurls().begin(), one.peerurls().end()}, false));
-  }
-  return peers_of(configuration, self);
-}
-
-Survey::Survey(const io::World& world, Patient patient, const PeerAddresses& peers, SurveyListener& listener)
-    : world_(world), patient_(std::move(patient)), listener_(listener), warn_at_(world.clock.now() + std::chrono::seconds(3)) {
+Survey::Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener)
+    : world_(world), self_(std::move(self)), listener_(listener), warn_at_(world.clock.now() + std::chrono::seconds(3)) {
   for (const auto& [member, addresses] : peers) peers_[base::MemberId(peers_.size() + 1)] = addresses;
   world_.clock.arm(*this, world_.clock.now());
 }
@@ -148,7 +140,7 @@ void Survey::on_timer() {
 void Survey::on_round_over(std::vector<PeerResponse> responses) {
   world_.clock.arm(*this, world_.clock.now() + kSurveyInterval);
   std::vector<RepairReport> reports;
-  std::set<std::uint64_t> senders = {patient_.member.value()};
+  std::set<std::uint64_t> senders = {self_.member.value()};
   bool has_earlier_version = false;
   for (const PeerResponse& response : responses) {
     has_earlier_version = has_earlier_version || response.is_unimplemented;
@@ -160,18 +152,17 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
     damaged_.erase(response.member);
     // Another member may be listening at that address by now, and one member may have several addresses.
     const lockstep::records::StateMarks& sender = report.state();
-    const bool is_foreign =
-        patient_.cluster != base::ClusterId() && sender.cluster_id() != 0 && sender.cluster_id() != patient_.cluster.value();
+    const bool is_foreign = self_.cluster != base::ClusterId() && sender.cluster_id() != 0 && sender.cluster_id() != self_.cluster.value();
     if (is_foreign || (sender.member_id() != 0 && !senders.insert(sender.member_id()).second)) continue;
     if (report.condition() == RepairReport::DAMAGED) damaged_[response.member] = report;
     reports.push_back(std::move(report));
   }
-  SurveyResult result = judge_reports(patient_, reports, responses.size() - reports.size());
+  SurveyResult result = judge_reports(self_, reports, responses.size() - reports.size());
   if (has_earlier_version) result.refusal = kLevelTooLow;
   refusal_count_ = result.refusal.empty() ? 0 : refusal_count_ + 1;
   if (refusal_count_ > 0) result.leader = {};
   if (refusal_count_ < kRefusalRounds) result.refusal.clear();
-  for (const auto& [member, addresses] : peers_of(result.members, result.patient)) {
+  for (const auto& [member, addresses] : peers_of(configuration_of(result.members), result.listed_id)) {
     const auto is_known = [&wanted = addresses](const auto& one) { return one.second == wanted; };
     if (std::none_of(peers_.begin(), peers_.end(), is_known)) peers_[base::MemberId(peers_.size() + 1)] = addresses;
   }
@@ -179,7 +170,7 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
 }
 
 void Survey::request(const SurveyResult& result, base::MemberId member, base::MemberId new_id) {
-  std::vector<io::Address> addresses = peers_of(result.members, member)[result.leader];
+  std::vector<io::Address> addresses = peers_of(configuration_of(result.members), member)[result.leader];
   if (addresses.empty() || (request_ != nullptr && request_->is_asking())) return;
   lockstep::records::RepairRequest message;
   message.set_cluster_id(result.members.header().cluster_id());

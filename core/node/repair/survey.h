@@ -24,7 +24,7 @@ using lockstep::records::RepairReport;
 RepairReport sound_report(const Context& context);
 
 // The member that polls.
-struct Patient {
+struct DamagedMember {
   base::ClusterId cluster;  // none if unknown
   base::MemberId member;    // if none, it is the member with one of these peer URLs
   std::vector<std::string> peer_urls = {};
@@ -34,7 +34,7 @@ struct SurveyResult {
   std::string refusal;                       // empty: there is no evidence against a repair
   etcdserverpb::MemberListResponse members;  // the leader's list, or that of another sound member; may be empty
   const etcdserverpb::Member* find(base::MemberId member) const;
-  base::MemberId patient;  // none if the list does not have it
+  base::MemberId listed_id;  // of the damaged member; none if the list does not have it
   std::set<base::MemberId> successors;
   std::set<base::MemberId> removed;
   // Set only if a sound quorum includes the leader.
@@ -43,7 +43,7 @@ struct SurveyResult {
 };
 
 // `silent` is the number of peers without a report.
-SurveyResult judge_reports(const Patient& patient, const std::vector<RepairReport>& reports, std::size_t silent);
+SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairReport>& reports, std::size_t silent);
 
 class SurveyListener {
  public:
@@ -57,7 +57,7 @@ class SurveyListener {
 class Survey final : private PeerRoundListener, private peer::PeerQuestionListener, private io::Timer {
  public:
   // Starts with `peers`, and follows the member lists in their reports.
-  Survey(const io::World& world, Patient patient, const PeerAddresses& peers, SurveyListener& listener);
+  Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener);
   Survey(const Survey&) = delete;
   Survey& operator=(const Survey&) = delete;
   ~Survey() { stop(); }
@@ -74,7 +74,7 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   void on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<std::string> /*response*/) override {}
 
   const io::World& world_;
-  const Patient patient_;
+  const DamagedMember self_;
   SurveyListener& listener_;
   // Indexed by position, because the IDs in a member's flags may be outdated.
   PeerAddresses peers_;
@@ -84,8 +84,5 @@ class Survey final : private PeerRoundListener, private peer::PeerQuestionListen
   PeerRound round_{world_, *this};
   std::unique_ptr<peer::PeerQuestion> request_;
 };
-
-// The addresses in a member list.
-PeerAddresses peers_of(const etcdserverpb::MemberListResponse& list, base::MemberId self);
 
 }  // namespace node

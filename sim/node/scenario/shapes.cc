@@ -72,7 +72,7 @@ void draw_damage_in_turn(io::sim::Decisions& decisions, Plan& plan) {
       plan.actions.push_back(action);
     }
   }
-  // Most steps of a repair occur while the member is not ready.
+  // Extra crashes at random times, some of which interrupt a repair.
   for (std::uint64_t left = decisions.below("plan-repair-crashes", {}, 12); left > 0; --left) {
     Action crash{.id = id++, .kind = left % 2 == 0 ? ActionKind::power_loss : ActionKind::process_kill, .lasting = milliseconds(20)};
     crash.at = decisions.between("plan-repair-crash-at", {crash.id}, seconds(2), plan.faults_until);
