@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 namespace sim {
 
@@ -64,6 +65,16 @@ std::string RepairRun::obstacle() const {
     if (!is_voter(*member)) return "member " + member->name() + " is not a voter";
   }
   return {};
+}
+
+bool RepairRun::has_sound_quorum() const {
+  const Configurations& configurations = course_.oracles.configurations();
+  std::set<base::MemberId> sound;
+  for (const Member* const member : course_.members) {
+    if (member->is_gone()) return false;
+    if (is_sound(*member)) sound.insert(configurations.id_of(member->name()));
+  }
+  return configurations.committed() == nullptr || is_quorum(configurations.committed()->configuration, sound);
 }
 
 void RepairRun::at_end() const {

@@ -20,6 +20,8 @@ class RepairRun {
   void add(const Action& action);
   // Empty if every member serves as a voter. Otherwise it describes one that does not.
   std::string obstacle() const;
+  // No member has refused its repair, and the voters with sound disks are a quorum.
+  bool has_sound_quorum() const;
   void at_end() const;
   std::uint64_t fault_count() const { return struck_.size(); }
 

@@ -357,7 +357,7 @@ class Engine final : private Truth, private Machines {
 
   // What cannot recover need not. Of what it says nothing is excused.
   void excuse() {
-    if (oracles_->ledger().is_beyond() && (repairs_ || !has_quorum())) findings_.excuse_progress();
+    if (oracles_->ledger().is_beyond() && !(repairs_ ? repairs_->has_sound_quorum() : has_quorum())) findings_.excuse_progress();
   }
 
   // Whoever's log the group may go by, it has a quorum without this machine and those that are broken already.

@@ -1,5 +1,7 @@
 #include "core/node/repairs.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 
 namespace node {
@@ -31,6 +33,24 @@ std::string_view to_text(RepairStep step) {
   }
   ASSERT(false && "unknown step of a repair");
   return {};
+}
+
+const RepairRecord* find_fence(const std::vector<RepairRecord>& records, base::MemberId member, base::StoreGeneration store) {
+  const auto found = std::find_if(records.begin(), records.end(), [&](const RepairRecord& one) {
+    return (one.cause == RepairCause::store || one.cause == RepairCause::divergence) && one.member == member &&
+           one.subject == store.value();
+  });
+  return found == records.end() ? nullptr : &*found;
+}
+
+std::uint64_t unix_seconds(base::WallTime time) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(time.nanoseconds, 0) / 1'000'000'000);
+}
+
+bool is_recent(const RepairRecord& record, base::WallTime now) {
+  constexpr std::uint64_t kDaySeconds = 86'400;
+  const std::uint64_t seconds = unix_seconds(now);
+  return std::max(seconds, record.seconds) - std::min(seconds, record.seconds) < kDaySeconds;
 }
 
 }  // namespace node

@@ -46,7 +46,14 @@ struct RepairRecord {
   std::uint64_t subject = 0;  // the generation of the store, the number of the WAL segment, or the new member ID
   bool is_pending = false;    // the new member ID has no WAL yet
   std::string reason = {};    // for the operator; may be empty
+  friend bool operator==(const RepairRecord&, const RepairRecord&) = default;
 };
+
+// The record that fences this store of the member, or null.
+const RepairRecord* find_fence(const std::vector<RepairRecord>& records, base::MemberId member, base::StoreGeneration store);
+// Within 24 hours. That includes later records, because the wall clock may have been set back.
+bool is_recent(const RepairRecord& record, base::WallTime now);
+std::uint64_t unix_seconds(base::WallTime time);
 
 // What a running member needs of its self-repair.
 class Repairs {

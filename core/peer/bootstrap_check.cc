@@ -20,7 +20,17 @@ constexpr base::Duration kBootstrapWarningInterval = std::chrono::seconds(30);
 // A status has no checksum, so a single UNIMPLEMENTED may be a corrupted response of a current release.
 constexpr std::size_t kUnimplementedByEarlierRelease = 2;
 
+constexpr std::string_view kAlreadyBootstrapped = " has already been bootstrapped: its data directory is empty, but ";
+
 }  // namespace
+
+base::Error already_bootstrapped(base::MemberId member, std::string_view evidence) {
+  std::string text = "member " + base::to_text(member);
+  text.append(kAlreadyBootstrapped).append(evidence);
+  return {base::Code::invalid, text + ". Restore its data directory, or remove it from the cluster and add it as a new member."};
+}
+
+bool is_already_bootstrapped(const base::Error& error) { return error.detail.find(kAlreadyBootstrapped) != std::string::npos; }
 
 std::string encode_bootstrap_request(const Hello& hello) {
   std::string bytes;
@@ -81,11 +91,7 @@ void BootstrapCheck::ask(Target& target) const {
 void BootstrapCheck::on_timer() {
   const base::Instant now = world_.clock.now();
   if (seen_by_ != base::MemberId::none) {
-    return done_.complete(base::fail(base::Code::invalid, "member " + base::to_text(identity_.self) +
-                                                              " has already been bootstrapped: its data directory is empty, but member " +
-                                                              base::to_text(seen_by_) +
-                                                              " has seen it running. Restore its data directory, or remove it from "
-                                                              "the cluster and add it as a new member."));
+    return done_.complete(base::fail(already_bootstrapped(identity_.self, "member " + base::to_text(seen_by_) + " has seen it running")));
   }
   if (!objections_until_) {
     for (Target& target : targets_) {

@@ -32,6 +32,10 @@ inline constexpr std::string_view kBootstrapNeverSeen = "never";
 std::string encode_bootstrap_request(const Hello& hello);
 std::optional<Hello> decode_bootstrap_request(std::string_view bytes);
 
+// etcd's error for a member that has run before but has no data. Self-repair takes it for a lost disk.
+base::Error already_bootstrapped(base::MemberId member, std::string_view evidence);
+bool is_already_bootstrapped(const base::Error& error);
+
 // What the service's own state says about members that have run. It covers members that ran before peers kept a record (seen_peers.h).
 class MemberHistory {
  public:

@@ -124,6 +124,16 @@ class UiTest(unittest.TestCase):
         self.assertEqual(page.run('yAxisOf(92 * 1024, BYTE_UNITS)'), {'unit': 'KiB', 'step': 50, 'top': 100 * 1024})
         self.assertEqual(page.errors(), [])
 
+    def test_a_recent_repair_is_shown(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        with Member(SERVER, folder):
+            os.mkdir(os.path.join(folder, 'repairs'))
+        for name in ('1-1-store-ab-1', f'2-{int(time.time())}-wal_segment-ab-1'):
+            with open(os.path.join(folder, 'repairs', name), 'w', encoding='utf-8') as record:
+                record.write('a reason')
+        page = self.open(self.enterContext(Member(SERVER, folder)).client_url)
+        self.assertIn('This member has repaired itself (wal_segment)', page.run('document.body.innerText'))
+
     def test_it_fits_a_narrow_screen(self) -> None:
         page = self.browser.open(self.server.client_url + '/ui', width=400)
         self.wait_for(page, 'document.querySelectorAll(".figure").length === 8')

@@ -64,6 +64,11 @@ def repairs(cluster: Cluster, name: str) -> list[str]:
     return [line.split('"')[1] for line in lines if line.startswith('lockstep_repairs_total') and not line.endswith(' 0')]
 
 
+def doctor(cluster: Cluster) -> str:
+    """The report of `lockstep doctor`."""
+    return subprocess.run([LOCKSTEP, 'doctor', '--endpoints', cluster.endpoints], capture_output=True, text=True, check=False).stdout
+
+
 def flip(path: Path, offset: int, bit: int = 2) -> None:
     """Changes one bit in place."""
     with path.open('r+b') as file:
@@ -166,8 +171,7 @@ class CasesTest(unittest.TestCase):
             self.assertEqual((cluster.dead(), voters(cluster, 'm1')), ([], before))
             self.assertNotIn('CORRUPT', fetch(cluster, 'm0', '/v3/maintenance/alarm', {})[1])
             self.assertTrue(list((Path(cluster.directory) / 'm1' / 'quarantine').glob('*/store-1-db')))
-            doctor = subprocess.run([LOCKSTEP, 'doctor', '--endpoints', cluster.endpoints], capture_output=True, text=True, check=False)
-            self.assertIn('m1 has repaired itself', doctor.stdout)
+            self.assertIn('m1 has repaired itself', doctor(cluster))
 
     def test_a_fenced_member_votes_and_waits_for_a_sound_quorum(self) -> None:
         """Meanwhile it is alive but not ready, and its store stays where it is."""
@@ -178,6 +182,7 @@ class CasesTest(unittest.TestCase):
             wait_until(lambda: 'lockstep_repair_in_progress 1' in fetch(cluster, 'm1', '/metrics')[1], 'the fence')
             wait_until(lambda: fetch(cluster, 'm0', '/v3/kv/put', {'key': VALUE})[0] == 200, 'a write')
             self.assertEqual([fetch(cluster, 'm1', path)[0] for path in ('/livez', '/readyz')], [200, 503])
+            self.assertIn('m1 is repairing itself', doctor(cluster))
             self.assertTrue(store_of(cluster, 'm1').exists())
             cluster.start('m2')
             wait_until(lambda: is_redundant(cluster), 'the repair')
@@ -204,6 +209,18 @@ class CasesTest(unittest.TestCase):
                 cluster.start('m1')
             wait_until(lambda: cluster.dead() == ['m1'], 'the refusal')
             self.assertIn('too many repairs within 24 hours', cluster.last_words('m1', 1))
+
+    def test_a_fenced_store_is_not_exported(self) -> None:
+        """A diverged store has valid checksums, so only its fence shows that it is wrong."""
+        with running() as cluster:
+            member, directory = int(voters(cluster, 'm0')['m1']), Path(cluster.directory) / 'm1'
+            cluster.kill('m1')
+            (directory / 'repairs').mkdir()
+            (directory / 'repairs' / f'1-1-divergence-{member:x}-1').write_text('another hash')
+            export = subprocess.run([LOCKSTEP, 'snapshot', 'export', directory.with_name('backup'), '--data-dir', directory],
+                                    capture_output=True, text=True, check=False)
+            self.assertEqual(export.returncode, 1)
+            self.assertIn('fenced its store (another hash)', export.stderr)
 
     def test_a_lost_disk_needs_the_flag(self) -> None:
         """With it, the member returns under a new ID."""

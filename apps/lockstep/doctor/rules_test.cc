@@ -119,6 +119,12 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
              "lockstep_repairs_total{cause=\"store\"} 1\nlockstep_repair_last_timestamp_seconds " + std::to_string(facts.now) + "\n");
        },
        "repaired"},
+      {"a repair in progress", 3,
+       [](ClusterFacts& facts) {
+         silence(facts, 1);
+         facts.members[1].silent.front().metrics = Metrics("lockstep_repair_in_progress 1\n");
+       },
+       "repairing"},
       {"few descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60\nprocess_max_fds 256\n"); },
        "few-descriptors"},
       {"nearly all descriptors", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "process_open_fds 60000\nprocess_max_fds 65536\n"); },

@@ -22,6 +22,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/config.h"
 #include "core/etcd/state/state_machine.h"
+#include "core/node/repair/files.h"
 #include "core/node/server/options.h"
 #include "core/replica/command.h"
 #include "io/real/world.h"
@@ -58,6 +59,10 @@ class OfflineMember final : private replica::StateMachineListener,
     const wal::State& state = log->state;
     if (state.last() == base::EntryId())
       return base::fail(base::Code::invalid, "this member has received no data yet; export another member");
+    const base::Result<std::vector<node::RepairRecord>> repairs = node::read_repairs(world_.disk());
+    if (!repairs) return base::fail(repairs.error());
+    if (const node::RepairRecord* const fence = node::find_fence(*repairs, state.identity.member, state.store_mark.generation))
+      return base::fail(base::Code::damaged, "this member has fenced its store (" + fence->reason + "); export another member");
     machine_.set_identity(state.identity.cluster, state.identity.member);
     machine_.open(state.store_mark, state.start.last_dropped.index.next(), *this, *this);
     wait();
@@ -149,7 +154,7 @@ class OfflineMember final : private replica::StateMachineListener,
 base::Status copy_member_files(const std::filesystem::path& from, const std::filesystem::path& to) {
   std::error_code error;
   for (const std::string& directory : shell::list_directory(from).value_or(std::vector<std::string>())) {
-    if (directory != "wal" && !directory.starts_with("store-")) continue;
+    if (directory != "wal" && directory != node::kRepairsDirectory && !directory.starts_with("store-")) continue;
     const base::Result<std::vector<std::string>> names = shell::list_directory(from / directory);
     if (!names) return base::fail(names.error());
     std::filesystem::create_directory(to / directory, error);

@@ -53,11 +53,9 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   page["has_leader"] = context_.leadership.leader() != base::MemberId::none;
   page["store_bytes"] = store_size_in_use(context_.machine.backend());
   page["quota_bytes"] = context_.quota == nullptr ? 0 : context_.quota->bytes();
-  constexpr std::int64_t kDaySeconds = 86'400;
   if (context_.repairs != nullptr) {
-    const std::int64_t unix_seconds = context_.world.clock.wall_now().nanoseconds / 1'000'000'000;
     for (const node::RepairRecord& repair : context_.repairs->records()) {
-      if (unix_seconds - static_cast<std::int64_t>(repair.seconds) < kDaySeconds) page["repairs"].push_back(to_text(repair.cause));
+      if (is_recent(repair, context_.world.clock.wall_now())) page["repairs"].push_back(to_text(repair.cause));
     }
   }
   page["descriptors"] = history_.process().descriptors;

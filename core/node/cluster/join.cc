@@ -7,6 +7,7 @@
 #include "core/node/errors.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
+#include "core/peer/bootstrap_check.h"
 
 namespace node {
 
@@ -86,11 +87,7 @@ base::Result<Joined> join(const Config& config, const etcdserverpb::MemberListRe
     joined.configuration.members.push_back(configuration_member(id, {member.peerurls().begin(), member.peerurls().end()}, member.islearner()));
     if (named->name == config.name) joined.identity.member = id;
   }
-  if (has_run(config, cluster, addresses)) {
-    return base::fail(base::Code::invalid, "member " + base::to_text(joined.identity.member) +
-                                               " has already been bootstrapped: its data directory is empty, but the cluster knows it. Give it its old "
-                                               "data directory, or remove it from the cluster and add it as a new member.");
-  }
+  if (has_run(config, cluster, addresses)) return base::fail(peer::already_bootstrapped(joined.identity.member, "the cluster knows it"));
   if (learners > config.max_learners) return base::fail(base::Code::invalid, std::string(wire_error(ErrorId::too_many_learners).text));
   auto& members = joined.configuration.members;
   std::sort(members.begin(), members.end(), [](const raft::Member& a, const raft::Member& b) { return a.id < b.id; });

@@ -8,14 +8,6 @@
 
 namespace node {
 
-namespace {
-
-std::uint64_t unix_seconds(const io::World& world) {
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(world.clock.wall_now().nanoseconds, 0) / 1'000'000'000);
-}
-
-}  // namespace
-
 void RepairContext::submit(Work work, std::function<void()> done) {
   if (is_stopped_) return;
   tasks_.push_back({std::move(work), std::move(done)});
@@ -63,27 +55,14 @@ RepairRecord RepairContext::begin(RepairCause cause, base::MemberId member, std:
     if (record.cause == cause && record.member == member && record.subject == subject) return record;
   }
   const bool has_new_id = cause == RepairCause::wal || cause == RepairCause::empty;
-  records.push_back({records.empty() ? 1 : records.back().number + 1, unix_seconds(world), cause, member, subject, has_new_id, reason});
+  records.push_back(
+      {records.empty() ? 1 : records.back().number + 1, unix_seconds(world.clock.wall_now()), cause, member, subject, has_new_id, reason});
   return records.back();
 }
 
-const RepairRecord* RepairContext::fence_of(base::MemberId member, base::StoreGeneration store) const {
-  const auto found = std::find_if(records.begin(), records.end(), [&](const RepairRecord& one) {
-    return (one.cause == RepairCause::store || one.cause == RepairCause::divergence) && one.member == member &&
-           one.subject == store.value();
-  });
-  return found == records.end() ? nullptr : &*found;
-}
-
-// The wall clock may have been set back since.
-bool RepairContext::is_recent(const RepairRecord& record) const {
-  constexpr std::uint64_t kDaySeconds = 86'400;
-  const std::uint64_t now = unix_seconds(world);
-  return std::max(now, record.seconds) - std::min(now, record.seconds) < kDaySeconds;
-}
-
 bool RepairContext::is_limit_reached() const {
-  const auto count = std::count_if(records.begin(), records.end(), [this](const RepairRecord& one) { return is_recent(one); });
+  const auto count =
+      std::count_if(records.begin(), records.end(), [this](const RepairRecord& one) { return is_recent(one, world.clock.wall_now()); });
   return static_cast<std::uint64_t>(count) >= tuning.repairs_per_day;
 }
 

@@ -48,8 +48,6 @@ class RepairContext final : private io::Job, private io::Timer {
 
   // Adds a record in memory, unless the same repair has one already. The caller makes it durable.
   RepairRecord begin(RepairCause cause, base::MemberId member, std::uint64_t subject, const std::string& reason);
-  const RepairRecord* fence_of(base::MemberId member, base::StoreGeneration store) const;
-  bool is_recent(const RepairRecord& record) const;
   bool is_limit_reached() const;
   // Stops the member with `error`, and says why it is not repaired.
   void refuse(const base::Error& error, std::string_view why);

@@ -6,6 +6,7 @@
 
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
+#include "core/peer/bootstrap_check.h"
 #include "storage/wal/salvage.h"
 
 namespace node {
@@ -19,8 +20,7 @@ void add_peer(PeerAddresses& peers, const std::vector<std::string>& urls) {
   for (const std::string& url : urls) {
     if (base::Result<io::Address> address = peer_address(url)) addresses.push_back(std::move(*address));
   }
-  const auto is_known = [&](const auto& one) { return one.second == addresses; };
-  if (!addresses.empty() && std::none_of(peers.begin(), peers.end(), is_known)) peers[base::MemberId(peers.size() + 1)] = addresses;
+  add_unknown_peer(peers, addresses);
 }
 
 PeerAddresses with_peers_of_flags(PeerAddresses peers, const Config& config) {
@@ -56,8 +56,9 @@ bool SelfRepair::is_on() const {
 }
 
 bool SelfRepair::has_diverged_recently() const {
-  return std::any_of(records().begin(), records().end(),
-                     [this](const RepairRecord& one) { return one.cause == RepairCause::divergence && context_.is_recent(one); });
+  return std::any_of(records().begin(), records().end(), [this](const RepairRecord& one) {
+    return one.cause == RepairCause::divergence && is_recent(one, context_.world.clock.wall_now());
+  });
 }
 
 // --- start ------------------------------------------------------------------------------------------
@@ -97,9 +98,14 @@ void SelfRepair::on_empty(const PeerAddresses& peers) {
 }
 
 void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base::MemberId configured) {
-  const bool has_run = error.code == base::Code::invalid && error.detail.find("has already been bootstrapped") != std::string::npos;
+  const bool has_run = peer::is_already_bootstrapped(error);
   if (replacement_ != nullptr && (has_run || (error.code == base::Code::invalid && !is_booting))) {
     return replacement_->on_start_failed(error, has_run ? configured : base::MemberId::none);
+  }
+  if (error.code == base::Code::no_space && !records().empty()) {
+    // A successor's store is new. Other new members exit if it does not fit, but no operator is watching this one.
+    const auto wait_once = [status = base::Status(base::fail(error))](io::Disk& /*disk*/) mutable { return std::exchange(status, {}); };
+    return context_.submit(wait_once, [this] { context_.host.restart(); });
   }
   if (is_on() && has_run) return context_.refuse(error, kNeedsAll);
   if (!is_on() || !is_booting || error.code != base::Code::damaged || damage_) return context_.host.on_repair_failed(explained(error));
@@ -174,7 +180,7 @@ void SelfRepair::on_cluster_changed() {
 // --- the store --------------------------------------------------------------------------------------
 
 std::optional<base::Error> SelfRepair::fence_of(base::MemberId member, base::StoreGeneration store) {
-  const RepairRecord* const record = context_.fence_of(member, store);
+  const RepairRecord* const record = find_fence(records(), member, store);
   is_fence_durable_ = record != nullptr;
   return record == nullptr ? std::nullopt : std::optional(base::Error{base::Code::damaged, record->reason});
 }

@@ -40,7 +40,7 @@ void StoreRepair::quarantine() {
   stage_ = Stage::quarantining;
   const base::MemberId self = replica_.identity().member;
   const base::StoreGeneration store = replica_.store_generation();
-  const RepairRecord* const fence = context_.fence_of(self, store);
+  const RepairRecord* const fence = find_fence(context_.records, self, store);
   const RepairRecord record = fence != nullptr ? *fence : context_.begin(RepairCause::store, self, store.value(), damage_.detail);
   const auto work = [record, is_new = fence == nullptr,
                      directory = sqlite::directory_of(options_.directory_prefix, store)](io::Disk& disk) {

@@ -120,9 +120,14 @@ SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairRe
   return result;
 }
 
+void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addresses) {
+  const auto is_known = [&](const auto& one) { return one.second == addresses; };
+  if (!addresses.empty() && std::none_of(peers.begin(), peers.end(), is_known)) peers[base::MemberId(peers.size() + 1)] = addresses;
+}
+
 Survey::Survey(const io::World& world, DamagedMember self, const PeerAddresses& peers, SurveyListener& listener)
     : world_(world), self_(std::move(self)), listener_(listener), warn_at_(world.clock.now() + std::chrono::seconds(3)) {
-  for (const auto& [member, addresses] : peers) peers_[base::MemberId(peers_.size() + 1)] = addresses;
+  for (const auto& [member, addresses] : peers) add_unknown_peer(peers_, addresses);
   world_.clock.arm(*this, world_.clock.now());
 }
 
@@ -162,10 +167,7 @@ void Survey::on_round_over(std::vector<PeerResponse> responses) {
   refusal_count_ = result.refusal.empty() ? 0 : refusal_count_ + 1;
   if (refusal_count_ > 0) result.leader = {};
   if (refusal_count_ < kRefusalRounds) result.refusal.clear();
-  for (const auto& [member, addresses] : peers_of(configuration_of(result.members), result.listed_id)) {
-    const auto is_known = [&wanted = addresses](const auto& one) { return one.second == wanted; };
-    if (std::none_of(peers_.begin(), peers_.end(), is_known)) peers_[base::MemberId(peers_.size() + 1)] = addresses;
-  }
+  for (const auto& [member, addresses] : peers_of(configuration_of(result.members), result.listed_id)) add_unknown_peer(peers_, addresses);
   listener_.on_survey(result);
 }
 

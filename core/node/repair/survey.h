@@ -45,6 +45,9 @@ struct SurveyResult {
 // `silent` is the number of peers without a report.
 SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairReport>& reports, std::size_t silent);
 
+// For peers whose IDs are unknown or may change: the key is the position in the list. Known addresses are not added again.
+void add_unknown_peer(PeerAddresses& peers, const std::vector<io::Address>& addresses);
+
 class SurveyListener {
  public:
   // Called about five times a second, on a separate turn. A refusal is reported only after it has held for several rounds.
