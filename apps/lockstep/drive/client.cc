@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/lockstep/drive/reads.h"
 #include "core/base/assert.h"
 
 namespace lockstep {
@@ -106,7 +107,8 @@ void DriveClient::on_status(const rpc::Status& status) {
     if (login_.is_stale(status)) login_.forget_token();
     else recorder_.on_error(operation_, kind_, status);
     not_before_ = world_.clock.now() + kPause;
-    if (status.code == rpc::StatusCode::unavailable || status.code == rpc::StatusCode::deadline_exceeded) return leave_endpoint();
+    if (status.code == rpc::StatusCode::unavailable || status.code == rpc::StatusCode::deadline_exceeded || is_from_learner(status))
+      return leave_endpoint();
   }
   if (std::exchange(will_go_on_, true)) return;
   world_.loop.at_end_of_turn(*this);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/node/errors.h"
 #include "core/rpc/client.h"
 
 namespace lockstep {
@@ -96,7 +97,7 @@ class ReadFigures final : private io::Timer, private io::Completion {
     again_.push_back(call.place);
     last_error_ = to_text(status);
     if (bench_.login().is_stale(status)) bench_.login().forget_token();
-    else if (!is_passing(status)) failure_ = base::Error{base::Code::invalid, last_error_};
+    else if (!is_passing(status) && !is_from_learner(status)) failure_ = base::Error{base::Code::invalid, last_error_};
     // Not at once, and elsewhere.
     is_leaving_ = true;
   }
@@ -187,5 +188,7 @@ base::Status read_ranges(BenchWorld& world, const std::vector<io::Address>& endp
   ReadFigures reading(world, endpoints, count, patience, reads);
   return reading.perform();
 }
+
+bool is_from_learner(const rpc::Status& status) { return status.message == node::wire_error(node::ErrorId::not_supported_for_learner).text; }
 
 }  // namespace lockstep

@@ -10,6 +10,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/network.h"
+#include "core/rpc/status.h"
 
 namespace lockstep {
 
@@ -27,5 +28,8 @@ class RangeReads {
 // answered for `patience`, or the operator interrupts; invalid: a server refuses one of them for good.
 base::Status read_ranges(BenchWorld& world, const std::vector<io::Address>& endpoints, std::size_t count, base::Duration patience,
                          RangeReads& reads);
+
+// A learner's response. Another endpoint can serve the request, and so can this one after its promotion.
+bool is_from_learner(const rpc::Status& status);
 
 }  // namespace lockstep
