@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/base/assert.h"
+#include "core/peer/bootstrap_check.h"
 #include "core/peer/seen_peers.h"
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
@@ -260,7 +261,8 @@ void Member::fail() {
   failed_.reset();
   tell(StoryKind::stopped, error.detail);
   const Subject subject{{}, name(), {}};
-  if (error.code == base::Code::damaged && !course_.oracles.ledger().is_whole(name())) {
+  const bool is_of_damage = error.code == base::Code::damaged || (self_repair_of(course_.plan) > 1 && peer::is_already_bootstrapped(error));
+  if (is_of_damage && !course_.oracles.ledger().is_whole(name())) {
     course_.oracles.calm().on_late_fault();
     if (!is_ready_ || course_.is_calm) return go(error.detail);
   } else if (error.code == base::Code::damaged || error.code == base::Code::invalid) {
@@ -407,9 +409,8 @@ void Member::lose_disk(const Action& action) {
   }
   is_disk_lost_ = true;
   go("its disk is lost");
-  const std::string record = peer::SeenPeers::path_of(course_.oracles.configurations().id_of(name()));
   for (Member* const other : course_.members) {
-    if (other->node_.is_durable(record)) seen_by_.push_back(other);
+    if (other->has_recorded(*this)) seen_by_.push_back(other);
     // This member's record of the other one is lost too.
     if (other->is_let_in() && other->could_bootstrap_again()) {
       other->has_come_back_empty_ = false;
@@ -421,6 +422,10 @@ void Member::lose_disk(const Action& action) {
   course_.sim.after(action.lasting, [this] {
     if (!course_.is_calm && is_missed()) come_back_empty();
   });
+}
+
+bool Member::has_recorded(const Member& other) const {
+  return node_.is_durable(peer::SeenPeers::path_of(course_.oracles.configurations().id_of(other.name())));
 }
 
 // With the voters that have no record of it, it is a majority.

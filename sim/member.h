@@ -93,6 +93,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
 
   bool is_ready() const { return is_ready_; }
   bool has_served() const { return has_served_; }
+  // It has durably recorded that the other one has run.
+  bool has_recorded(const Member& other) const;
   bool is_late() const;  // the faults ended long ago, and it is not ready
 
   // Its process ends, and an inspection of its files starts in its place; ready when that is over.

@@ -32,7 +32,10 @@ bool RepairRun::may_damage(const Member& member, ActionKind kind) const {
   const std::optional<base::LogIndex> from = course_.tenant.repairs_from();
   const bool has_served = std::all_of(course_.members.begin(), course_.members.end(), [](const Member* one) { return one->has_served(); });
   if (!from || !has_served) return false;
-  return kind == ActionKind::lost_disk || (member.is_ready() && course_.oracles.applied(member.name()) >= *from);
+  if (kind != ActionKind::lost_disk) return member.is_ready() && course_.oracles.applied(member.name()) >= *from;
+  // An empty voter of which a peer has no record is beyond the fault model.
+  const auto knows_it = [&](const Member* other) { return other == &member || other->has_recorded(member); };
+  return !is_voter(member) || std::all_of(course_.members.begin(), course_.members.end(), knows_it);
 }
 
 void RepairRun::strike(const Action& action) {
@@ -53,7 +56,8 @@ void RepairRun::look() {
     waited_ += kDamageLookInterval;
     const ActionKind kind = self_repair_of(course_.plan) > 1 ? ActionKind::lost_disk : ActionKind::bit_rot;
     const auto id = static_cast<std::uint32_t>(20'000 + struck_.size());
-    if (waited_ >= kNoticedWithin) strike({.id = id, .kind = kind, .at = next.at, .member = (*other)->number(), .part = Part::store});
+    if (waited_ >= kNoticedWithin && may_damage(**other, kind))
+      strike({.id = id, .kind = kind, .at = next.at, .member = (*other)->number(), .part = Part::store});
   }
   if (!waiting_.empty()) course_.sim.after(kDamageLookInterval, [this] { look(); });
 }

@@ -102,6 +102,15 @@ TEST_CASE("bit rot must be detected, unless the data was overwritten") {
   CheckedRun unnoticed;
   unnoticed.corruption.at_end(std::chrono::seconds(60));
   CHECK_FALSE(unnoticed.findings.is_clean());
+  for (const bool is_excused : {false, true}) {
+    CheckedRun alarmed;
+    alarmed.plan.sizes[std::string(kSelfRepairSize)] = 1;
+    alarmed.accuse(kFirstId + 1, std::chrono::seconds(11));
+    if (is_excused) alarmed.findings.excuse_progress();
+    alarmed.corruption.at_end(std::chrono::seconds(60));
+    CHECK_EQ(alarmed.findings.is_clean(), is_excused);
+  }
+
   CheckedRun repaired;
   repaired.machines.rotten = 99;
   repaired.corruption.at_end(std::chrono::seconds(60));

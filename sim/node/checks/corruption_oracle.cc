@@ -37,8 +37,8 @@ std::optional<base::Duration> CorruptionOracle::corrupted_at(std::uint32_t machi
 void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base::Duration now) {
   const base::MemberId member(request.memberid());
   if (self_repair_of(plan_) > 0) {
-    return findings_.report(VerdictKind::liveness, "repaired",
-                            "a CORRUPT alarm was raised for member ID " + to_text(member) + " instead of a repair", {});
+    unrepaired_ = member;  // judged at the end, because it is correct if too many members are damaged
+    return;
   }
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     if (member == base::MemberId::none || !roster_.is_started_for(machine, member)) continue;
@@ -57,6 +57,10 @@ void CorruptionOracle::on_alarm(const etcdserverpb::AlarmRequest& request, base:
 }
 
 void CorruptionOracle::at_end(base::Duration now) {
+  if (unrepaired_) {
+    findings_.report(VerdictKind::liveness, "repaired",
+                     "a CORRUPT alarm was raised for member ID " + to_text(*unrepaired_) + " instead of a repair", {});
+  }
   if (!looks_for_rot(plan_) || self_repair_of(plan_) > 0) return;
   for (std::uint32_t machine = 0; machine < roster_.machines(); ++machine) {
     const std::optional<base::Duration> since = corrupted_at(machine, now);

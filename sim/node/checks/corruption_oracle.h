@@ -42,6 +42,7 @@ class CorruptionOracle {
   Findings& findings_;
   const Machines* machines_ = nullptr;
   std::set<std::uint32_t> accused_;  // machines
+  std::optional<base::MemberId> unrepaired_;
   std::uint64_t count_ = 0;
   base::Duration until_alarms_{};
 };
