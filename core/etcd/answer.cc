@@ -1,5 +1,7 @@
 #include "core/etcd/answer.h"
 
+#include <array>
+
 #include "core/base/proto_wire.h"
 
 namespace etcd {
@@ -14,12 +16,17 @@ constexpr std::uint32_t kRaftTerm = 4;
 }  // namespace
 
 void append_header(std::string& out, const Header& header) {
-  std::string fields;  // at most 44 bytes
-  base::wire::append_int64(fields, kClusterId, static_cast<std::int64_t>(header.cluster.value()));
-  base::wire::append_int64(fields, kMemberId, static_cast<std::int64_t>(header.member.value()));
-  base::wire::append_int64(fields, kRevision, to_signed(header.revision));
-  base::wire::append_int64(fields, kRaftTerm, static_cast<std::int64_t>(header.term.value()));
-  base::wire::append_message(out, kHeader, fields);
+  std::array<char, 2 + 4 * (1 + base::kVarintBytesMax)> bytes{static_cast<char>(base::wire::tag(kHeader, base::wire::kBytes))};
+  char* end = bytes.data() + 2;
+  const auto put = [&end](std::uint32_t field, std::uint64_t value) {
+    if (value != 0) end = base::put_varint(base::put_varint(end, base::wire::tag(field, base::wire::kVarint)), value);
+  };
+  put(kClusterId, header.cluster.value());
+  put(kMemberId, header.member.value());
+  put(kRevision, header.revision.value());
+  put(kRaftTerm, header.term.value());
+  bytes[1] = static_cast<char>(end - bytes.data() - 2);
+  out.append(bytes.data(), static_cast<std::size_t>(end - bytes.data()));
 }
 
 }  // namespace etcd

@@ -39,7 +39,7 @@ bool is_grpc(std::string_view content_type) {
   return rest.empty() || rest.front() == '+' || rest.front() == ';';
 }
 
-void free_first_part(std::deque<SendQueue::Part>& parts, io::Budget& budget) {
+void free_first_part(std::list<SendQueue::Part>& parts, io::Budget& budget) {
   budget.pay(io::Work::kilobyte, 1 + parts.front().own.size() / 1024);
   parts.pop_front();
 }

@@ -95,7 +95,7 @@ void SendQueue::clear() {
   take_parts();
 }
 
-std::deque<SendQueue::Part> SendQueue::take_parts() {
+std::list<SendQueue::Part> SendQueue::take_parts() {
   parts_bytes_ = 0;
   part_taken_ = 0;
   return std::exchange(parts_, {});

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <initializer_list>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -45,7 +45,7 @@ class SendQueue {
   // Empty, keeping a buffer of ordinary size.
   void clear();
   // The parts that it was given, for who frees them; they are in the queue no more.
-  std::deque<Part> take_parts();
+  std::list<Part> take_parts();
 
  private:
   std::size_t push(std::initializer_list<std::string_view> parts, bool is_packed);
@@ -56,7 +56,7 @@ class SendQueue {
 
   std::string copied_;            // goes before the parts
   std::size_t copied_taken_ = 0;  // invariant: copied_taken_ <= copied_.size()
-  std::deque<Part> parts_;        // none is empty
+  std::list<Part> parts_;         // none is empty; unlike a deque, an empty list allocates nothing
   std::size_t parts_bytes_ = 0;   // of all of them, the taken ones of the first included
   std::size_t part_taken_ = 0;    // of the first; invariant: less than its size, 0 without one
 };

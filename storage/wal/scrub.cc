@@ -41,7 +41,7 @@ base::Status Scrub::verify() const {
   if (*size != segment_.bytes) return damaged(path, "the file has the wrong length");
   std::string window;
   const auto read = [&](std::uint64_t offset, std::uint64_t bytes) {
-    window.assign(std::min(bytes, segment_.bytes - offset), '\0');
+    window.resize(std::min(bytes, segment_.bytes - offset));  // the file's length is checked, so the read fills it
     return (*file)->read(offset, base::as_writable_bytes(window));
   };
   if (const auto count = read(0, kSectorBytes); !count) return base::fail(count.error());

@@ -1,5 +1,6 @@
 #include "core/etcd/kv/kv_service.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 
@@ -15,10 +16,30 @@ namespace etcd {
 
 namespace {
 
+// Discarding them visits every field by reflection, which is slow. This looks only at the messages; it requires that they nest no other.
+template <typename Message>
+bool may_have_unknown_fields(const Message& message) {
+  return !Message::GetReflection()->GetUnknownFields(message).empty();
+}
+
+bool may_have_unknown_fields(const etcdserverpb::RequestOp& operation) {
+  if (may_have_unknown_fields<etcdserverpb::RequestOp>(operation) || operation.has_request_txn()) return true;
+  if (operation.has_request_put()) return may_have_unknown_fields(operation.request_put());
+  if (operation.has_request_range()) return may_have_unknown_fields(operation.request_range());
+  return may_have_unknown_fields(operation.request_delete_range());
+}
+
+bool may_have_unknown_fields(const etcdserverpb::TxnRequest& txn) {
+  const auto any = [](const auto& parts) {
+    return std::any_of(parts.begin(), parts.end(), [](const auto& part) { return may_have_unknown_fields(part); });
+  };
+  return may_have_unknown_fields<etcdserverpb::TxnRequest>(txn) || any(txn.compare()) || any(txn.success()) || any(txn.failure());
+}
+
 // Proposes the client's request. Requires: the request is valid.
 template <typename Request>
 void write(ServiceContext& context, Pool<WriteOperation>& operations, CommandKind kind, rpc::UnaryCall& call, Request& request) {
-  request.DiscardUnknownFields();
+  if (may_have_unknown_fields(request)) request.DiscardUnknownFields();
   operations.take(context, operations).start(call, encode_command(kind, request), quota_cost(request));
 }
 
