@@ -1,5 +1,6 @@
 #include "apps/lockstep/bench/load.h"
 
+#include <array>
 #include <limits>
 
 #include "core/base/assert.h"
@@ -19,13 +20,29 @@ std::uint64_t mixed(std::uint64_t seed, std::uint64_t position) {
   return z ^ (z >> 31U);
 }
 
+// Like /registry/pods/team-k4/service-5d9c7b6f84-x7k2q9. Twenty objects belong to one owner, and a hundred owners to one namespace.
+std::string kubernetes_key(std::uint64_t number) {
+  constexpr std::array<std::string_view, 10> kResources = {"pods",   "pods",   "pods",       "pods",    "pods",
+                                                           "events", "events", "configmaps", "secrets", "replicasets"};
+  constexpr std::string_view kLetters = "bcdfghjklmnpqrstvwxz012456789aey";
+  const auto letters = [&](std::uint64_t bits, std::size_t count) {
+    std::string text;
+    for (; text.size() < count; bits /= kLetters.size()) text += kLetters[bits % kLetters.size()];
+    return text;
+  };
+  const std::uint64_t owner = mixed(0, number / 20);
+  // An odd factor permutes the 30 bits of the last part, so the names are unique.
+  return "/registry/" + std::string(kResources[owner % kResources.size()]) + "/team-" + letters(mixed(1, number / 2000), 2) + "/service-" +
+         letters(owner >> 8U, 10) + "-" + letters(number * 0x2545f491U, 6);
+}
+
 bool parse(google::protobuf::MessageLite& message, std::string_view bytes) {
   return bytes.size() <= std::numeric_limits<int>::max() && message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
 }  // namespace
 
-Load::Load(const LoadOptions& options) : options_(options), values_(options.value_bytes + kDifferentValues, '\0') {
+Load::Load(const LoadOptions& options) : options_(options), values_(options.value_bytes * 4 / 3 + kDifferentValues, '\0') {
   for (std::size_t i = 0; i < values_.size(); ++i) values_[i] = static_cast<char>('!' + mixed(options.seed, i) % 94);
   if (options.kind == LoadKind::txn || options.kind == LoadKind::lease) known_.resize(options.key_space);
 }
@@ -63,12 +80,15 @@ std::string_view Load::path(OperationKind kind) {
 
 std::string Load::key(std::uint64_t number) const {
   ASSERT(number < options_.key_space);
+  if (options_.kubernetes) return kubernetes_key(number);
   const std::string digits = std::to_string(number);
   return std::string(options_.key_bytes - digits.size(), '0') + digits;
 }
 
 std::string_view Load::value(std::uint64_t number) const {
-  return std::string_view(values_).substr(mixed(options_.seed, number) % kDifferentValues, options_.value_bytes);
+  const std::uint64_t drawn = mixed(options_.seed, number);
+  const std::size_t spread = options_.kubernetes ? options_.value_bytes / 3 : 0;
+  return std::string_view(values_).substr(drawn % kDifferentValues, options_.value_bytes - spread + (drawn >> 32U) % (2 * spread + 1));
 }
 
 std::string_view Load::encode(const Operation& operation, std::uint64_t number) {

@@ -27,6 +27,25 @@ Message request(Load& load, const Operation& operation, std::uint64_t number) {
 
 }  // namespace
 
+TEST_CASE("Kubernetes' keys are distinct, and its values vary by a third") {
+  LoadOptions shaped = options(LoadKind::put);
+  shaped.kubernetes = true;
+  shaped.key_space = 5000;
+  shaped.value_bytes = 30;
+  Load load(shaped);
+  std::set<std::string> keys;
+  std::set<std::size_t> sizes;
+  for (std::uint64_t number = 0; number < shaped.key_space; ++number) {
+    const auto put = request<etcdserverpb::PutRequest>(load, {OperationKind::put, number}, number);
+    keys.insert(put.key());
+    sizes.insert(put.value().size());
+  }
+  CHECK_EQ(keys.size(), shaped.key_space);
+  CHECK(keys.begin()->starts_with("/registry/configmaps/team-"));
+  CHECK_EQ(*sizes.begin(), 20);
+  CHECK_EQ(*sizes.rbegin(), 40);
+}
+
 TEST_CASE("a put carries a key of the key space and a value of the asked size") {
   Load load(options(LoadKind::put));
   std::set<std::string> keys;

@@ -142,6 +142,9 @@ constexpr Option kOptions[] = {
     {{"value-bytes", "SIZE", "size of each value, such as 100K or 512KiB; at most 1MiB", "256"}, take_size<&LoadOptions::value_bytes, 0>},
     {{"key-space", "N", "number of distinct keys", "10000"}, take_number<&LoadOptions::key_space, 1, 1000000000>},
     {{"sequential", "", "use the keys in order instead of at random"}, take_switch<&LoadOptions::sequential>},
+    {{"kubernetes", "", "name the keys as Kubernetes does (about 48 bytes), and vary each value by up to a third of --value-bytes"},
+     take_switch<&LoadOptions::kubernetes>,
+     "put, range, txn, mixed, footprint"},
     {{"serializable", "", "send serializable reads instead of linearizable ones"}, take_switch<&LoadOptions::serializable>},
     {{"reads", "PERCENT", "for mixed: percentage of operations that are reads", "80"}, take_number<&LoadOptions::read_percent, 0, 100>},
     {{"watchers", "N", "for watch: number of watchers on the written prefix", "100"},
@@ -262,6 +265,8 @@ base::Result<BenchOptions> finish(OptionsReading reading) {
   }
   if (out.load.kind != LoadKind::watch && out.load.connections > out.load.clients)
     return usage_error("--connections must not exceed --clients");
+  if (out.load.kubernetes && reading.has("key-bytes")) return usage_error("--key-bytes cannot be combined with --kubernetes");
+  if (out.load.kubernetes) out.load.key_bytes = 48;  // for the report
   if (std::to_string(out.load.key_space - 1).size() > out.load.key_bytes) {
     return usage_error("--key-bytes is too small for this many keys, which are decimal numbers");
   }

@@ -39,6 +39,7 @@ struct LoadOptions {
   std::size_t value_bytes = 256;
   std::uint64_t key_space = 10000;  // how many keys; of lease: how many leases
   bool sequential = false;
+  bool kubernetes = false;  // its key names instead of key_bytes, and values within a third of value_bytes
   bool serializable = false;
   unsigned read_percent = 80;  // of mixed
   // Of watch, where `clients` is how many puts are outstanding.
