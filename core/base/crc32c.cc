@@ -7,6 +7,8 @@
 #include <nmmintrin.h>
 #endif
 
+#include "core/base/assert.h"
+
 namespace base {
 
 namespace {
@@ -35,6 +37,30 @@ constexpr std::array<Table, kSlices> make_tables() {
 
 constexpr std::array<Table, kSlices> kTables = make_tables();
 
+// Of polynomials modulo kPolynomial. The highest bit is the coefficient of x^0.
+constexpr std::uint32_t multiply(std::uint32_t a, std::uint32_t b) {
+  std::uint32_t product = 0;
+  for (; a != 0; a <<= 1U) {
+    product ^= b & (0U - (a >> 31U));
+    b = (b >> 1U) ^ (kPolynomial & (0U - (b & 1U)));
+  }
+  return product;
+}
+
+// shifts[k][n]: x^(8 × n × 256^k), by which a checksum is multiplied when that many bytes follow.
+constexpr std::array<Table, 5> make_shifts() {
+  std::array<Table, 5> shifts{};
+  std::uint32_t step = 1U << 23U;  // x^8
+  for (Table& table : shifts) {
+    table[0] = 1U << 31U;
+    for (std::size_t n = 1; n < table.size(); ++n) table[n] = multiply(table[n - 1], step);
+    step = multiply(table.back(), step);
+  }
+  return shifts;
+}
+
+constexpr std::array<Table, 5> kShifts = make_shifts();
+
 #if defined(__x86_64__)
 __attribute__((target("sse4.2"))) std::uint32_t crc_by_instruction(std::uint32_t state, std::string_view bytes) {
   std::uint64_t wide = state;
@@ -59,6 +85,15 @@ void Crc32c::add(std::string_view bytes) {
   }
 #endif
   add_by_table(bytes);
+}
+
+void Crc32c::add_checksum(std::uint32_t checksum, std::uint64_t size) {
+  std::uint32_t shifted = value();
+  for (std::size_t k = 0; size != 0; ++k, size >>= 8U) {
+    ASSERT(k < kShifts.size());
+    shifted = multiply(kShifts[k][size & 0xffU], shifted);
+  }
+  state_ = ~(shifted ^ checksum);
 }
 
 void Crc32c::add_by_table(std::string_view bytes) {

@@ -14,6 +14,8 @@ class Crc32c {
   void add(std::string_view bytes);
   // The same by a table, on machines whose instructions do not know it.
   void add_by_table(std::string_view bytes);
+  // As add() of `size` bytes whose own checksum is `checksum`, without reading them. Requires: size < 2^40.
+  void add_checksum(std::uint32_t checksum, std::uint64_t size);
   std::uint32_t value() const { return ~state_; }
 
  private:

@@ -14,6 +14,16 @@ std::uint32_t crc_of(std::string_view bytes) {
 }
 }  // namespace
 
+TEST_CASE("the checksums of two parts give that of the whole") {
+  for (const std::size_t size : {0U, 1U, 255U, 256U, 70'000U, 17'000'000U}) {
+    CAPTURE(size);
+    const std::string second(size, 'x');
+    Crc32c whole(crc_of("first"));
+    whole.add_checksum(crc_of(second), size);
+    CHECK_EQ(whole.value(), crc_of("first" + second));
+  }
+}
+
 TEST_CASE("CRC-32C gives the known numbers") {  // RFC 3720, appendix B.4
   std::string ascending;
   std::string descending;

@@ -23,6 +23,18 @@ inline void append_varint(std::string& out, std::uint64_t value) {
   out.push_back(static_cast<char>(value));
 }
 
+// Reads a varint that this process has written, and moves `at` behind it.
+inline std::uint64_t read_varint(const char*& at) {
+  std::uint64_t value = static_cast<std::uint8_t>(*at++);
+  if (value < 0x80U) return value;
+  value &= 0x7fU;
+  for (unsigned shift = 7;; shift += 7) {
+    const auto byte = static_cast<std::uint8_t>(*at++);
+    value |= std::uint64_t{byte & 0x7fU} << shift;
+    if (byte < 0x80U) return value;
+  }
+}
+
 // Removes a varint from the front of `in`. Returns nullopt if `in` ends first or the varint is too long; the bytes read are then removed
 // too.
 inline std::optional<std::uint64_t> take_varint(std::string_view& in) {

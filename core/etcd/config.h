@@ -29,6 +29,7 @@ struct Tuning : node::Tuning {
   std::uint64_t slice_steps_max = io::Slice::kNoLimit;  // of a transaction or an entry; otherwise slices end by the time that they take
   std::uint64_t range_at_once_us = 2'500;  // of work that a turn has done: whoever may read after it waits for the next one; io/budget.h
   std::uint64_t range_part_bytes = 1U << 20U;  // a large answer is kept, and sent, in parts of about this size
+  std::uint64_t index_block_size = 64;         // keys in a leaf of the index; mvcc::kBlockSize
   std::uint64_t watch_slice_rows = 1'000;            // what a turn reads of history for watchers that catch up
   std::uint64_t watch_slice_bytes = 1U << 20U;       // likewise, or gathers for all of them together
   std::uint64_t walk_step_items = 10'000;            // what a turn does of a walk over leases or watchers, if it has the time; io/slice.h

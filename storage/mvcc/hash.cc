@@ -10,29 +10,10 @@
 
 namespace mvcc {
 
-namespace {
-
-constexpr std::string_view kBucketName = "key";
-
-std::string etcd_row_key(const sqlite::RowView& row) {
-  std::string out;
-  out.reserve(18);
-  append_row_key(out, row.main, row.sub);
-  return out;
-}
-
-}  // namespace
-
 HashScan::HashScan(const Store& store, sqlite::Backend& backend, std::int64_t requested)
     : store_(store), backend_(backend), requested_(requested) {}
 
-HashScan::HashScan(const Store& store, sqlite::Backend& backend, const CompactionMark& mark)
-    : store_(store), backend_(backend), requested_(to_signed(mark.revision)), is_of_compaction_(true) {
-  begin(mark.revision, mark.before);
-}
-
 tl::expected<void, RevisionError> HashScan::prepare_slice() {
-  if (is_of_compaction_) return {};
   if (begun_count_ > 0 && compacted_ == store_.compacted()) return {};
   const tl::expected<Revision, RevisionError> revision = store_.readable(requested_, store_.current());
   if (!revision) return tl::unexpected(revision.error());
@@ -47,13 +28,13 @@ void HashScan::begin(Revision revision, std::optional<Revision> compacted) {
   next_row_ = 0;
   keeps_something_ = false;
   crc_ = base::Crc32c();
-  crc_.add(kBucketName);
+  crc_.add(kHashedBucketName);
   crc_if_nothing_is_kept_ = crc_;
 }
 
 base::Result<bool> HashScan::run_slice(const HashBudget& budget) {
   ASSERT(begun_count_ > 0);
-  ASSERT(is_of_compaction_ || compacted_ == store_.compacted());
+  ASSERT(compacted_ == store_.compacted());
   if (requested_ < 0) return true;
   const std::uint64_t factor = overtaken_factor(begun_count_);
   const io::Slice slice(backend_.budget(), io::Slice::kNoLimit, overtaken_shares(begun_count_));  // rows may have to come from the device
@@ -78,28 +59,28 @@ base::Status HashScan::add(const sqlite::RowView& row) {
   const Revision main = revision_from(row.main);
   const bool is_compacted = main <= compacted_;
   if (!is_compacted && keeps_something_) {  // the common case needs no look at the record
-    crc_.add(etcd_row_key(row));
+    crc_.add(RowKey(row.main, row.sub).bytes());
     crc_.add(row.value);
     return {};
   }
   const base::Result<Record> record = decode(row.value);
   if (!record) return base::fail(record.error());
   const auto stands_at = [&](Revision revision) {
-    const KeyVersion* version = store_.find(record->key, revision);
-    return version != nullptr && version->row == RowId(row.id);
+    const std::optional<KeyVersion> version = store_.find(record->key, revision);
+    return version && version->row == RowId(row.id);
   };
   const bool is_kept = stands_at(revision_);
   keeps_something_ = keeps_something_ || is_kept;
   // A tombstone exactly at the compacted revision is there, but older releases of etcd deleted it: it never counts.
   const bool is_there = !is_compacted || stands_at(*compacted_);
   if (!is_there) return {};
-  const std::string key = etcd_row_key(row);
+  const RowKey key(row.main, row.sub);
   if (!keeps_something_) {
-    crc_if_nothing_is_kept_.add(key);
+    crc_if_nothing_is_kept_.add(key.bytes());
     crc_if_nothing_is_kept_.add(row.value);
   }
   if (!is_compacted || is_kept) {
-    crc_.add(key);
+    crc_.add(key.bytes());
     crc_.add(row.value);
   }
   return {};

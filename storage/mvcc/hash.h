@@ -30,18 +30,10 @@ struct HashBudget {
   std::uint64_t bytes = 0;
 };
 
-// A compaction that is to be hashed before what it makes superfluous goes: the hash is that of its revision in a store as the one before left it.
-struct CompactionMark {
-  Revision revision;
-  std::optional<Revision> before;  // nullopt: it is the first one
-};
-
 class HashScan {
  public:
   // `requested` is the client's number: 0 is the newest revision, whenever the scan begins. No row is as old as a negative one.
   HashScan(const Store& store, sqlite::Backend& backend, std::int64_t requested);
-  // Of a compaction. Requires until the end: no pass over the store goes beyond the one before it (Store::run_compaction_slice).
-  HashScan(const Store& store, sqlite::Backend& backend, const CompactionMark& mark);
 
   // Between entries; an error: the revision cannot be read, or not any more.
   tl::expected<void, RevisionError> prepare_slice();
@@ -58,7 +50,6 @@ class HashScan {
   const Store& store_;
   sqlite::Backend& backend_;
   const std::int64_t requested_;
-  const bool is_of_compaction_ = false;  // later ones do not matter
   unsigned begun_count_ = 0;  // once, and once more for each compaction that overtook it
   std::optional<Revision> compacted_;  // when it began
   Revision revision_;

@@ -1,99 +1,164 @@
 #include "storage/mvcc/key_index.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/base/assert.h"
 
 namespace mvcc {
 
-const KeyVersion* KeyHistory::at(Revision at) const {
-  // Nearly every read wants the newest.
-  if (versions_.back().modified <= at) return &versions_.back();
-  const auto after = std::upper_bound(versions_.begin(), versions_.end(), at,
-                                      [](Revision wanted, const KeyVersion& v) { return wanted < v.modified; });
-  return after == versions_.begin() ? nullptr : &*(after - 1);
+template <typename Change>
+void KeyIndex::change_leaf(const KeyLeaf& leaf, const Change& change) {
+  key_count_ -= leaf.key_count();
+  live_key_count_ -= leaf.live_key_count();
+  change();
+  key_count_ += leaf.key_count();
+  live_key_count_ += leaf.live_key_count();
 }
 
-std::size_t KeyHistory::superfluous_count(Revision at) const {
-  const auto first_kept = std::lower_bound(versions_.begin(), versions_.end(), at,
-                                           [](const KeyVersion& v, Revision wanted) { return v.modified < wanted; });
-  const auto count = static_cast<std::size_t>(first_kept - versions_.begin());
-  if (count == 0) return 0;
-  const bool is_replaced_at = first_kept != versions_.end() && first_kept->modified == at;
-  return is_replaced_at || versions_[count - 1].is_tombstone() ? count : count - 1;
+// A change moves the rest of its leaf's bytes, so long keys get smaller leaves.
+bool KeyIndex::fits(std::size_t key_count, std::size_t key_bytes) const {
+  constexpr std::size_t kLeafBytesMax = 8192;
+  return key_count <= 1 || (key_count <= block_size_ && key_bytes <= kLeafBytesMax);
 }
 
-const KeyVersion* KeyIndex::find(std::string_view key, Revision at) const {
-  const auto found = keys_.find(key);
-  if (found == keys_.end()) return nullptr;
-  const KeyVersion* version = found->second.at(at);
-  return version == nullptr || version->is_tombstone() ? nullptr : version;
-}
-
-const KeyVersion& KeyIndex::put(std::string_view key, Revision revision, RowId row) {
-  ASSERT(!key.empty());
-  // Not operator[]: it would build a string for a key that is there already.
-  auto it = keys_.lower_bound(key);
-  if (it == keys_.end() || it->first != key) it = keys_.emplace_hint(it, std::string(key), KeyHistory());
-  auto& versions = it->second.versions_;
-  KeyVersion next{revision, revision, 1, row};
-  if (!versions.empty()) {
-    const KeyVersion& last = versions.back();
-    ASSERT(last.row < row);
-    ASSERT(last.modified <= revision);
-    if (!last.is_tombstone()) {
-      next.created = last.created;
-      next.version = last.version + 1;
+std::optional<std::string> KeyIndex::count_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, std::uint64_t& seen,
+                                                 std::uint64_t& count) const {
+  if (range.ends_before(range.key)) return std::nullopt;
+  const auto step = [&](std::string_view key, const KeyHistory& history) {
+    if (range.ends_before(key)) return false;
+    ++seen;
+    if (history.live_at(at) != nullptr) ++count;
+    return true;
+  };
+  const std::uint64_t seen_before = seen;
+  const auto last = range.end == kOpenEnd ? leaves_.end() : leaf_of(range.end);
+  auto leaf = leaf_of(range.key);
+  leaf->second.for_each(range.key, step);
+  while (leaf != last && ++leaf != leaves_.end()) {
+    if (seen - seen_before >= keys_max) return leaf->first;
+    if (leaf != last && leaf->second.changed() <= at) {
+      ++seen;
+      count += leaf->second.live_key_count();
+    } else {
+      leaf->second.for_each({}, step);
     }
   }
-  if (next.version == 1) ++live_key_count_;
-  versions.push_back(next);
-  return versions.back();
+  return std::nullopt;
+}
+
+KeyVersion KeyIndex::put(std::string_view key, Revision revision, RowId row) {
+  ASSERT(!key.empty());
+  const auto leaf = leaf_of(key);
+  KeyVersion version;
+  change_leaf(leaf->second, [&] { version = leaf->second.put(key, revision, row); });
+  if (!fits(leaf->second.key_count(), leaf->second.key_bytes())) split(leaf);
+  return version;
 }
 
 void KeyIndex::erase(std::string_view key, Revision revision, RowId row) {
-  const auto it = keys_.find(key);
-  ASSERT(it != keys_.end());
-  auto& versions = it->second.versions_;
-  ASSERT(!versions.back().is_tombstone());
-  ASSERT(versions.back().row < row);
-  ASSERT(versions.back().modified <= revision);
-  versions.push_back(KeyVersion{revision, Revision(), 0, row});
-  --live_key_count_;
+  KeyLeaf& leaf = leaf_of(key)->second;
+  change_leaf(leaf, [&] { leaf.erase(key, revision, row); });
 }
 
 void KeyIndex::undo(std::string_view key, RowId row) {
-  const auto it = keys_.find(key);
-  ASSERT(it != keys_.end());
-  auto& versions = it->second.versions_;
-  ASSERT(versions.back().row == row);
-  if (!versions.back().is_tombstone()) --live_key_count_;
-  versions.pop_back();
-  if (!versions.empty() && !versions.back().is_tombstone()) ++live_key_count_;
-  if (versions.empty()) keys_.erase(it);
+  const auto leaf = leaf_of(key);
+  change_leaf(leaf->second, [&] { leaf->second.undo(key, row); });
+  if (leaf->second.key_count() == 0) merge_if_small(leaf);
 }
 
-KeyIndex::Tree::iterator KeyIndex::cut(Tree::iterator at, std::size_t count) {
-  auto& versions = at->second.versions_;
-  ASSERT(count <= versions.size());
-  if (count == versions.size()) return keys_.erase(at);
-  if (count > 0) {
-    versions.erase(versions.begin(), versions.begin() + static_cast<std::ptrdiff_t>(count));
-    if (versions.capacity() > 4 * versions.size()) versions.shrink_to_fit();
-  }
-  return ++at;
+void KeyIndex::split(Leaves::iterator leaf) {
+  const std::size_t half = leaf->second.key_count() / 2;
+  KeyLeaf::Builder left;
+  KeyLeaf::Builder right;
+  std::string separator;
+  leaf->second.drain([&](std::string_view key, KeyHistory history) {
+    if (left.leaf().key_count() < half) return left.add(key, std::move(history));
+    if (separator.empty()) separator = left.separator(key);
+    right.add(key, std::move(history));
+  });
+  leaf->second = left.finish();
+  leaves_.emplace_hint(std::next(leaf), std::move(separator), right.finish());
 }
 
-void KeyIndex::append(std::string_view key, const KeyVersion& version) {
-  if (keys_.empty() || keys_.rbegin()->first != key) {
-    ASSERT(keys_.empty() || keys_.rbegin()->first < key);
-    keys_.emplace_hint(keys_.end(), std::string(key), KeyHistory());
+KeyIndex::Leaves::iterator KeyIndex::merge_if_small(Leaves::iterator leaf) {
+  if (leaf == leaves_.begin()) return ++leaf;
+  KeyLeaf& right = leaf->second;
+  if (right.key_count() == 0) return leaves_.erase(leaf);
+  KeyLeaf& left = std::prev(leaf)->second;
+  if (!fits(left.key_count() + right.key_count(), left.key_bytes() + right.key_bytes())) return ++leaf;
+  KeyLeaf::Builder both;
+  for (KeyLeaf* const one : {&left, &right}) one->drain([&](std::string_view key, KeyHistory history) { both.add(key, std::move(history)); });
+  left = both.finish();
+  return leaves_.erase(leaf);
+}
+
+bool KeyIndex::compact(Revision at, CompactionCursor& cursor, CompactionBudget& budget, const Drop& drop) {
+  for (auto leaf = leaf_of(cursor.key); leaf != leaves_.end();) {
+    if (budget.keys == 0) {
+      cursor = {leaf->first, 0};
+      return false;
+    }
+    if (leaf->second.compactable() > at) {
+      --budget.keys;
+      ++leaf;
+      continue;
+    }
+    budget.keys -= std::min<std::uint64_t>(budget.keys, leaf->second.key_count());
+    bool is_done = false;
+    change_leaf(leaf->second, [&] { is_done = compact_leaf(leaf->second, at, cursor, budget, drop); });
+    if (!is_done) return false;
+    leaf = merge_if_small(leaf);
   }
-  auto& versions = keys_.rbegin()->second.versions_;
-  ASSERT(versions.empty() || versions.back().row < version.row);
-  if (!versions.empty() && !versions.back().is_tombstone()) --live_key_count_;
-  if (!version.is_tombstone()) ++live_key_count_;
-  versions.push_back(version);
+  return true;
+}
+
+bool KeyIndex::compact_leaf(KeyLeaf& leaf, Revision at, CompactionCursor& cursor, CompactionBudget& budget, const Drop& drop) {
+  bool is_done = true;
+  KeyLeaf::Builder kept;
+  leaf.drain([&](std::string_view key, KeyHistory history) {
+    const std::size_t count = is_done ? history.superfluous_count(at) : 0;
+    std::size_t dropped = count > 0 && key == cursor.key ? cursor.version : 0;
+    for (; dropped < count && budget.versions > 0; ++dropped, --budget.versions) drop(history, history[dropped]);
+    if (dropped < count) {
+      cursor = {std::string(key), dropped};
+      is_done = false;
+    } else if (count > 0) {
+      history.cut_oldest(count);
+    }
+    if (history.size() > 0) kept.add(key, std::move(history));
+  });
+  leaf = kept.finish();
+  return is_done;
+}
+
+void KeyIndex::Builder::append(std::string_view key, const KeyVersion& version) {
+  if (key != key_) {
+    end_key();
+    key_ = key;
+  }
+  history_.push(version);
+}
+
+void KeyIndex::Builder::end_key() {
+  if (history_.size() == 0) return;
+  if (!index_.fits(leaf_.leaf().key_count() + 1, leaf_.leaf().key_bytes() + key_.size())) {
+    std::string separator = leaf_.separator(key_);
+    end_leaf();
+    index_.leaves_.emplace_hint(index_.leaves_.end(), std::move(separator), KeyLeaf());
+  }
+  leaf_.add(key_, std::exchange(history_, {}));
+}
+
+void KeyIndex::Builder::end_leaf() {
+  KeyLeaf& last = index_.leaves_.rbegin()->second;
+  index_.change_leaf(last, [&] { last = leaf_.finish(); });
+}
+
+KeyIndex KeyIndex::Builder::finish() {
+  end_key();
+  end_leaf();
+  return std::move(index_);
 }
 
 }  // namespace mvcc

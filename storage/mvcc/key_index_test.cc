@@ -33,7 +33,7 @@ TEST_CASE("a generation counts its puts; a delete ends it") {
   for (const Case& c : cases) {
     CAPTURE(c.revision);
     CHECK_EQ(keys_at(index, {"k", ""}, c.revision), c.expected);
-    CHECK_EQ(index.find("k", Revision(c.revision)) != nullptr, !c.expected.empty());
+    CHECK_EQ(index.find("k", Revision(c.revision)).has_value(), !c.expected.empty());
   }
 }
 
@@ -48,7 +48,7 @@ TEST_CASE("a range in slices goes on where it stopped, whatever was written mean
       out += key;
       return out.size() < enough;
     });
-    return out + ">" + (next ? std::string(*next) : "end");
+    return out + ">" + (next ? *next : "end");
   };
   CHECK_EQ(slice("a", kOpenEnd, 2, 9), "ab>c");
   index.put("aa", Revision(12), RowId(11));

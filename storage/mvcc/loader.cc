@@ -1,18 +1,14 @@
 #include "storage/mvcc/loader.h"
 
-#include <algorithm>
+#include <string>
+#include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/release.h"
 #include "storage/mvcc/compacted_row.h"
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/rows.h"
 
 namespace mvcc {
-
-std::string_view Loader::key_of(const Item& item) const {
-  return std::string_view(keys_).substr(item.key_offset, item.key_size);
-}
 
 void Loader::refuse(const sqlite::RowView& row, std::string_view what) {
   status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `key`: " + std::string(what));
@@ -33,7 +29,7 @@ void Loader::on_row(const sqlite::RowView& row) {
 void Loader::on_key_row(const sqlite::RowView& row) {
   if (row.main <= 0 || row.sub < 0 || row.id <= last_row_.value()) return refuse(row, "its ID is out of order or its revision is invalid");
   const Revision main = revision_from(row.main);
-  const bool later = main > current_ || (main == current_ && !items_.empty() && sub_of(row) > last_sub_);
+  const bool later = main > current_ || (main == current_ && last_row_ != RowId() && sub_of(row) > last_sub_);
   if (!later) return refuse(row, "its revision is not above that of the previous row");
   const base::Result<Record> record = decode(row.value);
   if (!record) {
@@ -51,8 +47,8 @@ void Loader::on_key_row(const sqlite::RowView& row) {
   } else if (record->mod_revision != 0 || record->version != 0) {
     return refuse(row, "a tombstone holds a value");
   }
-  items_.push_back(Item{keys_.size(), record->key.size(), version});
-  keys_.append(record->key);
+  versions_.add(record->key, version);
+  checksums_.add(row);
   current_ = main;
   last_sub_ = sub_of(row);
   last_row_ = RowId(row.id);
@@ -64,18 +60,9 @@ base::Result<Loaded> Loader::take() {
     return base::fail(base::Code::damaged, "the store is compacted at revision " + base::to_text(*compacted_) +
                                                ", but its rows end at " + base::to_text(current_));
   }
-  std::sort(items_.begin(), items_.end(), [this](const Item& a, const Item& b) {
-    const int order = key_of(a).compare(key_of(b));
-    return order != 0 ? order < 0 : a.version.row < b.version.row;
-  });
-  Loaded loaded;
-  for (const Item& item : items_) loaded.index.append(key_of(item), item.version);
-  loaded.current = current_;
-  loaded.last_row = last_row_;
-  loaded.compacted = compacted_;
-  base::release(items_);
-  base::release(keys_);
-  return loaded;
+  KeyIndex::Builder index(block_size_);
+  versions_.drain([&](std::string_view key, const KeyVersion& version) { index.append(key, version); });
+  return Loaded{index.finish(), std::move(checksums_), current_, last_row_, compacted_};
 }
 
 }  // namespace mvcc

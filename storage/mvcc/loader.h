@@ -6,17 +6,19 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <vector>
+#include <string_view>
 
 #include "core/base/result.h"
 #include "storage/mvcc/key_index.h"
+#include "storage/mvcc/key_sorter.h"
+#include "storage/mvcc/row_checksums.h"
 #include "storage/sqlite/backend.h"
 
 namespace mvcc {
 
 struct Loaded {
   KeyIndex index;
+  RowChecksums checksums;
   Revision current = kEmptyStoreRevision;
   RowId last_row;  // 0 in an empty store
   std::optional<Revision> compacted;  // <= current; nullopt: never
@@ -25,6 +27,8 @@ struct Loaded {
 // For the job that opens the store, take() included: it takes longer than a turn may.
 class Loader {
  public:
+  explicit Loader(std::size_t block_size = kBlockSize) : block_size_(block_size), checksums_(block_size) {}
+
   // Requires: row.bucket is `key` or `compaction`. What is wrong with a row is remembered and told by take().
   void on_row(const sqlite::RowView& row);
 
@@ -33,17 +37,12 @@ class Loader {
   base::Result<Loaded> take();
 
  private:
-  struct Item {
-    std::size_t key_offset;  // into keys_
-    std::size_t key_size;
-    KeyVersion version;
-  };
   void on_key_row(const sqlite::RowView& row);
-  std::string_view key_of(const Item& item) const;
   void refuse(const sqlite::RowView& row, std::string_view what);
 
-  std::string keys_;  // one after the other, so that a key costs no allocation
-  std::vector<Item> items_;
+  std::size_t block_size_;
+  KeySorter versions_;
+  RowChecksums checksums_;
   Revision current_ = kEmptyStoreRevision;
   SubRevision last_sub_;
   RowId last_row_;

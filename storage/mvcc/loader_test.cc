@@ -43,8 +43,8 @@ TEST_CASE("rows give back the history that wrote them") {
     seen += std::string(key) + std::to_string(version.version) + "@" + std::to_string(version.row.value()) + " ";
   });
   CHECK_EQ(seen, "b2@6 c1@3 ");
-  CHECK(loaded->index.find("a", Revision(3)) != nullptr);
-  CHECK(loaded->index.find("a", Revision(4)) == nullptr);
+  CHECK(loaded->index.find("a", Revision(3)).has_value());
+  CHECK_FALSE(loaded->index.find("a", Revision(4)).has_value());
 }
 
 TEST_CASE("the compacted revision is read back, and refused where it cannot be") {

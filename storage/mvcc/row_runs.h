@@ -19,6 +19,7 @@ class RowRuns {
   bool empty() const { return runs_.empty(); }
   // The smallest of all. Requires: !empty().
   RowId take();
+  RowId front() const { return runs_.front().back(); }
 
  private:
   using Run = std::vector<RowId>;  // descending, so that the smallest is at the back; never empty

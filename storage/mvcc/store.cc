@@ -14,6 +14,7 @@ void Store::adopt(Loaded loaded) {
   ASSERT(last_row_ == RowId());
   ASSERT(index_.key_count() == 0);
   index_ = std::move(loaded.index);
+  checksums_ = std::move(loaded.checksums);
   live_key_count_ = index_.live_key_count();
   current_ = loaded.current;
   last_row_ = loaded.last_row;
@@ -37,11 +38,18 @@ std::uint64_t Store::find(const KeyRange& range, Revision at, std::uint64_t limi
   ASSERT(at >= compacted());
   std::uint64_t count = 0;
   const std::uint64_t seen = index_.visit(range, at, [&](std::string_view key, const KeyVersion& version) {
-    if (count < limit) found.push_back(Found{key, version});
+    if (count < limit) found.push_back(Found{std::string(key), version});
     ++count;
   });
   budget().pay(io::Work::key_seen, seen);
   return count;
+}
+
+std::optional<std::string> Store::count_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, std::uint64_t& count) const {
+  std::uint64_t seen = 0;
+  std::optional<std::string> next = index_.count_slice(range, at, keys_max, seen, count);
+  budget().pay(io::Work::key_seen, seen);
+  return next;
 }
 
 base::Result<std::string_view> Store::read(const KeyVersion& version, sqlite::RowWait* wait) {
@@ -77,7 +85,7 @@ void Store::put(std::string_view key, std::string_view value, std::int64_t lease
   counts.put_bytes += key.size() + value.size();
   const Revision revision = current_.next();
   last_row_ = last_row_.next();
-  const KeyVersion& version = index_.put(key, revision, last_row_);
+  const KeyVersion version = index_.put(key, revision, last_row_);
   const Record record{.key = key,
                       .create_revision = to_signed(version.created),
                       .mod_revision = to_signed(revision),
@@ -120,10 +128,10 @@ tl::expected<void, RevisionError> Store::compact(std::int64_t requested) {
   return {};
 }
 
-void Store::run_compaction_slice(Revision up_to, const CompactionBudget& budget, base::Marks& marks) {
+void Store::run_compaction_slice(const CompactionMark& mark, const CompactionBudget& budget, base::Marks& marks) {
   ASSERT(!entry_is_open_);
   const std::uint64_t before = compaction_.discarded();
-  compaction_.run_slice(index_, backend_, up_to, budget, marks);
+  compaction_.run_slice(index_, checksums_, backend_, mark, budget, marks);
   counts.compacted += compaction_.discarded() - before;
   check_invariants();
 }
@@ -163,6 +171,7 @@ void Store::collect_changes(std::size_t count) {
 void Store::keep_rows(std::size_t count) {
   budget().pay(io::Work::row_kept, count);
   for (; count > 0; --count) {
+    checksums_.add(pending_.front().view());
     backend_.put(std::move(pending_.front()), nullptr);
     pending_.pop_front();
   }

@@ -24,6 +24,7 @@
 #include "storage/mvcc/key_index.h"
 #include "storage/mvcc/key_range.h"
 #include "storage/mvcc/loader.h"
+#include "storage/mvcc/range_count.h"
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/revision.h"
 #include "storage/mvcc/rows.h"
@@ -38,7 +39,7 @@ enum class RevisionError : std::uint8_t {
 };
 
 struct Found {
-  std::string_view key;  // until the next change
+  std::string key;
   KeyVersion version;
 };
 
@@ -97,16 +98,19 @@ class Store {
   // Appends at most `limit` keys of the range as they stood at `at`, in key order, and returns how many there
   // are in all. Requires: `at` is readable.
   std::uint64_t find(const KeyRange& range, Revision at, std::uint64_t limit, std::vector<Found>& found) const;
-  const KeyVersion* find(std::string_view key, Revision at) const { return index_.find(key, at); }
+  std::optional<KeyVersion> find(std::string_view key, Revision at) const { return index_.find(key, at); }
   // A part of a large range (KeyIndex::visit_slice), for readers who go on at a later turn: what is not compacted
   // does not change at `at`. Requires: `at` is readable.
   template <typename Visit>
-  std::optional<std::string_view> visit_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, Visit&& visit) const {
+  std::optional<std::string> visit_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, Visit&& visit) const {
     std::uint64_t seen = 0;
-    const std::optional<std::string_view> next = index_.visit_slice(range, at, keys_max, seen, std::forward<Visit>(visit));
+    std::optional<std::string> next = index_.visit_slice(range, at, keys_max, seen, std::forward<Visit>(visit));
     budget().pay(io::Work::key_seen, seen);
     return next;
   }
+  // For RangeCount; as KeyIndex::count_slice().
+  std::optional<std::string> count_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, std::uint64_t& count) const;
+  RecentCounts& recent_counts() { return recent_counts_; }
 
   // The record of a version (record.h), valid until the turn ends; of a version that the open entry made, until
   // the next change or the entry's end. An error is the disk's, and final.
@@ -144,11 +148,12 @@ class Store {
   bool is_compaction_collecting() const { return compaction_.is_collecting(); }
   // Compaction at this revision, and below, has left nothing superfluous in the store and its tail.
   std::optional<Revision> removed() const { return compaction_.removed(); }
+  std::uint32_t compaction_hash() const { return compaction_.hash(); }
   // As Compaction::run_slice(). Adds to `marks`.
-  void run_compaction_slice(Revision up_to, const CompactionBudget& budget, base::Marks& marks);
+  void run_compaction_slice(const CompactionMark& mark, const CompactionBudget& budget, base::Marks& marks);
   void run_compaction_slice(const CompactionBudget& budget) {
     base::Marks ignored;
-    run_compaction_slice(*compacted(), budget, ignored);
+    run_compaction_slice({*compacted(), removed()}, budget, ignored);
   }
 
   // Of the turn. Reads and changes pay for themselves.
@@ -169,6 +174,8 @@ class Store {
   sqlite::Backend& backend_;
   ChangeListener* listener_ = nullptr;
   KeyIndex index_;
+  RowChecksums checksums_{kBlockSize};
+  RecentCounts recent_counts_;
   std::size_t live_key_count_ = 0;
   Revision current_ = kEmptyStoreRevision;
   Compaction compaction_;  // invariant: compacted() <= current_

@@ -22,7 +22,7 @@ inline const KeyRange kAll{kOpenEnd, kOpenEnd};
 // Each entry() is one entry of the log.
 class TestStore final : sqlite::RowVisitor, sqlite::BackendListener, io::Completion {
  public:
-  TestStore() : node_(sim_.add_node("m1")) { open(); }
+  explicit TestStore(std::size_t block_size = kBlockSize) : block_size_(block_size), node_(sim_.add_node("m1")) { open(); }
   ~TestStore() {
     node_.crash(io::sim::CrashKind::process_kill);
     backend_.reset();
@@ -89,7 +89,7 @@ class TestStore final : sqlite::RowVisitor, sqlite::BackendListener, io::Complet
 
  private:
   void open() {
-    loader_ = {};
+    loader_ = Loader(block_size_);
     store_.reset();
     backend_.reset();  // the old world's files first
     backend_ = std::make_unique<sqlite::Backend>(node_.world(), sqlite::BackendOptions());
@@ -110,6 +110,7 @@ class TestStore final : sqlite::RowVisitor, sqlite::BackendListener, io::Complet
     done_ = true;
   }
 
+  std::size_t block_size_;
   io::sim::Simulation sim_{1};
   io::sim::Node& node_;
   std::unique_ptr<sqlite::Backend> backend_;

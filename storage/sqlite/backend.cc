@@ -118,6 +118,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   void pump();
   void write_batch();
+  bool will_reuse_free_pages() const;
   void checkpoint();
   std::uint64_t wal_bytes() const;
   bool must_checkpoint_first() const;
@@ -160,6 +161,8 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   BatchJob batch_job_{*this};
   base::Instant batch_began_;
   base::Instant checkpoint_began_;
+  std::uint64_t written_bytes_ = 0;  // of new rows since then
+  bool awaits_reuse_ = false;        // the last checkpoint left the free pages for new rows
   CheckpointJob checkpoint_job_{*this};
   ScrubJob scrub_job_{*this};
   std::unique_ptr<Store> store_;  // outlives its connections
@@ -411,6 +414,7 @@ void Backend::Impl::forget_batch() {
     retired_.push_back(tail_->take_oldest());
     ask_for_end_of_turn();
     stored_ = retired_.back()->applied.index;
+    written_bytes_ += retired_.back()->value_bytes();
     sizes_ = writer_->sizes();
     told_no_space_ = false;
     if (!checkpoint_timer_.is_armed() && closed_ == nullptr) arm(checkpoint_timer_, options_.checkpoint_delay);
@@ -422,17 +426,27 @@ void Backend::Impl::forget_batch() {
   listener_->on_room();
 }
 
+// Returning a free page to the disk writes another one twice. That is wasted if new rows will soon fill it, as between periodic compactions.
+bool Backend::Impl::will_reuse_free_pages() const {
+  constexpr std::int64_t kDelaysAhead = 600;
+  const base::Duration elapsed = std::max(world_.clock.now() - checkpoint_began_, base::Duration(1));
+  const auto periods = static_cast<std::uint64_t>(options_.vacuum_delay * kDelaysAhead / elapsed);
+  return written_bytes_ / kPageBytes * periods >= sizes_.free_pages;
+}
+
 void Backend::Impl::checkpoint() {
   stage_ = Stage::checkpointing;
-  checkpoint_began_ = world_.clock.now();
   const bool is_wanted = !shrinking_.is_empty();
   if (is_wanted && !shrink_pages_) shrink_pages_ = sizes_.free_pages;
   // Not again before the last one is covered, or `-wal` would grow with each attempt. But a file that finds no room to grow may need none without
   // its free pages.
   const bool may_vacuum = is_file_short_of_room_ || (!last_checkpoint_was_incomplete_ && !must_checkpoint_first());
-  const bool has_many_free =
-      sizes_.free_pages > (is_wanted || is_file_short_of_room_ ? 0 : options_.vacuum_pages) && may_vacuum && sources_.is_empty();
+  const bool is_urgent = is_wanted || is_file_short_of_room_;
+  awaits_reuse_ = !is_urgent && !refuses_data_ && !is_tight() && will_reuse_free_pages();
+  const bool has_many_free = sizes_.free_pages > (is_urgent ? 0 : options_.vacuum_pages) && may_vacuum && !awaits_reuse_ && sources_.is_empty();
   if (shrink_pages_ && has_many_free) *shrink_pages_ -= std::min(*shrink_pages_, options_.vacuum_pages);
+  checkpoint_began_ = world_.clock.now();
+  written_bytes_ = 0;
   const std::uint64_t wal_bytes_max = refuses_data_ ? room_.tight_wal_bytes() : UINT64_MAX;
   checkpoint_job_.prepare(*store_, *writer_, has_many_free ? options_.vacuum_pages : 0, wal_bytes_max);
   queue_.submit(checkpoint_job_);
@@ -457,7 +471,7 @@ void Backend::Impl::on_checkpointed() {
     checkpoint_is_due_ = false;
     if (!tail_->has_sealed()) told_no_space_ = false;
     world_.clock.disarm(checkpoint_timer_);
-    if (sizes_.free_pages > options_.vacuum_pages) arm(checkpoint_timer_, refuses_data_ ? options_.retry_delay : options_.vacuum_delay);
+    if (sizes_.free_pages > options_.vacuum_pages) arm(checkpoint_timer_, refuses_data_ ? options_.retry_delay : awaits_reuse_ ? options_.checkpoint_delay : options_.vacuum_delay);
     else if (refuses_data_) arm(checkpoint_timer_, options_.room_delay);
   } else {
     checkpoint_is_due_ = true;

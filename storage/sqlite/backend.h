@@ -109,6 +109,7 @@ struct BackendOptions {
   base::Duration checkpoint_delay = std::chrono::seconds(5);  // from the first batch after a checkpoint to the next one
   // Free pages return to the disk bit by bit, with checkpoints, as long as there are more than this, and so many at a time. Each
   // such checkpoint is a sync of megabytes that the syncs of the log wait for, so they are seldom: what is free is used again anyway.
+  // They stay while new rows would fill them within 600 of the following delays.
   std::uint64_t vacuum_pages = 1024;
   base::Duration vacuum_delay = std::chrono::seconds(1);  // between them
   base::Duration retry_delay = std::chrono::milliseconds(200);  // after running out of space

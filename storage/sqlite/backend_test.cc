@@ -310,6 +310,23 @@ TEST_CASE("free pages return to the disk bit by bit") {
   CHECK_EQ(member.opened_rows.size(), 50);
 }
 
+TEST_CASE("free pages stay in the file while new rows are about to fill them") {
+  io::sim::Simulation sim(8);
+  TestMember member(sim, {});
+  REQUIRE(member.open());
+  for (std::uint64_t id = 1; id <= 500; ++id) member.put(id, std::string(40'000, 'x'));
+  REQUIRE(member.run_until_durable());
+  const std::uint64_t full = member.backend().size_bytes();
+  for (std::uint64_t id = 1; id <= 450; ++id) member.backend().discard(Bucket::key, id);
+  for (std::uint64_t id = 501; id <= 560; ++id) {
+    member.put(id, std::string(40'000, 'x'));
+    sim.run_for(500ms);
+  }
+  CHECK_EQ(member.backend().size_bytes(), full);
+  sim.run_for(60s);
+  CHECK_LT(member.backend().size_bytes(), full * 2 / 3);
+}
+
 TEST_CASE("a full disk holds batches back and loses nothing") {
   io::sim::Simulation sim(9);
   TestMember member(sim, {});

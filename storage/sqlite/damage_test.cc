@@ -99,7 +99,7 @@ TEST_CASE("a page that missed a write is found, also when it holds no row") {
     std::string_view finding;
   };
   // A few rows less move others between their leaves, so only the keys of the inner page change. Many rows less free pages.
-  for (const Case& c : {Case{55, "out of order"}, Case{90, "ptr map"}}) {
+  for (const Case& c : {Case{55, "out of order"}, Case{90, "pointer map"}}) {
     CAPTURE(c.finding);
     Full full(5);
     TestMember& member = full.member;

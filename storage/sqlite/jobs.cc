@@ -69,8 +69,7 @@ base::Status OpenJob::open_connections() {
   if (!writer) return base::fail(writer.error());
   writer_ = std::move(*writer);
   if (base::Status done = check(writer_->meta()); !done) return done;
-  if (base::Status done = writer_->check_structure(*store_); !done) return done;
-  const base::Result<base::Hash128> rows = writer_->visit(request.visitor);
+  const base::Result<base::Hash128> rows = writer_->visit(*store_, request.visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows != writer_->meta().rows)) {
     return base::fail(base::Code::damaged, store_->directory() + ": the rows have checksum " + base::to_text(*rows) +

@@ -95,7 +95,7 @@ base::Status SnapshotBuilder::check_written() {
   if (!covered) return base::fail(covered.error());
   ASSERT(*covered);  // nobody else reads
   NoVisitor visitor;
-  const base::Result<base::Hash128> rows = writer_->visit(visitor);
+  const base::Result<base::Hash128> rows = writer_->visit(*store_, visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows == writer_->meta().rows)) return {};
   return base::fail(base::Code::damaged, store_->directory() + ": the rows read back do not match their checksum");

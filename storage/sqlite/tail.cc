@@ -24,6 +24,8 @@ Change without_value(ChangeKind kind, Bucket bucket, std::uint64_t id) {
 
 }  // namespace
 
+std::uint64_t Batch::value_bytes() const { return bytes - changes.size() * kChangeBytes; }
+
 Tail::Tail(base::EntryId applied, const base::Hash128& state) : state_(state) { begin_batch(applied); }
 
 void Tail::begin_batch(base::EntryId applied) {

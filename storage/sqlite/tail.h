@@ -38,6 +38,8 @@ struct Batch {
   base::Hash128 rows_delta;  // what putting and erasing does to the sum of all rows; discards not included
   base::EntryId applied;     // the last entry whose changes are in
   base::Hash128 state;       // after it
+
+  std::uint64_t value_bytes() const;
 };
 
 class Tail {

@@ -1,12 +1,12 @@
 #include "storage/sqlite/writer.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/schema.h"
+#include "storage/sqlite/store_walk.h"
 #include "storage/sqlite/vfs.h"
 
 namespace sqlite {
@@ -122,36 +122,9 @@ base::Status Writer::read_sizes() {
   return {};
 }
 
-base::Result<base::Hash128> Writer::visit(RowVisitor& visitor) {
-  base::Hash128 sum;
-  for (int i = 0; i < kBucketCount; ++i) {
-    const auto bucket = static_cast<Bucket>(i);
-    base::Result<Statement> rows = connection_.prepare(select_all_sql(bucket));
-    if (!rows) return base::fail(rows.error());
-    for (;;) {
-      const base::Result<bool> row = rows->step();
-      if (!row) return base::fail(row.error());
-      if (!*row) break;
-      const RowView view = row_view(bucket, *rows);
-      sum.add(hash(view));
-      visitor.on_row(view);
-    }
-  }
-  return sum;
-}
-
-base::Status Writer::check_structure(const Store& store) {
-  base::Result<Statement> check = connection_.prepare("PRAGMA quick_check(1)");
-  if (!check) return base::fail(check.error());
-  const base::Result<bool> row = check->step();
-  if (!row) return base::fail(row.error());
-  ASSERT(*row);
-  std::string finding(check->bytes(0));
-  if (finding == "ok") return {};
-  // SQLite reports a read that failed as a finding, and that is no damage.
-  if (const std::optional<base::Error>& error = Call::current()->error()) return base::fail(*error);
-  std::replace(finding.begin(), finding.end(), '\n', ' ');
-  return base::fail(base::Code::damaged, store.directory() + ": SQLite's integrity check failed (" + finding + ")");
+base::Result<base::Hash128> Writer::visit(Store& store, RowVisitor& visitor) {
+  if (base::Status done = read_sizes(); !done) return base::fail(done.error());
+  return walk_store(store, connection_, sizes_.pages, visitor);
 }
 
 std::optional<Space> Writer::space(Store& store) const {

@@ -54,11 +54,8 @@ class Writer {
   std::optional<Space> space(Store& store) const;
   std::uint64_t wal_bytes() const;
 
-  // Shows every row to `visitor`, by bucket and id, and returns the sum of their hashes.
-  base::Result<base::Hash128> visit(RowVisitor& visitor);
-  // `damaged` when the pages do not fit together. A page that missed a write still matches its checksum. If it holds no rows, their sum
-  // matches too: an inner page of a tree then hides rows from a search, and an old free list gives away pages that are in use.
-  base::Status check_structure(const Store& store);
+  // As walk_store().
+  base::Result<base::Hash128> visit(Store& store, RowVisitor& visitor);
 
   // As open() says, from the next time on.
   base::Status limit_wal(std::uint64_t wal_bytes_max);

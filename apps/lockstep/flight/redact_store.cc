@@ -7,7 +7,7 @@
 
 #include "apps/lockstep/flight/redact_files.h"
 #include "core/etcd/redaction/message.h"
-#include "storage/sqlite/page.h"
+#include "storage/sqlite/file_format.h"
 
 namespace lockstep {
 
@@ -16,33 +16,16 @@ namespace {
 using Bytes = std::span<char>;
 using etcd::redaction::Schema;
 using sqlite::kPageBytes;
-constexpr std::size_t kUsable = sqlite::kPageContentBytes;
-
-// Bytes past the end read as zero.
-std::uint64_t big_endian(Bytes bytes, std::size_t at, std::size_t width) {
-  std::uint64_t value = 0;
-  for (std::size_t i = at; i < at + width; ++i) value = value << 8U | (i < bytes.size() ? static_cast<std::uint8_t>(bytes[i]) : 0U);
-  return value;
-}
-
-std::uint64_t take_sqlite_varint(Bytes bytes, std::size_t& at) {
-  std::uint64_t value = 0;
-  for (int i = 0; i < 8; ++i) {
-    const std::uint64_t byte = big_endian(bytes, at++, 1);
-    value = value << 7U | (byte & 0x7fU);
-    if (byte < 0x80U) return value;
-  }
-  return value << 8U | big_endian(bytes, at++, 1);
-}
+using sqlite::format::big_endian;
+using sqlite::format::kUsable;
+using sqlite::format::take_sqlite_varint;
 
 // Where each column of a record begins, and where the last one ends (§2.1).
 std::vector<std::uint64_t> column_bounds(Bytes record) {
-  constexpr std::array<std::uint64_t, 12> kWidths = {0, 1, 2, 3, 4, 6, 8, 8};
   std::size_t at = 0;
   std::vector<std::uint64_t> bounds = {take_sqlite_varint(record, at)};
   while (at < std::min<std::uint64_t>(bounds.front(), record.size())) {
-    const std::uint64_t type = take_sqlite_varint(record, at);
-    bounds.push_back(bounds.back() + (type < kWidths.size() ? kWidths[type] : (type - 12) / 2));
+    bounds.push_back(bounds.back() + sqlite::format::column_size(take_sqlite_varint(record, at)));
   }
   return bounds;
 }
@@ -111,7 +94,7 @@ class PageWalk {
       : pages_(std::move(pages)), is_visited_(pages_.size()), placeholder_(placeholder) {}
 
   bool run() {
-    for (std::uint64_t map = 2; map < pages_.size(); map += kUsable / 5 + 1) visit(map);  // pointer maps (§1.8)
+    for (std::uint64_t map = 2; map < pages_.size(); map += sqlite::format::kPagesPerPointerMap) visit(map);  // pointer maps (§1.8)
     for (Bytes trunk = visit(big_endian(pages_[1], 32, 4)); !trunk.empty(); trunk = visit(big_endian(trunk, 0, 4))) {  // §1.5
       wipe(trunk.subspan(std::min(kUsable, 8 + 4 * big_endian(trunk, 4, 4))));
     }
@@ -143,8 +126,8 @@ class PageWalk {
   // §1.6
   bool redact_page(Bytes page, const Node& node) {
     const std::size_t head = node.number == 1 ? sqlite::kFileHeaderBytes : 0;
-    const bool is_leaf = page[head] == 0x0d;
-    if (!is_leaf && page[head] != 0x05) return false;
+    const bool is_leaf = page[head] == sqlite::format::kLeafPage;
+    if (!is_leaf && page[head] != sqlite::format::kInnerPage) return false;
     std::array<char, kUsable> kept{};
     const auto keep = [&](std::size_t begin, std::size_t end) {
       if (end <= kUsable) std::ranges::copy(page.subspan(begin, end - begin), kept.data() + begin);
@@ -173,12 +156,9 @@ class PageWalk {
 
   // Returns where its cell ends. The value is the last column of every table.
   std::size_t redact_row(Bytes page, std::size_t at, const Node& node) {
-    constexpr std::uint64_t kLocalMax = kUsable - 35;
-    constexpr std::uint64_t kLocalMin = (kUsable - 12) * 32 / 255 - 23;
     std::uint64_t left = take_sqlite_varint(page, at);
     take_sqlite_varint(page, at);  // its id
-    std::uint64_t local = left <= kLocalMax ? left : kLocalMin + (left - kLocalMin) % (kUsable - 4);
-    if (local > kLocalMax) local = kLocalMin;
+    const std::uint64_t local = sqlite::format::local_size(left);
     if (at + local > kUsable) return SIZE_MAX;
     const Bytes record = page.subspan(at, local);
     const std::vector<std::uint64_t> bounds = column_bounds(record);

@@ -106,7 +106,7 @@ base::Result<bool> BackupRecords::next_key(sqlite::Rows& rows, RecordSink& sink)
     value_bytes = (*found)->value_bytes;
   }
   std::string key;
-  mvcc::append_row_key(key, row.main, row.sub);
+  key.append(mvcc::RowKey(row.main, row.sub).bytes());
   if (key <= key_)
     return base::fail(base::Code::invalid,
                       "row " + std::to_string(row.id) + " of the bucket `key` has a lower revision than the row before it");

@@ -124,7 +124,7 @@ void add_alarms(const Alarms& alarms, SmallBuckets& out) {
 
 std::string revision_key(mvcc::Revision revision) {
   std::string out;
-  mvcc::append_row_key(out, mvcc::to_signed(revision), 0);
+  out.append(mvcc::RowKey(mvcc::to_signed(revision), 0).bytes());
   return out;
 }
 

@@ -12,6 +12,7 @@ CompactionPace compaction_pace(const ServerConfig& config) {
   pace.slice.keys = pace.slice.versions * kKeysPerVersion;
   pace.pause = config.compaction_sleep_interval;
   pace.unmaterialised_bytes_max = config.tuning.unmaterialised_bytes_max / 4;  // the rest is for writes
+  pace.block_size = config.tuning.index_block_size;
   return pace;
 }
 

@@ -27,15 +27,17 @@ void Compactor::arm(base::Duration delay) {
 
 void Compactor::wake() {
   newest_ = hashed_ = store_.compacted();
-  if (!is_stopped_ && store_.is_compaction_pending()) arm(base::Duration(0));
+  if (!store_.is_compaction_pending()) return;
+  pending_.push_back({*newest_, std::nullopt});
+  if (!is_stopped_) arm(base::Duration(0));
 }
 
 void Compactor::on_compaction() {
   if (newest_ == store_.compacted()) return;
-  to_hash_.push_back({*store_.compacted(), newest_});
+  pending_.push_back({*store_.compacted(), newest_});
   newest_ = store_.compacted();
   world_.observer.log(io::Level::info, "compact tree index", {{"revision", mvcc::to_signed(*newest_)}});
-  if (to_hash_.size() > kHashesMax) end_hash();
+  if (pending_.size() > kHashesMax + 1) pending_.erase(pending_.begin() + 1);  // the first one may have begun
   if (!is_stopped_) arm(base::Duration(0));
 }
 
@@ -60,41 +62,44 @@ void Compactor::take_over(Compactor& other) {
 
 void Compactor::on_timer() {
   const bool may_work = !store_.is_entry_open() && backend_.unmaterialised_bytes() <= pace_.unmaterialised_bytes_max;
-  if (store_.is_compaction_pending() && may_work) run_slice();
-  if (store_.is_compaction_pending()) arm(pace_.pause);
+  // The pause relieves the disk, so work in memory needs less of it.
+  constexpr int kMemorySpeedup = 10;
+  const bool was_in_memory = store_.is_compaction_pending() && may_work && !run_slice();
+  if (store_.is_compaction_pending()) arm(was_in_memory ? pace_.pause / kMemorySpeedup : pace_.pause);
   note_removed();
   answer_committed();
 }
 
-// Alternates between hashing a compaction and removing its rows, so that both make progress however many compactions arrive.
-void Compactor::run_slice() { store_.removed() == hashed_ ? hash_some() : remove_some(); }
-
-void Compactor::remove_some() {
+bool Compactor::run_slice() {
+  const mvcc::CompactionMark mark = pending_.front();
   io::Measures& measures = world_.observer.measures();
   const bool was_collecting = store_.is_compaction_collecting();
   const base::Instant began = world_.clock.moment();
   if (!began_at_) began_at_ = began;
   const std::uint64_t compacted_before = store_.counts.compacted;
   base::Marks marks;
-  store_.run_compaction_slice(*hashed_, pace_.slice, marks);
+  store_.run_compaction_slice(mark, pace_.slice, marks);
   world_.observer.reached(marks);
+  const bool is_over = store_.removed() >= mark.revision;
+  const bool has_discarded = is_over || store_.counts.compacted > compacted_before;
+  if (has_discarded && hashed_ < mark.revision) note_hash(mark);
   const base::Instant now = world_.clock.moment();
   removed_count_ += store_.counts.compacted - compacted_before;
   // After a restart, a pass looks for rows that a crash has brought back. If it finds none, it was no compaction.
-  const bool has_hash = !hashes_.empty() && hashes_.back().revision == mvcc::to_signed(*hashed_);
+  const bool has_hash = hashed_ < mark.revision || (!hashes_.empty() && hashes_.back().revision == mvcc::to_signed(mark.revision));
   const bool is_compaction = has_hash || removed_count_ > 0;
   if (is_compaction && was_collecting) measures.add(measure::kIndexCompaction, now - began);
-  const bool has_discarded = store_.counts.compacted > compacted_before || store_.removed() == hashed_;
   if (is_compaction && has_discarded) measures.add(measure::kCompactionPause, now - began);
-  if (store_.removed() != hashed_) return;
+  if (!is_over) return has_discarded;
+  while (!pending_.empty() && pending_.front().revision <= store_.removed()) pending_.pop_front();
   const base::Duration took = now - *std::exchange(began_at_, std::nullopt);
-  if (!is_compaction) return;
+  if (!is_compaction) return true;
   measures.add(measure::kCompaction, took);
   measures.set(measure::kLastCompaction, world_.clock.wall_now().nanoseconds / 1'000'000'000);
   const std::int64_t size = store_size(backend_);
   const std::int64_t size_in_use = store_size_in_use(backend_);
   world_.observer.log(io::Level::info, "finished scheduled compaction",
-                      {{"compact-revision", mvcc::to_signed(*hashed_)},
+                      {{"compact-revision", mvcc::to_signed(mark.revision)},
                        {"took", base::duration_text(took)},
                        {"number-of-keys-compacted", static_cast<std::int64_t>(std::exchange(removed_count_, 0))},
                        {"hash", std::int64_t{has_hash ? hashes_.back().hash : 0}},
@@ -102,23 +107,14 @@ void Compactor::remove_some() {
                        {"current-db-size", base::size_text(static_cast<std::uint64_t>(size))},
                        {"current-db-size-in-use-bytes", size_in_use},
                        {"current-db-size-in-use", base::size_text(static_cast<std::uint64_t>(size_in_use))}});
+  return true;
 }
 
-void Compactor::hash_some() {
-  ASSERT(!to_hash_.empty());
-  if (!scan_) scan_.emplace(store_, backend_, to_hash_.front());
-  const base::Result<bool> is_over = scan_->run_slice(pace_.hash_slice);
-  if (is_over && !*is_over) return;
-  // A read error is ignored here, because another reader of the store will report it.
-  if (is_over) hashes_.push_back(scan_->result());
+void Compactor::note_hash(const mvcc::CompactionMark& mark) {
+  hashed_ = mark.revision;
+  const auto hash = static_cast<std::uint32_t>(backend_.replay_hook().number(store_.compaction_hash()));
+  hashes_.push_back({hash, mark.before, mvcc::to_signed(mark.revision)});
   if (hashes_.size() > kHashesMax) hashes_.pop_front();
-  end_hash();
-}
-
-void Compactor::end_hash() {
-  scan_.reset();
-  hashed_ = to_hash_.front().revision;
-  to_hash_.pop_front();
 }
 
 void Compactor::note_removed() {

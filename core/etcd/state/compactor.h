@@ -2,7 +2,7 @@
 //
 //   idle -> a slice -> pause -> a slice ... -> idle
 //
-// Before that it reads what the compaction leaves, and remembers the hash, as etcd does: members compare these (backup reference §5).
+// Each compaction gets its own pass, which also yields its hash, as in etcd: members compare these (backup reference §5).
 //
 // A slice is a turn's work at most, and none runs within an entry or while the store's tail is long, so that forgetting never holds up
 // writes. The pace is a constant in both worlds.
@@ -26,7 +26,7 @@ struct CompactionPace {
   mvcc::CompactionBudget slice;                              // etcd's --compaction-batch-limit
   base::Duration pause = std::chrono::milliseconds(10);      // between slices: --compaction-sleep-interval
   std::uint64_t unmaterialised_bytes_max = 16U << 20U;       // of the store; above it slices wait
-  mvcc::HashBudget hash_slice = {500, 256U << 10U};
+  std::size_t block_size = mvcc::kBlockSize;                 // the smallest unit of a pass
 };
 
 // What the compactor notes of whoever waits.
@@ -80,10 +80,9 @@ class Compactor final : private io::Timer {
 
  private:
   void on_timer() override;
-  void run_slice();
-  void remove_some();
-  void hash_some();
-  void end_hash();
+  // Returns whether it discarded rows.
+  bool run_slice();
+  void note_hash(const mvcc::CompactionMark& mark);
   void note_removed();
   void answer_committed();
   void arm(base::Duration delay);
@@ -96,9 +95,8 @@ class Compactor final : private io::Timer {
   std::optional<base::Instant> began_at_;     // the first slice since nothing was left to remove
   std::uint64_t removed_count_ = 0;           // rows since then
   std::optional<mvcc::Revision> newest_;      // compaction that was heard of
-  std::optional<mvcc::Revision> hashed_;      // what it makes superfluous may go
-  std::deque<mvcc::CompactionMark> to_hash_;  // the others, oldest first
-  std::optional<mvcc::HashScan> scan_;        // of the first of them
+  std::optional<mvcc::Revision> hashed_;      // the newest one whose hash is known, or was lost with a restart
+  std::deque<mvcc::CompactionMark> pending_;  // those that need a pass, oldest first
   std::deque<mvcc::KvHash> hashes_;
   base::IntrusiveList<RemovalWait> removing_;    // in the order of their revisions
   base::IntrusiveList<RemovalWait> committing_;  // in the order of their batches

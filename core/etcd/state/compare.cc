@@ -65,14 +65,14 @@ base::Result<std::optional<bool>> Comparison::run(mvcc::Store& store, const Comp
   store.budget().pay(io::Work::operation);
   const bool holds_of_nothing = compare.target() != Compare::VALUE && holds_of(mvcc::Record(), compare);
   if (compare.range_end().empty()) {
-    const mvcc::KeyVersion* found = store.find(compare.key(), at);
-    if (found == nullptr) return std::optional(holds_of_nothing);
+    const std::optional<mvcc::KeyVersion> found = store.find(compare.key(), at);
+    if (!found) return std::optional(holds_of_nothing);
     const base::Result<bool> one = holds_of(store, compare.key(), *found, compare);
     return one ? base::Result<std::optional<bool>>(*one) : base::fail(one.error());
   }
   if (next_key_.empty()) next_key_ = compare.key();
   base::Result<bool> holds = true;  // of the keys of this slice
-  const std::optional<std::string_view> next =
+  const std::optional<std::string> next =
       store.visit_slice({next_key_, compare.range_end()}, at, slice.left(io::Work::key_seen), [&](std::string_view key, const mvcc::KeyVersion& version) {
         has_found_ = true;
         holds = holds_of(store, key, version, compare);

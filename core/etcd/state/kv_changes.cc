@@ -28,19 +28,19 @@ ErrorId refusal_of(mvcc::RevisionError error) { return error == mvcc::RevisionEr
 Refusal check_put(const mvcc::Store& store, const Leases& leases, const PutRequest& request) {
   if (request.key().empty()) return ErrorId::empty_key;  // only a faulty member proposes this
   if (request.lease() != 0 && leases.find(LeaseId{request.lease()}) == nullptr) return ErrorId::lease_not_found;
-  if (keeps_something(request) && store.find(request.key(), store.newest()) == nullptr) return ErrorId::key_not_found;
+  if (keeps_something(request) && !store.find(request.key(), store.newest())) return ErrorId::key_not_found;
   return std::nullopt;
 }
 
 base::Result<Refusal> put(mvcc::Store& store, const PutRequest& request, Header header, std::string* response) {
   const bool wants_previous = response != nullptr && request.prev_kv();
-  const mvcc::KeyVersion* found = nullptr;  // looked up only when needed
+  std::optional<mvcc::KeyVersion> found;  // looked up only when needed
   if (keeps_something(request) || wants_previous) found = store.find(request.key(), store.newest());
-  if (keeps_something(request) && found == nullptr) return Refusal(ErrorId::key_not_found);
+  if (keeps_something(request) && !found) return Refusal(ErrorId::key_not_found);
 
   mvcc::Record previous;
   std::string prev_kv;  // a copy, because the put may invalidate the view
-  if (found != nullptr) {
+  if (found) {
     const base::Result<std::string_view> bytes = store.read(*found);
     if (!bytes) return base::fail(bytes.error());
     const base::Result<mvcc::Record> record = mvcc::decode(*bytes);
@@ -77,13 +77,14 @@ base::Result<bool> Deletion::run(mvcc::Store& store, const DeleteRangeRequest& r
     std::size_t count = 0;
     const std::uint64_t count_max = std::min(kKeysAtOnce, slice.left(io::Work::row_added));
     const auto visit = [&](std::string_view key, const mvcc::KeyVersion& version) {
-      doomed[count++] = {key, version};
+      doomed[count].key = key;
+      doomed[count++].version = version;
       return count < count_max;
     };
-    std::optional<std::string_view> next;
+    std::optional<std::string> next;
     if (range.is_single()) {
       store.budget().pay(io::Work::key_seen);
-      if (const mvcc::KeyVersion* const found = store.find(range.key, store.newest()); found != nullptr) visit(range.key, *found);
+      if (const std::optional<mvcc::KeyVersion> found = store.find(range.key, store.newest())) visit(range.key, *found);
     } else {
       next = store.visit_slice({next_key_, range.end}, store.newest(), slice.left(io::Work::key_seen), visit);
     }

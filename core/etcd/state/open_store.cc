@@ -24,7 +24,8 @@ OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& optio
       compactor_(world, store_, backend(), pace),
       downgrade_(backend()),
       leases_(backend()),
-      users_(backend()) {
+      users_(backend()),
+      loader_(pace.block_size) {
   store_.set_listener(*this);
 }
 

@@ -139,18 +139,29 @@ class RangeScan::Slice {
   bool see_more() {
     const auto visit = [this](std::string_view key, const mvcc::KeyVersion& version) {
       ++scan_.count_;
-      return take(key, version);
+      return take(key, version) && !only_counts();
     };
     if (request_.range_end().empty()) {
-      const mvcc::KeyVersion* found = store_.find(request_.key(), scan_.at_);
-      if (found != nullptr) visit(request_.key(), *found);
+      const std::optional<mvcc::KeyVersion> found = store_.find(request_.key(), scan_.at_);
+      if (found) visit(request_.key(), *found);
       return true;
     }
+    if (only_counts()) return count_rest();
     const std::uint64_t keys = left_.keys;
-    const std::optional<std::string_view> next =
+    const std::optional<std::string> next =
         store_.visit_slice({scan_.next_key_, request_.range_end()}, scan_.at_, keys, visit);
     if (next) scan_.next_key_ = *next;
-    return !next;
+    return !next || (only_counts() && is_going_on() && !is_spent() && count_rest());
+  }
+
+  // The response has all its keys, and only `count` is missing.
+  bool only_counts() const { return request_.count_only() || scan_.count_ >= fetch_limit_; }
+  // True: the range has no further key.
+  bool count_rest() {
+    if (!scan_.rest_) scan_.rest_.emplace(store_, mvcc::KeyRange{scan_.next_key_, request_.range_end()}, scan_.at_);
+    const std::optional<std::uint64_t> count = scan_.rest_->run_slice(store_, left_.keys);
+    scan_.count_ += count.value_or(0);
+    return count.has_value();
   }
 
   // False: the slice ends here.

@@ -77,6 +77,7 @@ class RangeScan {
   mvcc::Revision at_;            // what is read; invariant: at_ <= revision_
   std::string next_key_;         // collecting a range that is not a single key: where to go on
   std::uint64_t count_ = 0;      // keys in the range, so far
+  std::optional<mvcc::RangeCount> rest_;  // collecting: the keys from next_key_ on only count
   std::uint64_t survivors_ = 0;  // those fetched that the filters let pass
   std::uint64_t appended_ = 0;
   bool has_seen_all_ = false;    // collecting: the range has no further key

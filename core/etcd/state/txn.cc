@@ -237,8 +237,8 @@ base::Result<bool> TxnRun::execute(const etcdserverpb::RangeRequest& request, co
 
 base::Status TxnRun::count_previous(const etcdserverpb::PutRequest& request) {
   if (!limit_.is_enforced || (!request.prev_kv() && !request.ignore_value())) return {};
-  const mvcc::KeyVersion* const found = store_.find(request.key(), seen());
-  if (found == nullptr) return {};
+  const std::optional<mvcc::KeyVersion> found = store_.find(request.key(), seen());
+  if (!found) return {};
   const base::Result<std::string_view> record = store_.read(*found);
   if (!record) return base::fail(record.error());
   store_.budget().pay(io::Work::kilobyte, record->size() / 1024);

@@ -225,8 +225,8 @@ TxnRequest a_txn(int depth, std::int64_t revision) {
 void check_store(mvcc::Store& store, const Model& model) {
   RC_ASSERT(mvcc::to_signed(store.current()) == model.revision());
   for (const auto& [key, kv] : model.state()) {
-    const mvcc::KeyVersion* version = store.find(key, store.current());
-    RC_ASSERT(version != nullptr);
+    const std::optional<mvcc::KeyVersion> version = store.find(key, store.current());
+    RC_ASSERT(version.has_value());
     RC_ASSERT(mvcc::to_signed(version->modified) == kv.mod_revision());
     const base::Result<std::string_view> record = store.read(*version);
     RC_ASSERT(record.has_value());

@@ -52,18 +52,14 @@ void SizesWalk::run_slice() {
 }
 
 bool SizesWalk::read_some() {
-  struct Seen {
-    std::string_view key;
-    mvcc::KeyVersion version;
-  };
   mvcc::Store& store = context_.machine.store();
-  std::vector<Seen> seen;
-  const std::optional<std::string_view> next =
+  std::vector<mvcc::Found> seen;
+  const std::optional<std::string> next =
       store.visit_slice({next_, end_}, store.current(), kKeysPerStep, [&seen](std::string_view key, const mvcc::KeyVersion& version) {
-        seen.push_back({key, version});
+        seen.push_back({std::string(key), version});
         return true;
       });
-  for (const Seen& one : seen) {
+  for (const mvcc::Found& one : seen) {
     const base::Result<std::string_view> record = store.read(one.version);
     if (!record) {
       finish().respond(gateway_error(to_status(ErrorId::stopped)));
@@ -73,7 +69,7 @@ bool SizesWalk::read_some() {
     sizes_.add(one.key, record->size());
   }
   if (next) {
-    next_ = std::string(*next);
+    next_ = *next;
     return true;
   }
   respond();

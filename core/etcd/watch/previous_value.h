@@ -1,6 +1,7 @@
 // core/etcd/watch/previous_value.h: what stood there before a change, for watchers that want to know.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,8 +19,8 @@ inline base::Result<std::string> value_before(mvcc::Store& store, std::string_vi
   if (is_creation) return std::string();
   const mvcc::Revision before = revision.previous();
   if (before < store.compacted()) return std::string();
-  const mvcc::KeyVersion* const version = store.find(key, before);
-  if (version == nullptr) return std::string();
+  const std::optional<mvcc::KeyVersion> version = store.find(key, before);
+  if (!version) return std::string();
   const base::Result<std::string_view> record = store.read(*version);
   if (!record) return base::fail(record.error());
   return std::string(*record);

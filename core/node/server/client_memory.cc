@@ -9,7 +9,7 @@ namespace node {
 
 namespace {
 
-constexpr std::uint64_t kKeyBytes = 230;                // index memory for a 48-byte key that was updated
+constexpr std::uint64_t kKeyBytes = 128;                // index memory for a 48-byte key, with a share of older versions
 constexpr std::uint64_t kConnectionBytes = 18U << 10U;  // with a stream
 constexpr base::Duration kMemoryLookInterval = std::chrono::seconds(1);
 constexpr base::Duration kQuietTime = std::chrono::seconds(30);  // without delays, before the member logs the recovery

@@ -31,6 +31,7 @@ constexpr std::array kSizes = {
     SizeRange{"watch_slice_rows", 1, 20, &Tuning::watch_slice_rows},
     SizeRange{"watch_slice_bytes", 64, 16 << 10, &Tuning::watch_slice_bytes},
     SizeRange{"walk_step_items", 1, 8, &Tuning::walk_step_items},
+    SizeRange{"index_block_size", 1, 8, &Tuning::index_block_size},
 };
 
 // Of those who watch.

@@ -1,0 +1,137 @@
+#include "storage/mvcc/key_block.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstring>
+
+#include "core/base/assert.h"
+#include "core/base/varint.h"
+
+namespace mvcc {
+
+namespace {
+
+// The three sizes that start an entry.
+class EntryHead {
+ public:
+  EntryHead(std::size_t shared, std::size_t rest_size, std::size_t value_size) {
+    ASSERT(value_size <= UINT8_MAX);
+    char* const end = base::put_varint(base::put_varint(bytes_.data(), shared), rest_size);
+    *end = static_cast<char>(value_size);
+    size_ = static_cast<std::size_t>(end + 1 - bytes_.data());
+  }
+  std::string_view bytes() const { return {bytes_.data(), size_}; }
+
+ private:
+  std::array<char, 2 * base::kVarintBytesMax + 1> bytes_{};
+  std::size_t size_ = 0;
+};
+
+}  // namespace
+
+std::size_t common_prefix_size(std::string_view a, std::string_view b) {
+  constexpr std::size_t kWord = 8;
+  const std::size_t size = std::min(a.size(), b.size());
+  std::size_t same = 0;
+  while (same + kWord <= size && std::memcmp(a.data() + same, b.data() + same, kWord) == 0) same += kWord;
+  while (same < size && a[same] == b[same]) ++same;
+  return same;
+}
+
+[[gnu::always_inline]] inline KeyBlock::Entry KeyBlock::entry_at(std::size_t offset) const {
+  const char* at = bytes_.data() + offset;
+  const std::size_t shared = base::read_varint(at);
+  const std::size_t rest_size = base::read_varint(at);
+  const std::size_t value_size = static_cast<std::uint8_t>(*at++);
+  return {shared, {at, rest_size}, {at + rest_size, value_size}, static_cast<std::size_t>(at - bytes_.data()) + rest_size + value_size};
+}
+
+KeyBlock::Cursor::Cursor(const KeyBlock& block, std::string_view from) : block_(block) {
+  const Place place = block.locate(from);
+  offset_ = place.offset;
+  key_ = from.substr(0, place.shared_before);  // the entry there shares no more than this with the previous one
+}
+
+bool KeyBlock::Cursor::next() {
+  if (offset_ == block_.size()) return false;
+  const Entry entry = block_.entry_at(offset_);
+  key_.erase(entry.shared).append(entry.rest);
+  value_ = entry.value;
+  offset_ = entry.end;
+  return true;
+}
+
+KeyBlock::Place KeyBlock::locate(std::string_view key) const {
+  std::size_t matched = 0;  // with the previous entry, which is below `key`
+  for (std::size_t offset = 0; offset < bytes_.size();) {
+    const Entry entry = entry_at(offset);
+    if (entry.shared < matched) return {offset, matched, entry.shared, false};
+    if (entry.shared == matched) {
+      const std::size_t same = common_prefix_size(key.substr(matched), entry.rest);
+      const bool has_key_ended = matched + same == key.size();
+      if (same == entry.rest.size() && has_key_ended) return {offset, matched, 0, true};
+      if (same < entry.rest.size() && (has_key_ended || std::char_traits<char>::lt(key[matched + same], entry.rest[same])))
+        return {offset, matched, matched + same, false};
+      matched += same;
+    }
+    offset = entry.end;
+  }
+  return {bytes_.size(), matched, 0, false};
+}
+
+std::string_view KeyBlock::value(const Place& place) const { return entry_at(place.offset).value; }
+
+void KeyBlock::replace(const Place& place, std::string_view value) {
+  ASSERT(place.is_found);
+  ASSERT(value.size() <= UINT8_MAX);
+  const Entry entry = entry_at(place.offset);
+  const std::size_t begin = entry.end - entry.value.size();
+  bytes_[begin - entry.rest.size() - 1] = static_cast<char>(value.size());
+  splice(begin, entry.end, {value});
+}
+
+void KeyBlock::erase(const Place& place) {
+  ASSERT(place.is_found);
+  const Entry gone = entry_at(place.offset);
+  if (gone.end == bytes_.size()) return splice(place.offset, gone.end, {});
+  const Entry next = entry_at(gone.end);
+  const std::size_t shared = std::min(gone.shared, next.shared);
+  const std::string inherited(gone.rest.substr(0, next.shared - shared));
+  const EntryHead head(shared, inherited.size() + next.rest.size(), next.value.size());
+  splice(place.offset, next.end - next.value.size() - next.rest.size(), {head.bytes(), inherited});
+}
+
+void KeyBlock::insert(const Place& place, std::string_view key, std::string_view value) {
+  ASSERT(!place.is_found);
+  const std::string_view rest = key.substr(place.shared_before);
+  const EntryHead head(place.shared_before, rest.size(), value.size());
+  if (place.offset == bytes_.size()) return splice(place.offset, place.offset, {head.bytes(), rest, value});
+  const Entry next = entry_at(place.offset);
+  const std::size_t kept = next.rest.size() - (place.shared_after - next.shared);
+  const EntryHead next_head(place.shared_after, kept, next.value.size());
+  splice(place.offset, next.end - next.value.size() - kept, {head.bytes(), rest, value, next_head.bytes()});
+}
+
+void KeyBlock::append(std::string_view last, std::string_view key, std::string_view value) {
+  const std::size_t shared = common_prefix_size(last, key);
+  ASSERT(last.substr(shared) < key.substr(shared));
+  const EntryHead head(shared, key.size() - shared, value.size());
+  for (const std::string_view part : {head.bytes(), key.substr(shared), value}) bytes_.insert(bytes_.end(), part.begin(), part.end());
+}
+
+void KeyBlock::splice(std::size_t begin, std::size_t end, std::initializer_list<std::string_view> parts) {
+  constexpr std::size_t kSpareBytes = 64;  // a vector would double
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  const std::size_t old_total = bytes_.size();
+  const std::size_t total = old_total - (end - begin) + size;
+  if (total > bytes_.capacity()) bytes_.reserve(total + kSpareBytes);
+  if (total > old_total) bytes_.resize(total);
+  std::memmove(bytes_.data() + begin + size, bytes_.data() + end, old_total - end);
+  char* out = bytes_.data() + begin;
+  for (const std::string_view part : parts) out = std::copy(part.begin(), part.end(), out);
+  bytes_.resize(total);
+}
+
+}  // namespace mvcc
