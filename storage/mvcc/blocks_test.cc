@@ -172,6 +172,18 @@ TEST_CASE("the pages of a list count in linear time, also when every key has cha
   CHECK_LE(cost, 2 * kKeys);
 }
 
+TEST_CASE("long keys end a slice sooner") {
+  KeyIndex index;
+  for (std::uint64_t row = 1; row <= 40; ++row) index.put(std::to_string(row % 20) + std::string(100'000, 'k'), Revision(row), RowId(row));
+  std::uint64_t seen = 0;
+  std::uint64_t count = 0;
+  CHECK(index.visit_slice(testing::kAll, Revision(40), 1000, seen, [](std::string_view, const KeyVersion&) { return true; }));
+  CHECK(index.count_slice(testing::kAll, Revision(1), 1000, seen, count));
+  CompactionCursor cursor;
+  CompactionBudget budget{1000, 1000};
+  CHECK_FALSE(index.compact(Revision(40), cursor, budget, [](const KeyHistory&, const KeyVersion&) {}));
+}
+
 TEST_CASE("a compaction skips the blocks in which it removes nothing") {
   testing::TestStore test;
   const auto overwrite_and_compact = [&](int keys) {

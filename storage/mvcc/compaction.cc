@@ -64,7 +64,7 @@ void Compaction::probe(const KeyIndex& index, std::uint64_t& keys) {
     return false;
   };
   const std::optional<std::string> next = index.visit_slice({cursor_.key, kOpenEnd}, pass_.revision, keys, seen, note);
-  keys -= seen;
+  keys -= std::min(keys, seen);
   const bool goes_on = next && !has_live_key_;
   cursor_.key = goes_on ? *next : std::string();
   if (!goes_on) stage_ = Stage::collecting;

@@ -27,7 +27,7 @@ std::optional<std::string> KeyIndex::count_slice(const KeyRange& range, Revision
   if (range.ends_before(range.key)) return std::nullopt;
   const auto step = [&](std::string_view key, const KeyHistory& history) {
     if (range.ends_before(key)) return false;
-    ++seen;
+    seen += cost_of(1, key.size());
     if (history.live_at(at) != nullptr) ++count;
     return true;
   };
@@ -104,7 +104,7 @@ bool KeyIndex::compact(Revision at, CompactionCursor& cursor, CompactionBudget& 
       ++leaf;
       continue;
     }
-    budget.keys -= std::min<std::uint64_t>(budget.keys, leaf->second.key_count());
+    budget.keys -= std::min(budget.keys, cost_of(leaf->second.key_count(), leaf->second.key_bytes()));
     bool is_done = false;
     change_leaf(leaf->second, [&] { is_done = compact_leaf(leaf->second, at, cursor, budget, drop); });
     if (!is_done) return false;

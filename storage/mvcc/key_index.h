@@ -9,6 +9,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -86,6 +87,8 @@ class KeyIndex {
   // Calls change(), which alters that leaf, and keeps the totals right.
   template <typename Change>
   void change_leaf(const KeyLeaf& leaf, const Change& change);
+  // In keys looked at. Decompressing copies a key, so a long one counts as several.
+  static std::uint64_t cost_of(std::size_t key_count, std::size_t key_bytes) { return key_count + key_bytes / 512; }
   bool fits(std::size_t key_count, std::size_t key_bytes) const;
   void split(Leaves::iterator leaf);
   // Returns the next leaf.
@@ -136,11 +139,12 @@ std::optional<std::string> KeyIndex::visit_slice(const KeyRange& range, Revision
   std::optional<std::string> next;
   const auto step = [&](std::string_view key, const KeyHistory& history) {
     if (range.ends_before(key)) return false;
-    if (keys_max-- == 0) {
+    if (keys_max == 0) {
       next = key;
       return false;
     }
-    ++seen;
+    seen += cost_of(1, key.size());
+    keys_max -= std::min(keys_max, cost_of(1, key.size()));
     const KeyVersion* version = history.live_at(at);
     if (version != nullptr && !visit(key, *version)) keys_max = 0;
     return true;

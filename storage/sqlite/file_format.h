@@ -4,8 +4,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
+#include "storage/sqlite/backend.h"
 #include "storage/sqlite/page.h"
 
 namespace sqlite::format {
@@ -47,5 +49,8 @@ inline std::uint64_t local_size(std::uint64_t size) {
   const std::uint64_t local = size <= kLocalMax ? size : kLocalMin + (size - kLocalMin) % (kUsable - 4);
   return local <= kLocalMax ? local : kLocalMin;
 }
+
+// §2.1. The value points into `record`. Returns nullopt unless the record has the columns of that bucket.
+std::optional<RowView> parse_row(Bucket bucket, std::uint64_t id, Bytes record);
 
 }  // namespace sqlite::format
