@@ -118,9 +118,9 @@ TEST_CASE("a revoked lease takes its keys along, in one revision; without keys t
   CHECK_EQ(test.revoke(1), "at 5");
   CHECK_EQ(test.text(), "");
   mvcc::Store& store = test.machine.machine().store();
-  CHECK(store.find("a", store.current()) == nullptr);
-  CHECK(store.find("b", store.current()) == nullptr);
-  CHECK(store.find("c", store.current()) != nullptr);
+  CHECK_FALSE(store.find("a", store.current()).has_value());
+  CHECK_FALSE(store.find("b", store.current()).has_value());
+  CHECK(store.find("c", store.current()).has_value());
   test.grant(1, 5);
   CHECK_EQ(test.revoke(1), "at 5");
 }
