@@ -110,7 +110,12 @@ void Probe::on_asked() {
     if (answer_.status.leader != 0 && answer_.is_given && !answer_.service) ask_for_users();
     return;
   }
-  if (!is_refused(*status_.status)) return finish();
+  if (!is_refused(*status_.status)) {
+    // A member that is repairing itself serves only its pages. They get as long as a connection does.
+    deadline_ = std::min(deadline_, deadline_ + (timeouts_.dial - timeouts_.command));
+    stage_ = Stage::pages;
+    return;
+  }
   answer_.wants_user = true;
   answer_.has_auth = true;
   stage_ = Stage::pages;
@@ -194,6 +199,7 @@ void Probe::finish() {
   }
   if (answer_.status.member != 0) return;
   answer_.failure = why_not();
+  if (metrics_.is_over() && metrics_.failure().empty()) answer_.metrics = Metrics(metrics_.page().body);
   if (is_there || is_connected_ || !metrics_.is_connected()) return;
   answer_.is_mute = !metrics_.is_over();
   answer_.is_taken = metrics_.is_over();

@@ -70,7 +70,7 @@ class Probe final : private rpc::ChannelListener {
   BenchWorld& world_;
   const io::Address address_;
   const Timeouts timeouts_;
-  const base::Instant deadline_;
+  base::Instant deadline_;
   const bool may_have_token_;
   ProbeResult answer_;
   Login& login_;
