@@ -34,6 +34,13 @@ RangeRequest all(bool count_only, std::int64_t limit = 0) {
   return request;
 }
 
+// A filter makes it look at every key, and lets none pass.
+RangeRequest slow_count() {
+  RangeRequest request = all(false);
+  request.set_max_mod_revision(1);
+  return request;
+}
+
 // Ranges that one client sends together, on its own connection.
 class Crowd {
  public:
@@ -133,13 +140,13 @@ TEST_CASE("a count takes hardly longer beside a client that has five hundred of 
   Crowd many(test);
   const auto time_of_one = [&] {
     const io::sim::VirtualTime before = test.sim.now();
-    one.send(all(true));
+    one.send(slow_count());
     one.wait();
     return test.sim.now() - before;
   };
   time_of_one();  // it has connected
   const base::Duration alone = time_of_one();
-  for (int i = 0; i < 500; ++i) many.send(all(true));
+  for (int i = 0; i < 500; ++i) many.send(slow_count());
   test.sim.run_for(5ms);
   CHECK_LT(time_of_one(), alone + 15ms);  // all of them take 220 ms
   test.sim.run_for(30ms);                 // all have begun
@@ -163,8 +170,8 @@ TEST_CASE("a range may be cancelled while it waits for its turn, and others are 
   Crowd crowd(test);
   Crowd gone(test);
   for (int i = 0; i < 300; ++i) {
-    crowd.send(all(true));
-    gone.send(all(true));
+    crowd.send(slow_count());
+    gone.send(slow_count());
   }
   test.sim.run_for(10ms);
   REQUIRE_FALSE(crowd.is_answered());
@@ -176,7 +183,7 @@ TEST_CASE("a range may be cancelled while it waits for its turn, and others are 
                            [](const Crowd::Call& call) { return call.status || call.is_cancelled; });
       },
       10s));
-  CHECK_EQ(test.range(all(true)).body.count(), 5000);
+  CHECK_EQ(test.range(slow_count()).body.count(), 5000);
   test.stop();
 }
 
@@ -184,7 +191,7 @@ TEST_CASE("a queued range reads the revision that is current when it starts") {
   TestServer test;
   put_keys(test, 5000);
   Crowd crowd(test);
-  for (int i = 0; i < 500; ++i) crowd.send(all(true));
+  for (int i = 0; i < 500; ++i) crowd.send(slow_count());
   crowd.send(one_key(key_of(1)));
   RangeRequest named = one_key(key_of(1));
   named.set_revision(5);

@@ -179,9 +179,9 @@ TEST_CASE("a slice ends with its keys, its rows or its bytes, and counting reads
   CHECK_EQ(slices("a..z", {10, 1000, 1000000}), 10);
   CHECK_EQ(slices("a..z", {1000, 20, 1000000}), 5);
   CHECK_EQ(slices("a..z", {1000, 1000, 1000}), 12);  // records of some 113 bytes: nine to a slice
-  CHECK_EQ(slices("a..z count", {10, 1, 1}), 10);
+  CHECK_EQ(slices("a..z count", {10, 1, 1}), 3);  // a count ends its slices only between leaves of the index
   CHECK_EQ(slices("a..z keys", {1000, 50, 1000000}), 2);
-  CHECK_EQ(slices("a..z limit=10", {20, 1000, 1000000}), 5);  // what is beyond the limit is counted
+  CHECK_EQ(slices("a..z limit=10", {20, 1000, 1000000}), 1);  // what is beyond the limit follows from the last count
   CHECK(slices("a..z order=2", {80, 1000, 1000000}) > 10);   // collected in two, then sorted, ten to a slice
 }
 
@@ -222,10 +222,12 @@ TEST_CASE("what compaction takes away during a scan is answered with Compacted, 
       CAPTURE(compacted);
       MachineFixture test;
       fill(test);
+      for (int i = 0; i < 200; ++i) test.put(put_of("k" + std::to_string(i), "v"));  // several leaves
       RangeRequest request = txn_of(": get " + std::string(get)).success(0).request_range();
       request.set_revision(6);
       const Scanned before = scan(test, request, kEverything);
       mvcc::Store& store = test.machine().store();
+      store.recent_counts() = {};
       RangeScan scan;
       REQUIRE(!scan.begin(store, request, store.newest()));
       std::string bytes;
