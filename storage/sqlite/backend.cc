@@ -429,6 +429,7 @@ void Backend::Impl::forget_batch() {
 // Returning a free page to the disk writes another one twice. That is wasted if new rows will soon fill it, as between periodic compactions.
 bool Backend::Impl::will_reuse_free_pages() const {
   constexpr std::int64_t kDelaysAhead = 600;
+  if (room_.free_bytes() / 4 < sizes_.free_pages * kPageBytes) return false;  // the WAL may need that space
   const base::Duration elapsed = std::max(world_.clock.now() - checkpoint_began_, base::Duration(1));
   const auto periods = static_cast<std::uint64_t>(options_.vacuum_delay * kDelaysAhead / elapsed);
   return written_bytes_ / kPageBytes * periods >= sizes_.free_pages;

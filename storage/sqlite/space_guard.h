@@ -30,6 +30,7 @@ class SpaceGuard {
   bool is_tight(std::uint64_t row_bytes, const Sizes& sizes) const {
     return space_.free_bytes < needed(row_bytes, sizes) + 2 * options_.free_bytes_min;
   }
+  std::uint64_t free_bytes() const { return space_.free_bytes; }
   // The size of `-wal` that triggers a checkpoint on a nearly full disk.
   std::uint64_t tight_wal_bytes() const;
 

@@ -40,7 +40,7 @@ void compact_at(TestServer& test, std::int64_t revision) {
 TEST_CASE("a transaction of many slices sees one revision, and gives the same response as in one slice") {
   constexpr std::string_view kTexts[] = {
       "? v(k..z)>0 val(k..z)!=x : get k..z, get k1003, get k1010..k1020 order=2 : get nothing",
-      "? val(k..z)!=7 : get k : get k..z by=4 limit=5, get k..z count, get a..b",
+      "? val(k..z)!=7 : get k : get k..z by=4 limit=5, get k..z count, get k..z, get a..b",
       "? c(k..z)>1 v(k..z)>0 m(k..z)>1 m(nothing)=0 lease(k..z)=0",
   };
   for (const std::string_view text : kTexts) {
