@@ -241,6 +241,7 @@ void Backend::Impl::on_opened() {
     stored_ = meta.applied.index;
     sizes_ = writer_->sizes();
     measure(open_job_.space());
+    must_begin_wal_anew_ = is_tight();  // the entries that are applied again may not fit behind the old frames
     stage_ = Stage::idle;
     if (stored_ > durable_.applied) arm(checkpoint_timer_, options_.checkpoint_delay);
     if (options_.scrub_bytes > 0) arm(scrub_timer_, options_.scrub_delay);
