@@ -33,6 +33,12 @@ def level_of(cluster: Cluster, name: str) -> int:
         return next(int(line.split()[1]) for line in response if line.startswith(b'lockstep_feature_level '))
 
 
+def flip_first_bit(path: Path) -> None:
+    """Corrupts the file, or undoes that. A missing store would be no damage before its first checkpoint."""
+    content = path.read_bytes()
+    path.write_bytes(bytes([content[0] ^ 1]) + content[1:])
+
+
 class SecondReleaseTest(unittest.TestCase):
     """With real processes of both versions."""
     released: ClassVar[Path]
@@ -106,21 +112,22 @@ class SecondReleaseTest(unittest.TestCase):
             for name in ('m0', 'm1'):
                 self.start(cluster, name, LOCKSTEPD)
                 self.wait_until_served(cluster, name)
-            store = Path(cluster.directory) / 'm1' / 'store-1'
+            store = Path(cluster.directory) / 'm1' / 'store-1' / 'db'
             cluster.kill('m1')
-            store.rename(store.with_name('sound'))
+            flip_first_bit(store)
             cluster.start('m1')
             self.assert_exits_with(cluster, 'm1', 'feature level 7')
             self.assertIn('CORRUPT', etcdctl(cluster.client_url('m0'), 'alarm', 'list').stdout)
-            store.with_name('sound').rename(store)
+            flip_first_bit(store)
             for name in ('m1', 'm2'):
                 self.start(cluster, name, LOCKSTEPD)
                 self.wait_until_served(cluster, name)
             self.wait_until(cluster, 'm0', lambda: level_of(cluster, 'm0') > RELEASED_LEVEL)
             cluster.kill('m1')
-            shutil.rmtree(store)
+            flip_first_bit(store)
             cluster.start('m1')
             self.wait_until_served(cluster, 'm1')
+            self.assertTrue(list(store.parent.with_name('quarantine').glob('*/store-1-db')))
 
     def test_founders_of_both_releases(self) -> None:
         """They form a cluster whichever is the majority."""
