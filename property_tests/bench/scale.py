@@ -112,9 +112,10 @@ def measure(options: argparse.Namespace, server: Server) -> Iterator[tuple[str, 
     time.sleep(2)
     yield 'anonymous memory after that, MiB', server.memory_bytes() / MIB
     with connect(server) as channel:
-        before = server.cpu_seconds()
-        assert list_in_pages(channel, b'/registry/') == options.keys
-        yield 'a list of all keys, CPU-s', server.cpu_seconds() - before
+        if not options.no_list:
+            before = server.cpu_seconds()
+            assert list_in_pages(channel, b'/registry/') == options.keys
+            yield 'a list of all keys, CPU-s', server.cpu_seconds() - before
         if options.rounds == 0:
             return
         written = io_bytes(server, 'write_bytes')
@@ -181,6 +182,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('lockstep')
     parser.add_argument('servers', nargs='+')
+    parser.add_argument('--no-list', action='store_true', help='skip the list, for which etcd needs quadratic time')
     defaults = {'keys': 100_000, 'value-bytes': 3072, 'rounds': 3, 'minutes': 0, 'rate': 5000, 'compaction-seconds': 300}
     for flag, default in defaults.items():
         parser.add_argument('--' + flag, type=int, default=default)
