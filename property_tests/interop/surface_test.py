@@ -73,6 +73,7 @@ def other_values(folder: str) -> dict[str, list[str]]:
         'client-cert-allowed-hostname': ['a.invalid'], 'client-cert-allowed-cn': ['a'],
         'peer-cert-allowed-hostname': ['a.invalid'], 'peer-cert-allowed-cn': ['a'],
         'memory-limit': ['2000000000'],  # the default means no number
+        'self-repair': ['all'],
         'flight-recorder-bytes': ['2000000000'], 'flight-recorder-dir': [os.path.join(folder, 'flight')],
         'logger': [], 'discovery-fallback': [],  # they have one value
         'discovery': ['a'], 'discovery-proxy': ['a'],  # etcd's help names them, and etcd refuses them
