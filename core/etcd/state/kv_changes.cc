@@ -90,6 +90,10 @@ base::Result<bool> Deletion::run(mvcc::Store& store, const DeleteRangeRequest& r
     }
     if (next) next_key_ = *next;
     for (std::size_t i = 0; i < count; ++i) {
+      if (i > 0 && reads_previous_ && slice.is_over()) {  // each value may come from the device
+        next_key_ = doomed[i].key;
+        return false;
+      }
       if (base::Status erased = erase(store, doomed[i].key, doomed[i].version); !erased) return base::fail(erased.error());
     }
     if (!next) {

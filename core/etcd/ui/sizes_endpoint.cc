@@ -46,12 +46,12 @@ bool SizesWalk::is_refused() {
 void SizesWalk::run_slice() {
   io::Slice slice = io::Slice::beside_others(context_.loop.budget());
   do {
-    if (!read_some()) return;
+    if (!read_some(slice)) return;
   } while (!slice.is_over());
   queue_.add(*this);
 }
 
-bool SizesWalk::read_some() {
+bool SizesWalk::read_some(const io::Slice& slice) {
   mvcc::Store& store = context_.machine.store();
   std::vector<mvcc::Found> seen;
   const std::optional<std::string> next =
@@ -60,6 +60,10 @@ bool SizesWalk::read_some() {
         return true;
       });
   for (const mvcc::Found& one : seen) {
+    if (&one != seen.data() && slice.is_over()) {  // each value may come from the device
+      next_ = one.key;
+      return true;
+    }
     const base::Result<std::string_view> record = store.read(one.version);
     if (!record) {
       finish().respond(gateway_error(to_status(ErrorId::stopped)));

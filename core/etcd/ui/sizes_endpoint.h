@@ -12,6 +12,7 @@
 #include "core/node/pool.h"
 #include "core/node/request/slice_queue.h"
 #include "core/rpc/http.h"
+#include "io/slice.h"
 
 namespace etcd {
 
@@ -25,7 +26,7 @@ class SizesWalk final : private Sliced, private rpc::CallCancelled {
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
   void on_cancelled() override { finish(); }
-  bool read_some();  // returns false once the response has been sent
+  bool read_some(const io::Slice& slice);  // returns false once the response has been sent
   void respond();
   bool is_refused();
   rpc::HttpCall& finish();  // returns this object to the pool; the caller must respond to the call
