@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -30,6 +31,17 @@ void clear_header(std::string& value) {
   } else {
     value.clear();
   }
+}
+
+// Half the cost of an assignment, which has to allow for overlapping bytes.
+void set_header(std::string& header, std::string_view value) {
+  header.clear();
+  header.append(value);
+}
+
+// Compiles to a few comparisons of words. GCC calls `==` out of line here.
+[[gnu::always_inline]] inline bool is_named(std::string_view name, std::string_view literal) {
+  return name.size() == literal.size() && std::memcmp(name.data(), literal.data(), literal.size()) == 0;
 }
 
 // `application/grpc`, alone or with a suffix (gRPC over HTTP/2, "Content-Type").
@@ -96,19 +108,19 @@ void Call::retire() { connection_->core().calls.give_back(std::unique_ptr<Call>(
 void Call::on_header(std::string_view name, std::string_view value) {
   if (stage_ != Stage::headers) return;  // trailers of a request mean nothing in gRPC
   if (name.starts_with(':')) {
-    if (name == ":path") path_ = value;
-    if (name == ":method") method_ = value;
+    if (is_named(name, ":path")) set_header(path_, value);
+    if (is_named(name, ":method")) set_header(method_, value);
     return;
   }
-  if (name == "content-type") {
-    content_type_ = value;
-  } else if (name == "grpc-timeout") {
-    timeout_ = value;
-  } else if (name == "grpc-encoding") {
-    encoding_ = value;
-  } else if (name == "grpc-accept-encoding") {
+  if (is_named(name, "content-type")) {
+    set_header(content_type_, value);
+  } else if (is_named(name, "grpc-timeout")) {
+    set_header(timeout_, value);
+  } else if (is_named(name, "grpc-encoding")) {
+    set_header(encoding_, value);
+  } else if (is_named(name, "grpc-accept-encoding")) {
     refuses_gzip_ = value.find(kGzip) == std::string_view::npos;
-  } else if (!name.starts_with("grpc-") && name != "te" && name != "user-agent") {
+  } else if (!name.starts_with("grpc-") && !is_named(name, "te") && !is_named(name, "user-agent")) {
     metadata_too_large_ = !metadata_.add(name, value) || metadata_too_large_;
   }
 }

@@ -519,6 +519,7 @@ void Connection::on_call_end(Exchange& call) {
 }
 
 Exchange* Connection::find(std::int32_t stream_id) {
+  if (last_call_ != nullptr && last_call_->stream_id() == stream_id) return last_call_;  // as for each header of a request
   return static_cast<Exchange*>(nghttp2_session_get_stream_user_data(session_.get(), stream_id));
 }
 

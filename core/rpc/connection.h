@@ -102,6 +102,9 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   bool is_dirty = false;
   bool is_due_next_turn = false;
 
+  // Null for a stream that never became a call, or no longer is one.
+  Exchange* find(std::int32_t stream_id);
+
  private:
   enum class Stage : std::uint8_t { opening, http2, http1, closing, lingering, dead };
 
@@ -119,7 +122,6 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   void close_gently();
   void unpark_calls();
   void add(Exchange& call);
-  Exchange* find(std::int32_t stream_id);
   void on_timer() override;
   void note_alive();
   void check_keepalive();

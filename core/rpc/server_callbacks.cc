@@ -7,30 +7,25 @@ namespace {
 
 Connection& server_connection_of(void* user_data) { return *static_cast<Connection*>(user_data); }
 
-// Null for a stream that never became a call, or no longer is one.
-Exchange* call_of(nghttp2_session* session, std::int32_t stream_id) {
-  return static_cast<Exchange*>(nghttp2_session_get_stream_user_data(session, stream_id));
-}
-
 int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
   if (frame->headers.cat == NGHTTP2_HCAT_REQUEST) server_connection_of(user_data).on_call_begin(frame->hd.stream_id);
   return 0;
 }
 
-int server_on_header(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size,
+int server_on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size,
               const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* user_data) {
-  Exchange* const call = call_of(session, frame->hd.stream_id);
+  Exchange* const call = server_connection_of(user_data).find(frame->hd.stream_id);
   if (call != nullptr) server_connection_of(user_data).on_call_header(*call, h2_text(name, name_size), h2_text(value, value_size));
   return 0;
 }
 
-int server_on_frame_recv(nghttp2_session* session, const nghttp2_frame* frame, void* user_data) {
+int server_on_frame_recv(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
   switch (frame->hd.type) {  // a byte of the wire: not an enumeration
     case NGHTTP2_HEADERS:
     case NGHTTP2_DATA: {
-      if (call_of(session, frame->hd.stream_id) == nullptr) return 0;
+      if (server_connection_of(user_data).find(frame->hd.stream_id) == nullptr) return 0;
       if (frame->hd.type == NGHTTP2_HEADERS) server_connection_of(user_data).on_call_headers_end(frame->hd.stream_id);
-      if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) call_of(session, frame->hd.stream_id)->on_half_close();
+      if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) server_connection_of(user_data).find(frame->hd.stream_id)->on_half_close();
       return 0;
     }
     case NGHTTP2_SETTINGS: server_connection_of(user_data).on_settings(); return 0;
@@ -45,8 +40,9 @@ int server_on_invalid_frame_recv(nghttp2_session*, const nghttp2_frame* frame, i
   return 0;
 }
 
-int server_on_data_chunk_recv(nghttp2_session* session, std::uint8_t, std::int32_t stream_id, const std::uint8_t* data, std::size_t size, void*) {
-  if (Exchange* const call = call_of(session, stream_id)) {
+int server_on_data_chunk_recv(nghttp2_session* session, std::uint8_t, std::int32_t stream_id, const std::uint8_t* data, std::size_t size,
+                              void* user_data) {
+  if (Exchange* const call = server_connection_of(user_data).find(stream_id)) {
     call->on_data(h2_text(data, size));
   } else {
     nghttp2_session_consume(session, stream_id, size);
@@ -54,8 +50,8 @@ int server_on_data_chunk_recv(nghttp2_session* session, std::uint8_t, std::int32
   return 0;
 }
 
-int server_on_stream_close(nghttp2_session* session, std::int32_t stream_id, std::uint32_t, void* user_data) {
-  if (Exchange* const call = call_of(session, stream_id)) server_connection_of(user_data).on_call_end(*call);
+int server_on_stream_close(nghttp2_session*, std::int32_t stream_id, std::uint32_t, void* user_data) {
+  if (Exchange* const call = server_connection_of(user_data).find(stream_id)) server_connection_of(user_data).on_call_end(*call);
   return 0;
 }
 
