@@ -69,6 +69,13 @@ def io_bytes(server: Server, field: str) -> int:
     return next(int(line.split()[1]) for line in lines if line.startswith(field + ':'))
 
 
+def device_bytes(directory: str) -> int:
+    """What the device of this directory has written. The kernel's count per process is too high where it caches files in large folios."""
+    os.sync()
+    device = os.stat(directory).st_dev
+    return int(Path(f'/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat').read_text(encoding='ascii').split()[6]) * 512
+
+
 def metric(port: int, name: str) -> float:
     """The value of a metric without labels."""
     with urllib.request.urlopen(f'http://127.0.0.1:{port}/metrics', timeout=30) as response:
@@ -118,13 +125,13 @@ def measure(options: argparse.Namespace, server: Server) -> Iterator[tuple[str, 
             yield 'a list of all keys, CPU-s', server.cpu_seconds() - before
         if options.rounds == 0:
             return
-        written = io_bytes(server, 'write_bytes')
+        written = device_bytes(server.directory)
         for number in range(options.rounds):
             put(options, server, '--operations', options.keys, '--seed', number + 2)
             seconds = compact(channel, revision_of(channel))
             if number == 0:
                 yield 'physical compaction after one round, s', seconds
-        yield 'written in the rounds, MiB', (io_bytes(server, 'write_bytes') - written) / MIB
+        yield 'written in the rounds, MiB', (device_bytes(server.directory) - written) / MIB
         yield 'database in use, MiB', metric(server.client_port, 'etcd_mvcc_db_total_size_in_use_in_bytes') / MIB
         put(options, server, '--operations', options.keys, '--seed', options.rounds + 2)
         time.sleep(6)
