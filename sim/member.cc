@@ -8,6 +8,7 @@
 #include "core/peer/seen_peers.h"
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
+#include "storage/sqlite/volume_format.h"
 
 namespace sim {
 
@@ -357,12 +358,28 @@ std::string Member::file_of(Part part) const {
   return {};
 }
 
+// If the store has volumes, half of its faults hit one of them.
+std::string Member::target_of(const Action& action) {
+  std::string file = file_of(action.part);
+  if (action.part != Part::store) return file;
+  const std::string directory = file.substr(0, file.rfind('/') + 1);
+  std::vector<std::string> volumes;
+  for (const io::sim::FileStanding& one : node_.files()) {
+    const bool is_of_store = one.is_there && one.path.starts_with(directory);
+    if (is_of_store && sqlite::volume_number(std::string_view(one.path).substr(directory.size()))) volumes.push_back(one.path);
+  }
+  if (volumes.empty()) return file;
+  const std::uint64_t draw = course_.sim.decisions().below("spoilt-volume", {action.id}, 2 * volumes.size());
+  return draw < volumes.size() ? volumes[draw] : file;
+}
+
 void Member::spoil(const Action& action) {
   if (gone_) return;
-  if (!(action.kind == ActionKind::bit_rot ? rot(action) : node_.misdirect_next(file_of(action.part)))) return;
+  const std::string file = target_of(action);
+  if (!(action.kind == ActionKind::bit_rot ? rot(action, file) : node_.misdirect_next(file))) return;
   tell(action);
   if (action.kind == ActionKind::misdirected_write && action.lasting > base::Duration()) {
-    course_.sim.after(action.lasting, [this, file = file_of(action.part)] {
+    course_.sim.after(action.lasting, [this, file] {
       if (!course_.is_calm) node_.evict(file);
     });
   }
@@ -370,9 +387,9 @@ void Member::spoil(const Action& action) {
   else course_.oracles.on_store_spoilt(name());
 }
 
-bool Member::rot(const Action& action) {
+bool Member::rot(const Action& action, const std::string& target) {
   const std::uint64_t draw = course_.sim.decisions().draw("rot", {action.id});
-  if (action.part != Part::log) return node_.rot(file_of(action.part), draw);
+  if (action.part != Part::log) return node_.rot(target, draw);
   // Where nothing is written yet, or no more, nobody would notice. One in two hits the end: what is there nothing behind it proves.
   constexpr std::uint64_t kEndBytes = 512;
   const std::vector<Ledger::LogFile> files = course_.oracles.ledger().log_files(name());

@@ -123,7 +123,8 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   void fail();
   void look_at_turn();
   void spoil(const Action& action);
-  bool rot(const Action& action);
+  std::string target_of(const Action& action);
+  bool rot(const Action& action, const std::string& target);
   std::string file_of(Part part) const;
   void lose_disk(const Action& action);
   bool could_bootstrap_again() const;

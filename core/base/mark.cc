@@ -110,6 +110,7 @@ Described describe(Mark mark) {
     case Mark::compaction_overtaken: return {"compaction_overtaken", member};
     case Mark::range_overtaken: return {"range_overtaken", member};
     case Mark::store_batch_freed_in_parts: return {"store_batch_freed_in_parts", member};
+    case Mark::store_volume_cleaned: return {"store_volume_cleaned", member};
     case Mark::store_generation_removed: return {"store_generation_removed", group};
     case Mark::store_checkpoint_waits: return {"store_checkpoint_waits", group};
     case Mark::store_row_was_cold: return {"store_row_was_cold", member};

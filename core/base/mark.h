@@ -136,6 +136,7 @@ enum class Mark : std::uint8_t {
   store_batch_freed_in_parts,  // a large batch of the store was freed over several turns
 
   // --- storage/sqlite, of several ---
+  store_volume_cleaned,      // values were moved out of a volume that is mostly garbage
   store_generation_removed,  // an obsolete generation of the store was removed at startup
   store_checkpoint_waits,    // a checkpoint waits for a snapshot that is being read
   store_row_was_cold,        // a read waits for a row that is not in memory

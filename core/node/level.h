@@ -22,8 +22,9 @@ enum class Level : std::uint32_t {
   downgrades = 5,      // downgrade, and lowering the cluster version
   response_limit = 6,  // a write that returns or copies too much is refused (state/response_limit.h)
   self_repair = 7,     // members repair themselves (repair/self_repair.h), and WAL segments have anchors
+  volumes = 8,         // stores keep large values in volumes, which earlier versions cannot open
 };
-inline constexpr Level kNewestLevel = Level::self_repair;
+inline constexpr Level kNewestLevel = Level::volumes;
 constexpr std::uint32_t to_number(Level level) { return static_cast<std::uint32_t>(level); }
 
 // Parses a decimal number. The result may be above kNewestLevel if a newer member sent it.

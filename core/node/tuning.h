@@ -36,6 +36,8 @@ struct Tuning {
   std::uint64_t store_vacuum_pages = 1024;
   base::Duration store_vacuum_delay = std::chrono::seconds(1);
   std::uint64_t store_page_cache_bytes = 64U << 20U;
+  std::uint64_t store_bulk_bytes_min = 512;
+  std::uint64_t store_volume_bytes = 8U << 20U;
   std::uint64_t store_scrub_bytes = 1U << 20U;  // of the store, read at a time to find what has rotted; 0: disabled
   base::Duration store_scrub_delay = std::chrono::milliseconds(250);
   base::Duration store_scrub_rest = std::chrono::seconds(5);

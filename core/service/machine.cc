@@ -18,7 +18,7 @@ namespace service {
 using lockstep::detail::Outcome;
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood)
-    : node::Machine(world, std::move(options)), schema_(schema), understood_(understood) {
+    : node::Machine(world, std::move(options), bulk_of), schema_(schema), understood_(understood) {
   for (const Method& method : schema.definition().methods) requests_.emplace_back(method.request->New());
 }
 

@@ -44,6 +44,8 @@ std::optional<RowParts> decode_row(std::string_view row) {
 
 bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main == 0 && row.sub == 0 && decode_row(row.value); }
 
+std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
+
 Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names) : backend_(backend) {
   for (const std::string& name : names) tables_.push_back({name, {}});
 }

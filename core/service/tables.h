@@ -25,6 +25,8 @@ using lockstep::detail::TableId;
 
 // Whether a row of the bucket `key` has the form of a table's row.
 bool is_table_row(const sqlite::RowView& row);
+// The value in such a row, for sqlite::BackendOptions.
+std::string_view bulk_of(std::string_view row);
 
 class Tables {
  public:

@@ -15,7 +15,11 @@ namespace {
 constexpr std::uint64_t kReserve = 192;
 constexpr std::uint64_t kOwnShare = 6;  // each listener gets this fraction of the reserve
 
+// A large store also keeps each of its volumes open, and has twice as many while it installs a snapshot.
+constexpr std::uint64_t kVolumeReserve = 1024;
+
 std::uint64_t reserve_of(std::uint64_t limit) { return std::min(kReserve, limit / 2); }
+std::uint64_t volume_reserve_of(std::uint64_t limit) { return std::min(kVolumeReserve, limit / 4096 * 256); }
 
 }  // namespace
 
@@ -29,7 +33,7 @@ std::uint64_t raise_descriptor_limit() {
 
 ConnectionLimiter::ConnectionLimiter(std::uint64_t descriptor_limit)
     : own_(std::max<std::uint64_t>(reserve_of(descriptor_limit) / kOwnShare, 1)),
-      shared_(descriptor_limit - reserve_of(descriptor_limit)) {}
+      shared_(descriptor_limit - reserve_of(descriptor_limit) - volume_reserve_of(descriptor_limit)) {}
 
 void ConnectionLimiter::forget(ConnectionSlotListener& listener) { std::erase(waiting_, &listener); }
 

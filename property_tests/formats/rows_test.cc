@@ -105,7 +105,7 @@ TEST_CASE("a snapshot of version 1 has the rows that it had") {  // docs/formats
 
 TEST_CASE("a snapshot of a later version is refused, and called so") {
   std::string later = Pieces::read(read_golden(std::string(kSnapshot)))["snapshot"];
-  later[4] = 2;
+  later[4] = 3;
   sqlite::SnapshotParser parser;
   parser.feed(later);
   const auto refused = parser.next();

@@ -52,6 +52,7 @@ sqlite::Batch batch_of(const std::vector<sqlite::Row>& rows, base::EntryId appli
 struct Files {
   std::string db;
   std::string wal;
+  std::string volume = {};
 };
 
 // `version` 1: without the table that came with 2, as it was then.
@@ -79,9 +80,13 @@ Files written_today(int version) {
       out.db = read_file(disk, std::string(kDirectory) + "/db");
       return out;
     }
-    std::unique_ptr<sqlite::Writer> writer = sqlite::Writer::open(store, 64U << 20U).value();
+    sqlite::BackendOptions options;
+    options.bulk_of = [](std::string_view value) { return value.substr(2, value.size() - 5); };
+    std::unique_ptr<sqlite::Writer> writer = sqlite::Writer::open(store, options).value();
+    if (version == 3) writer->use_volumes();
     REQUIRE(writer->write(batch_of(rows_in_db(true), {base::Term(2), base::LogIndex(5)})));
     REQUIRE(writer->checkpoint().value());
+    if (version == 3) return {read_file(disk, store.path("db")), {}, read_file(disk, store.path("volume-1"))};
     REQUIRE(writer->write(batch_of({row_in_wal()}, {base::Term(2), base::LogIndex(6)})));
     return {read_file(disk, std::string(kDirectory) + "/db"), read_file(disk, std::string(kDirectory) + "/db-wal")};
   }
@@ -106,6 +111,7 @@ void check_opens(const Files& files, const std::vector<sqlite::Row>& expected, b
   REQUIRE(disk.create_directory(kDirectory));
   REQUIRE(write_file(disk, std::string(kDirectory) + "/db", files.db));
   if (!files.wal.empty()) REQUIRE(write_file(disk, std::string(kDirectory) + "/db-wal", files.wal));
+  if (!files.volume.empty()) REQUIRE(write_file(disk, std::string(kDirectory) + "/volume-1", files.volume));
   sqlite::BackendOptions options;
   options.directory_prefix = "store-";
   Listener listener;
@@ -142,6 +148,13 @@ void check_as_written(const std::string& name, const std::string& bytes) {
 }
 
 }  // namespace
+
+TEST_CASE("a store with a volume is that of version 3, and opens with what was in it") {
+  const Files files = written_today(3);
+  check_as_written("store-v3.db", files.db);
+  check_golden("store-v3.volume-1", files.volume);
+  check_opens({read_golden("store-v3.db"), {}, read_golden("store-v3.volume-1")}, rows_in_db(true), base::LogIndex(5));
+}
 
 TEST_CASE("a store is that of version 2") {
   const Files files = written_today(2);

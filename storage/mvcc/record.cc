@@ -1,5 +1,7 @@
 #include "storage/mvcc/record.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 #include "core/base/proto_wire.h"
@@ -43,14 +45,22 @@ bool take_field(std::string_view& in, Record& record) {
 
 std::string encode(const Record& record) {
   ASSERT(!record.key.empty());
-  std::string out;
-  out.reserve(record.key.size() + record.value.size() + kOverheadBytesMax);
-  base::wire::append_bytes(out, kKey, record.key);
-  base::wire::append_int64(out, kCreateRevision, record.create_revision);
-  base::wire::append_int64(out, kModRevision, record.mod_revision);
-  base::wire::append_int64(out, kVersion, record.version);
-  base::wire::append_bytes(out, kValue, record.value);
-  base::wire::append_int64(out, kLease, record.lease);
+  std::string out(record.key.size() + record.value.size() + kOverheadBytesMax, '\0');
+  char* end = out.data();
+  const auto put_number = [&end](std::uint32_t field, std::uint32_t type, auto number) {
+    if (number != 0) end = base::put_varint(base::put_varint(end, base::wire::tag(field, type)), static_cast<std::uint64_t>(number));
+  };
+  const auto put_bytes = [&](std::uint32_t field, std::string_view bytes) {
+    put_number(field, base::wire::kBytes, bytes.size());
+    end = std::copy(bytes.begin(), bytes.end(), end);
+  };
+  put_bytes(kKey, record.key);
+  put_number(kCreateRevision, base::wire::kVarint, record.create_revision);
+  put_number(kModRevision, base::wire::kVarint, record.mod_revision);
+  put_number(kVersion, base::wire::kVarint, record.version);
+  put_bytes(kValue, record.value);
+  put_number(kLease, base::wire::kVarint, record.lease);
+  out.resize(static_cast<std::size_t>(end - out.data()));
   return out;
 }
 
@@ -63,6 +73,15 @@ base::Result<Record> decode(std::string_view bytes) {
   }
   if (record.key.empty()) return base::fail(base::Code::damaged, "a row of the bucket `key` has an empty key");
   return record;
+}
+
+std::string_view bulk_of(std::string_view bytes) {
+  for (Record record; !bytes.empty();) {
+    const std::string_view field = bytes;
+    if (!take_field(bytes, record)) break;
+    if (!record.value.empty()) return field.substr(0, field.size() - bytes.size());
+  }
+  return {};
 }
 
 }  // namespace mvcc

@@ -26,4 +26,7 @@ std::string encode(const Record& record);
 // Views into `bytes`. `damaged` when these hold anything but the fields that encode() writes, or no key.
 base::Result<Record> decode(std::string_view bytes);
 
+// The field `value` with its tag and length, for sqlite::BackendOptions. The bytes around it are the same record without a value.
+std::string_view bulk_of(std::string_view bytes);
+
 }  // namespace mvcc

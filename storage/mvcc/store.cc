@@ -171,6 +171,7 @@ void Store::collect_changes(std::size_t count) {
 void Store::keep_rows(std::size_t count) {
   budget().pay(io::Work::row_kept, count);
   for (; count > 0; --count) {
+    budget().pay(io::Work::kilobyte, pending_.front().value.size() / 1024);  // its CRC and hash
     checksums_.add(pending_.front().view());
     backend_.put(std::move(pending_.front()), nullptr);
     pending_.pop_front();

@@ -30,13 +30,19 @@ constexpr std::size_t kRecentValueMax = 16U << 10U;  // a longer one costs more 
 // A read that memory cannot answer ends its transaction with an error, and the next one begins another: that takes as long as so many rows.
 constexpr std::uint64_t kRowsOfRefusal = 8;
 
+// SQLite searches its list of free pages for each page that it returns to the disk. With more than so many, a step returns fewer.
+constexpr std::uint64_t kFreePagesPerVacuumStep = 100'000;
+
+// Without writes, cleaning moves a quarter of a batch's bytes four times per batch delay.
+constexpr std::int64_t kCleaningsPerBatch = 4;
+
 constexpr int kScrubFailuresMax = 3;  // a disk that cannot read a place may be able to a moment later
 
 }  // namespace
 
 // Sealed batches become jobs one by one. Between jobs pump() decides what comes next, and it alone submits:
 //
-//   opening -> idle -> writing -> idle -> checkpointing -> idle -> scrubbing -> idle …    any -> failed, closed
+//   opening -> idle -> writing -> idle -> checkpointing -> idle -> cleaning -> idle -> scrubbing -> idle …    any -> failed, closed
 class Backend::Impl final : public JobListener, public io::EndOfTurn, private Sources::Listener, private ScrubJobListener, private ColdRows::Listener {
  public:
   // Without a queue it opens its own.
@@ -71,6 +77,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   void on_other_row(Bucket bucket, std::uint64_t id) {
     if (bucket == Bucket::key) recent_.forget(id);
   }
+  void use_volumes() { uses_volumes_ = true; }
   void want_durable();
   void shrink(ShrinkWait& wait);
   // With `wait`: as Backend::read_at_once().
@@ -89,11 +96,12 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   void on_opened() override;
   void on_batch_written() override;
+  void on_cleaned() override;
   void on_checkpointed() override;
   void on_end_of_turn() override;
 
  private:
-  enum class Stage : std::uint8_t { unopened, opening, idle, writing, checkpointing, scrubbing, failed, closed };
+  enum class Stage : std::uint8_t { unopened, opening, idle, writing, cleaning, checkpointing, scrubbing, failed, closed };
 
   // A timer that calls a member function.
   template <void (Impl::*kHandler)()>
@@ -118,7 +126,10 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   void pump();
   void write_batch();
+  bool needs_space() const { return !shrinking_.is_empty() || refuses_data_ || is_tight(); }
+  bool begin_cleaning();
   bool will_reuse_free_pages() const;
+  base::Duration vacuum_delay() const;
   void checkpoint();
   std::uint64_t wal_bytes() const;
   bool must_checkpoint_first() const;
@@ -161,8 +172,13 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   BatchJob batch_job_{*this};
   base::Instant batch_began_;
   base::Instant checkpoint_began_;
-  std::uint64_t written_bytes_ = 0;  // of new rows since then
+  std::uint64_t written_bytes_ = 0;  // of new rows since then, in the database
+  std::uint64_t bulk_bytes_ = 0;     // and in volumes, by batches and cleaning
   bool awaits_reuse_ = false;        // the last checkpoint left the free pages for new rows
+  CleanJob clean_job_{*this};
+  std::uint64_t clean_bytes_ = 0;     // of the last batch: cleaning moves as much, and so keeps pace with the writes
+  std::uint64_t thorough_below_ = 0;  // shrink() asked for the garbage in the volumes below this number; 0: it is gone
+  bool uses_volumes_ = false;
   CheckpointJob checkpoint_job_{*this};
   ScrubJob scrub_job_{*this};
   std::unique_ptr<Store> store_;  // outlives its connections
@@ -203,6 +219,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   TimerTo<&Impl::on_batch_timer> batch_timer_{*this};
   TimerTo<&Impl::on_checkpoint_timer> checkpoint_timer_{*this};
+  TimerTo<&Impl::pump> clean_timer_{*this};  // no cleaning while it is armed
   TimerTo<&Impl::on_retry_timer> retry_timer_{*this};
   TimerTo<&Impl::on_scrub_timer> scrub_timer_{*this};
   TurnOf<&Impl::finish_close> close_hook_{*this};  // of a close() with nothing to wait for
@@ -243,7 +260,7 @@ void Backend::Impl::on_opened() {
     measure(open_job_.space());
     must_begin_wal_anew_ = is_tight();  // the entries that are applied again may not fit behind the old frames
     stage_ = Stage::idle;
-    if (stored_ > durable_.applied) arm(checkpoint_timer_, options_.checkpoint_delay);
+    if (stored_ > durable_.applied || sizes_.volumes.bytes > 0) arm(checkpoint_timer_, options_.checkpoint_delay);
     if (options_.scrub_bytes > 0) arm(scrub_timer_, options_.scrub_delay);
   } else {
     stage_ = Stage::failed;
@@ -271,7 +288,7 @@ void Backend::Impl::close(io::Completion& done) {
   const bool opens_later = stage_ == Stage::opening && retry_timer_.is_armed();
   disarm_timers();
   const bool job_is_running = (stage_ == Stage::opening && !opens_later) || stage_ == Stage::writing || stage_ == Stage::checkpointing ||
-                              stage_ == Stage::scrubbing;
+                              stage_ == Stage::cleaning || stage_ == Stage::scrubbing;
   if (!job_is_running) world_.loop.on_next_turn(close_hook_);
 }
 
@@ -286,6 +303,7 @@ void Backend::Impl::finish_close() {
 void Backend::Impl::disarm_timers() {
   world_.clock.disarm(batch_timer_);
   world_.clock.disarm(checkpoint_timer_);
+  world_.clock.disarm(clean_timer_);
   world_.clock.disarm(retry_timer_);
   world_.clock.disarm(scrub_timer_);
 }
@@ -351,6 +369,7 @@ void Backend::Impl::go_on_shrinking() {
     checkpoint_is_due_ = true;
     return pump();
   }
+  if (thorough_below_ > 0 && sources_.is_empty()) return;  // cleaning asks for the next checkpoint
   base::IntrusiveList<ShrinkWait> waiting;
   waiting.take_all(shrinking_);
   while (!waiting.is_empty()) waiting.pop_front().on_shrunk();
@@ -361,7 +380,7 @@ std::uint64_t Backend::Impl::wal_bytes() const { return sizes_.wal_frames * kWal
 bool Backend::Impl::must_checkpoint_first() const {
   if (!sources_.is_empty()) return false;  // it would not help: their budgets are the bound
   const std::uint64_t wal_bytes = this->wal_bytes();
-  if (wal_bytes < (is_tight() ? room_.tight_wal_bytes() : options_.wal_bytes_max / 2)) return false;
+  if (wal_bytes + bulk_bytes_ < (is_tight() ? room_.tight_wal_bytes() : options_.wal_bytes_max / 2)) return false;
   // Nor would it while the database file cannot grow: a batch may be what makes room.
   if (is_file_short_of_room_) return false;
   // A long read transaction may keep checkpoints from finishing; up to the bound batches go on between them.
@@ -378,6 +397,7 @@ void Backend::Impl::pump() {
   if (sources_.cut_off(wal_bytes())) world_.observer.reached(base::Mark::store_snapshot_cut_off);
   if (sources_.is_empty()) waits_for_sources_ = false;
   if (may_scrub()) return scrub();
+  if (begin_cleaning()) return;
   if (tail_->has_sealed()) {
     if (must_checkpoint_first() || std::exchange(must_begin_wal_anew_, false)) checkpoint();
     else write_batch();
@@ -390,6 +410,7 @@ void Backend::Impl::write_batch() {
   stage_ = Stage::writing;
   is_wal_copied_ = false;
   last_checkpoint_was_incomplete_ = false;
+  if (uses_volumes_) writer_->use_volumes();
   batch_job_.prepare(*store_, *writer_, tail_->oldest(), is_tight() ? room_.tight_wal_bytes() : options_.wal_bytes_max);
   batch_began_ = world_.clock.now();
   queue_.submit(batch_job_);
@@ -415,7 +436,10 @@ void Backend::Impl::forget_batch() {
     retired_.push_back(tail_->take_oldest());
     ask_for_end_of_turn();
     stored_ = retired_.back()->applied.index;
-    written_bytes_ += retired_.back()->value_bytes();
+    clean_bytes_ = writer_->last_bulk_bytes();
+    bulk_bytes_ += clean_bytes_;
+    written_bytes_ += retired_.back()->value_bytes() - clean_bytes_;
+    world_.clock.disarm(clean_timer_);
     sizes_ = writer_->sizes();
     told_no_space_ = false;
     if (!checkpoint_timer_.is_armed() && closed_ == nullptr) arm(checkpoint_timer_, options_.checkpoint_delay);
@@ -427,6 +451,40 @@ void Backend::Impl::forget_batch() {
   listener_->on_room();
 }
 
+bool Backend::Impl::begin_cleaning() {
+  // A snapshot keeps the old volume. On a nearly full disk there is space for the copy of one volume only.
+  if (clean_timer_.is_armed() || !sources_.is_empty() || must_checkpoint_first() || (needs_space() && sizes_.volumes.has_empty)) return false;
+  const Volumes& volumes = writer_->volumes();
+  const std::optional<std::uint64_t> volume = volumes.next_to_clean(refuses_data_ ? volumes.next_number() : thorough_below_);
+  if (!volume) return false;
+  stage_ = Stage::cleaning;
+  is_wal_copied_ = false;
+  const std::uint64_t bytes_min = std::min(options_.batch_bytes, options_.volume_bytes) / kCleaningsPerBatch + 1;
+  clean_job_.prepare(*store_, *writer_, *volume, std::max(std::exchange(clean_bytes_, 0), bytes_min));
+  queue_.submit(clean_job_);
+  return true;
+}
+
+void Backend::Impl::on_cleaned() {
+  ASSERT(stage_ == Stage::cleaning);
+  sizes_ = writer_->sizes();
+  measure(clean_job_.space());
+  if (!job_ended()) return;
+  const base::Status& status = clean_job_.status();
+  if (!status && status.error().code != base::Code::no_space) return fail(status.error());
+  if (status) {
+    world_.observer.reached(base::Mark::store_volume_cleaned);
+    bulk_bytes_ += writer_->last_bulk_bytes();
+    if (!needs_space() || tail_->has_sealed()) arm(clean_timer_, options_.batch_delay / kCleaningsPerBatch);
+  } else {
+    thorough_below_ = 0;
+    arm(clean_timer_, options_.room_delay);
+  }
+  if (!status || must_checkpoint_first() || (needs_space() && sizes_.volumes.has_empty)) checkpoint_is_due_ = true;
+  if (!checkpoint_timer_.is_armed()) arm(checkpoint_timer_, options_.checkpoint_delay);
+  pump();
+}
+
 // Returning a free page to the disk writes another one twice. That is wasted if new rows will soon fill it, as between periodic compactions.
 bool Backend::Impl::will_reuse_free_pages() const {
   constexpr std::int64_t kDelaysAhead = 600;
@@ -436,10 +494,18 @@ bool Backend::Impl::will_reuse_free_pages() const {
   return written_bytes_ / kPageBytes * periods >= sizes_.free_pages;
 }
 
+base::Duration Backend::Impl::vacuum_delay() const {
+  if (refuses_data_) return options_.retry_delay;
+  return awaits_reuse_ ? options_.checkpoint_delay : options_.vacuum_delay;
+}
+
 void Backend::Impl::checkpoint() {
   stage_ = Stage::checkpointing;
   const bool is_wanted = !shrinking_.is_empty();
-  if (is_wanted && !shrink_pages_) shrink_pages_ = sizes_.free_pages;
+  if (is_wanted && !shrink_pages_) {
+    shrink_pages_ = sizes_.free_pages;
+    thorough_below_ = writer_->volumes().next_number();
+  }
   // Not again before the last one is covered, or `-wal` would grow with each attempt. But a file that finds no room to grow may need none without
   // its free pages.
   const bool may_vacuum = is_file_short_of_room_ || (!last_checkpoint_was_incomplete_ && !must_checkpoint_first());
@@ -449,8 +515,10 @@ void Backend::Impl::checkpoint() {
   if (shrink_pages_ && has_many_free) *shrink_pages_ -= std::min(*shrink_pages_, options_.vacuum_pages);
   checkpoint_began_ = world_.clock.now();
   written_bytes_ = 0;
+  bulk_bytes_ = 0;
+  const std::uint64_t step = is_urgent ? options_.vacuum_pages : options_.vacuum_pages / (sizes_.free_pages / kFreePagesPerVacuumStep + 1);
   const std::uint64_t wal_bytes_max = refuses_data_ ? room_.tight_wal_bytes() : UINT64_MAX;
-  checkpoint_job_.prepare(*store_, *writer_, has_many_free ? options_.vacuum_pages : 0, wal_bytes_max);
+  checkpoint_job_.prepare(*store_, *writer_, has_many_free ? step : 0, wal_bytes_max);
   queue_.submit(checkpoint_job_);
 }
 
@@ -473,7 +541,7 @@ void Backend::Impl::on_checkpointed() {
     checkpoint_is_due_ = false;
     if (!tail_->has_sealed()) told_no_space_ = false;
     world_.clock.disarm(checkpoint_timer_);
-    if (sizes_.free_pages > options_.vacuum_pages) arm(checkpoint_timer_, refuses_data_ ? options_.retry_delay : awaits_reuse_ ? options_.checkpoint_delay : options_.vacuum_delay);
+    if (sizes_.free_pages > options_.vacuum_pages) arm(checkpoint_timer_, vacuum_delay());
     else if (refuses_data_) arm(checkpoint_timer_, options_.room_delay);
   } else {
     checkpoint_is_due_ = true;
@@ -482,6 +550,7 @@ void Backend::Impl::on_checkpointed() {
     if (checkpoint_job_.shortage()) wait_for_room(*checkpoint_job_.shortage());
     else if (!waits_for_sources_) retry_after(kIncompleteDelay);
   }
+  if (!writer_->volumes().has_garbage_below(thorough_below_)) thorough_below_ = 0;
   pump();
   if (mark_moves) listener_->on_durable(durable_);
   if (*covered) go_on_shrinking();
@@ -525,7 +594,7 @@ bool Backend::Impl::may_scrub() const { return scrub_is_due_ && (has_suspect_ ? 
 void Backend::Impl::scrub() {
   stage_ = Stage::scrubbing;
   scrub_is_due_ = false;
-  scrub_job_.prepare(*store_, has_suspect_ ? 1 : std::max<std::uint64_t>(options_.scrub_bytes / kPageBytes, 1));
+  scrub_job_.prepare(*store_, *writer_, has_suspect_ ? 1 : std::max<std::uint64_t>(options_.scrub_bytes / kPageBytes, 1));
   queue_.submit(scrub_job_);
 }
 
@@ -657,14 +726,14 @@ base::Result<Step> Backend::Impl::step_to(Bucket bucket, std::uint64_t from, bas
 base::Result<std::unique_ptr<Snapshot>> Backend::Impl::take_snapshot() {
   ASSERT(store_ != nullptr);
   ASSERT(closed_ == nullptr);
-  return sources_.take(*store_, (sizes_.pages - sizes_.free_pages) * kPageBytes, wal_bytes());
+  return sources_.take(*store_, uses_volumes_, sizes_.bytes_in_use(), wal_bytes());
 }
 
 base::Result<std::unique_ptr<RowSnapshot>> Backend::Impl::take_rows(unsigned times) {
   ASSERT(store_ != nullptr);
   if (closed_ != nullptr) return base::fail(base::Code::unavailable, "the store is closing");
   if (row_queue_ == nullptr) row_queue_ = world_.workers.open_queue("store rows");
-  return sources_.take_rows(*store_, *row_queue_, times, (sizes_.pages - sizes_.free_pages) * kPageBytes, wal_bytes());
+  return sources_.take_rows(*store_, *row_queue_, times, sizes_.bytes_in_use(), wal_bytes());
 }
 
 // True: close() goes on.
@@ -697,6 +766,8 @@ void Backend::open(const base::StoreMark& mark, base::LogIndex first_kept, RowVi
 }
 
 void Backend::close(io::Completion& done) { impl_->close(done); }
+
+void Backend::use_volumes() { impl_->use_volumes(); }
 
 base::LogIndex Backend::applied() const { return impl_->tail().applied().index; }
 base::Term Backend::applied_term() const { return impl_->tail().applied().term; }
@@ -765,9 +836,7 @@ base::Result<std::unique_ptr<Snapshot>> Backend::take_snapshot() { return impl_-
 base::Result<std::unique_ptr<RowSnapshot>> Backend::take_rows(unsigned times) { return impl_->take_rows(times); }
 
 std::size_t Backend::open_read_count() const { return impl_->open_read_count(); }
-std::uint64_t Backend::size_bytes() const { return impl_->sizes().pages * kPageBytes; }
-std::uint64_t Backend::size_in_use_bytes() const {
-  return (impl_->sizes().pages - impl_->sizes().free_pages) * kPageBytes;
-}
+std::uint64_t Backend::size_bytes() const { return impl_->sizes().bytes(); }
+std::uint64_t Backend::size_in_use_bytes() const { return impl_->sizes().bytes_in_use(); }
 
 }  // namespace sqlite

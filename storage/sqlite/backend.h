@@ -31,6 +31,9 @@ struct RowView {
   std::int64_t main = 0;  // main and sub revision of a `key` row; 0 in the other buckets
   std::int64_t sub = 0;
   std::string_view value;
+  // Only while a store opens (BackendOptions::opens_with_bulks): `value` lacks so many bytes, and this is the CRC-32C of all of it.
+  std::uint64_t omitted_bytes = 0;
+  std::uint32_t whole_crc = 0;
 };
 
 struct Row {
@@ -122,6 +125,12 @@ struct BackendOptions {
   std::uint64_t page_cache_bytes = 64U << 20U;  // of the reading connection; a quarter is for rows that were read lately (recent_rows.h),
   std::uint64_t recent_rows = 1U << 14U;        // which are so many at most
   std::uint64_t freed_changes = 10'000;         // of a batch that is written: more are freed over several turns
+  // The bulk of a `key` row is the part of its value that a start does not need. A large one is stored in a volume (volumes.h).
+  using BulkOf = std::string_view (*)(std::string_view value);
+  BulkOf bulk_of = [](std::string_view value) { return value; };
+  std::uint64_t bulk_bytes_min = 512;      // not 0
+  std::uint64_t volume_bytes = 8U << 20U;  // in a small store; up to 64 times as much in a large one
+  bool opens_with_bulks = true;            // false: open() reads no volume, and shows rows without their bulks
   // The whole database file is read again and again, so many bytes at a time with such pauses, and a rest behind its end (scrub.h). 0 bytes: never.
   std::uint64_t scrub_bytes = 0;
   base::Duration scrub_delay = std::chrono::milliseconds(250);
@@ -217,6 +226,9 @@ class Backend {
   // is in the log. Afterwards only reading and destruction.
   void close(io::Completion& done);
 
+  // From here on large values go to volumes, in this store and in those that receive its snapshots. Older versions cannot read those.
+  void use_volumes();
+
   base::LogIndex applied() const;     // of the store and the tail
   base::Term applied_term() const;    // of the entry at applied(); survives restarts
   // The sum of hash() over the rows that entries have put and not erased or replaced; a function of the
@@ -265,8 +277,8 @@ class Backend {
   void want_durable();  // checkpoint as soon as nothing is queued
   base::StoreMark durable_mark() const;
 
-  // Pages that are free, once all changes until now are in the files, go back to the disk without the usual pauses. Batches come first,
-  // and pages that become free meanwhile stay for later. Calls on_shrunk() on a later turn; never, when the store is closed or fails before.
+  // Free pages and the garbage in volumes, once all changes until now are in the files, go back to the disk without the usual pauses.
+  // Batches come first, and what becomes free meanwhile stays for later. Calls on_shrunk() on a later turn; never, when the store is closed or fails before.
   void shrink(ShrinkWait& wait);
 
   // Of what is committed in the store's files; the tail is not in it. Batches go on while it lasts, checkpoints do not cover, and what
@@ -278,8 +290,8 @@ class Backend {
   // How many of these are being read.
   std::size_t open_read_count() const;
 
-  std::uint64_t size_bytes() const;         // of the database file
-  std::uint64_t size_in_use_bytes() const;  // less free pages
+  std::uint64_t size_bytes() const;         // of the database file and the volumes
+  std::uint64_t size_in_use_bytes() const;  // less free pages and garbage
 
  private:
   class Impl;

@@ -32,7 +32,7 @@ class ColdRows::Reading final : private io::Job {
   void run() override {
     const Call call(*store_);
     if (reader_ == nullptr) {
-      base::Result<std::unique_ptr<Reader>> opened = Reader::open(*store_, kPageCacheBytes);
+      base::Result<std::unique_ptr<Reader>> opened = Reader::open(*store_, kPageCacheBytes, ReadsIn::job);
       if (!opened) return;
       reader_ = std::move(*opened);
     }

@@ -74,6 +74,12 @@ Statement& Statement::bind(int position, std::string_view bytes) {
   return *this;
 }
 
+Statement& Statement::bind_text(int position, std::string_view bytes) {
+  const int bound = sqlite3_bind_text64(statement_.get(), position, bytes.data(), bytes.size(), SQLITE_STATIC, SQLITE_UTF8);
+  ASSERT(bound == SQLITE_OK);
+  return *this;
+}
+
 base::Result<bool> Statement::step() {
   const int result = until_settled(sqlite3_db_handle(statement_.get()), [&] {
     const int stepped = sqlite3_step(statement_.get());
@@ -106,6 +112,8 @@ std::string_view Statement::bytes(int column) const {
   const int size = sqlite3_column_bytes(statement_.get(), column);
   return {static_cast<const char*>(data), static_cast<std::size_t>(size)};
 }
+
+bool Statement::is_text(int column) const { return sqlite3_column_type(statement_.get(), column) == SQLITE_TEXT; }
 
 // Connection.
 
@@ -150,6 +158,23 @@ base::Result<Statement> Connection::prepare(std::string_view sql) {
   Statement statement;
   statement.statement_.reset(raw);
   return statement;
+}
+
+base::Status Connection::prepare_all(const std::vector<Wanted>& all) {
+  for (const Wanted& wanted : all) {
+    base::Result<Statement> prepared = prepare(wanted.sql);
+    if (!prepared) return base::fail(prepared.error());
+    wanted.statement = std::move(*prepared);
+  }
+  return {};
+}
+
+sqlite3_file& Connection::file(int which) const {
+  sqlite3_file* file = nullptr;
+  const int found = sqlite3_file_control(connection_.get(), "main", which, static_cast<void*>(&file));
+  ASSERT(found == SQLITE_OK);
+  ASSERT(file != nullptr && file->pMethods != nullptr);
+  return *file;
 }
 
 base::Result<std::int64_t> Connection::integer(std::string_view sql) {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/result.h"
 #include "storage/sqlite/shm.h"
@@ -31,6 +32,7 @@ class Statement {
 
   Statement& bind(int position, std::int64_t value);
   Statement& bind(int position, std::string_view bytes);
+  Statement& bind_text(int position, std::string_view bytes);  // the type TEXT, whatever the bytes are
 
   // True: there is a row, to be read by the columns. After false or an error the statement is reset.
   base::Result<bool> step();
@@ -40,6 +42,7 @@ class Statement {
 
   std::int64_t integer(int column) const;
   std::string_view bytes(int column) const;  // until the next step or reset
+  bool is_text(int column) const;
 
  private:
   friend class Connection;
@@ -55,8 +58,15 @@ class Connection {
 
   base::Status run(const char* sql);  // one or more statements, whose rows are dropped
   base::Result<Statement> prepare(std::string_view sql);
+  struct Wanted {
+    Statement& statement;
+    std::string sql;
+  };
+  base::Status prepare_all(const std::vector<Wanted>& all);
   base::Result<std::int64_t> integer(std::string_view sql);  // the one value of the one row
   bool is_in_transaction() const;
+  // Requires: `which` is SQLITE_FCNTL_FILE_POINTER for the database or SQLITE_FCNTL_JOURNAL_POINTER for `-wal`, and something was read.
+  sqlite3_file& file(int which) const;
   sqlite3* handle() const { return connection_.get(); }
 
  private:

@@ -30,6 +30,7 @@ struct Life {
   bool crashes_while_opening() const { return (choices & 48U) == 48U; }
   bool discards() const { return (choices & 64U) != 0; }
   bool opens_on_full_disk() const { return (choices & 128U) != 0; }
+  bool uses_volumes() const { return entries % 4 != 0; }
   base::Duration time() const { return std::chrono::microseconds(4) * run_time; }
 };
 
@@ -50,6 +51,7 @@ class Story {
     if (life.crashes_while_opening()) member_.crash_while_opening(life.time(), life.crash_kind());
     open();
     faults.capacity_bytes = 0;
+    if (life.uses_volumes()) member_.backend().use_volumes();
     if (life.has_sync_errors()) faults.sync_error_per_million = 300'000;
     if (life.has_write_errors()) faults.write_error_per_million = 5'000;
     for (unsigned i = 0; i < life.entries; ++i) {
@@ -80,6 +82,8 @@ class Story {
     BackendOptions options;
     options.batch_bytes = 100'000;
     options.batch_rows = 20;
+    options.bulk_bytes_min = 300;
+    options.volume_bytes = 20'000;
     options.wal_bytes_max = 1U << 20U;
     options.checkpoint_delay = std::chrono::milliseconds(50);
     return options;

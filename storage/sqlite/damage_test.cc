@@ -235,7 +235,7 @@ TEST_CASE("files of somebody else are refused and not touched") {
   constexpr Case cases[] = {
       {"not SQLite", 1, 'X', base::Code::damaged, "does not have a valid store header"},
       {"another program's database", 69, 'X', base::Code::damaged, "does not have a valid store header"},
-      {"a bit of the format's version", 63, 3, base::Code::damaged, "newer format version and the checksum does not match"},
+      {"a bit of the format's version", 63, 4, base::Code::damaged, "newer format version and the checksum does not match"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
@@ -249,7 +249,7 @@ TEST_CASE("files of somebody else are refused and not touched") {
 
   const std::string before = full.member.file("store-1/db");
   std::string page = before.substr(0, kPageBytes);
-  page[63] = 3;
+  page[63] = 4;
   seal(Page(std::as_writable_bytes(std::span(page))), PageNumber{1}, base::StoreGeneration(1));
   full.member.overwrite("store-1/db", 0, page);
   const base::Error error = full.refused();

@@ -48,7 +48,7 @@ base::Status build_database(Store& store) {
   // Without a journal, which would need a file of its own: a crash before the rename leaves nothing to roll back.
   const std::string settings = "PRAGMA journal_mode=OFF;PRAGMA page_size=" + std::to_string(kPageBytes) +
                                ";PRAGMA auto_vacuum=INCREMENTAL;PRAGMA application_id=" +
-                               std::to_string(kApplicationId) + ";PRAGMA user_version=" + std::to_string(kFormatVersion);
+                               std::to_string(kApplicationId) + ";PRAGMA user_version=" + std::to_string(kFormatVersionWithoutVolumes);
   if (base::Status done = connection->run(settings.c_str()); !done) return done;
   if (base::Status done = create_tables(*connection, store.generation()); !done) return done;
   return connection->run("PRAGMA journal_mode=WAL");

@@ -2,7 +2,7 @@
 
 namespace sqlite::format {
 
-std::optional<RowView> parse_row(Bucket bucket, std::uint64_t id, Bytes record) {
+std::optional<StoredRow> parse_row(Bucket bucket, std::uint64_t id, Bytes record) {
   std::size_t at = 0;
   const std::uint64_t header_size = take_sqlite_varint(record, at);
   std::size_t body = header_size;
@@ -20,7 +20,7 @@ std::optional<RowView> parse_row(Bucket bucket, std::uint64_t id, Bytes record) 
   const std::uint64_t type = take_sqlite_varint(record, at);
   if (type < 12 || at != header_size || body > record.size() || column_size(type) != record.size() - body) return std::nullopt;
   row.value = {record.data() + body, record.size() - body};
-  return row;
+  return StoredRow{row, type % 2 == 1};  // TEXT
 }
 
 }  // namespace sqlite::format

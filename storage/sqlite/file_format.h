@@ -50,7 +50,12 @@ inline std::uint64_t local_size(std::uint64_t size) {
   return local <= kLocalMax ? local : kLocalMin;
 }
 
+struct StoredRow {
+  RowView row;
+  bool is_reference = false;  // its value is one (volume_format.h)
+};
+
 // §2.1. The value points into `record`. Returns nullopt unless the record has the columns of that bucket.
-std::optional<RowView> parse_row(Bucket bucket, std::uint64_t id, Bytes record);
+std::optional<StoredRow> parse_row(Bucket bucket, std::uint64_t id, Bytes record);
 
 }  // namespace sqlite::format

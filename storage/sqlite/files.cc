@@ -13,7 +13,6 @@ namespace sqlite {
 namespace {
 
 // SQLite's `-wal`: a file header, then frames of a frame header and a page (SQLite file format, §4.1).
-constexpr std::uint64_t kWalHeaderBytes = 32;
 constexpr std::uint64_t kFrameHeaderBytes = 24;
 constexpr std::uint64_t kFrameBytes = kFrameHeaderBytes + kPageBytes;
 

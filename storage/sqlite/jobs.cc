@@ -30,11 +30,23 @@ void visit_space(io::ResultVisitor& visitor, std::optional<Space>& space) {
   visitor.visit(space->wal_bytes);
 }
 
+// A transaction that found no disk space gives back what it took.
+base::Status trimmed_if_full(Store& store, base::Status status) {
+  if (status || status.error().code != base::Code::no_space) return status;
+  const base::Status trimmed = trim_wal(store);
+  return trimmed ? status : trimmed;
+}
+
 }  // namespace
 
 void OpenJob::visit_results(io::ResultVisitor& visitor) { visit_space(visitor, space_); }
 
 void BatchJob::visit_results(io::ResultVisitor& visitor) {
+  visitor.visit(status_);
+  visit_space(visitor, space_);
+}
+
+void CleanJob::visit_results(io::ResultVisitor& visitor) {
   visitor.visit(status_);
   visit_space(visitor, space_);
 }
@@ -65,11 +77,11 @@ base::Status OpenJob::open_connections() {
   const Request& request = *request_;
   const bool may_create = request.mark.applied == base::LogIndex();
   if (base::Status done = prepare_directory(*store_, may_create, marks_); !done) return done;
-  base::Result<std::unique_ptr<Writer>> writer = Writer::open(*store_, request.options.wal_bytes_max);
+  base::Result<std::unique_ptr<Writer>> writer = Writer::open(*store_, request.options);
   if (!writer) return base::fail(writer.error());
   writer_ = std::move(*writer);
   if (base::Status done = check(writer_->meta()); !done) return done;
-  const base::Result<base::Hash128> rows = writer_->visit(*store_, request.visitor);
+  const base::Result<base::Hash128> rows = writer_->load(request.visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows != writer_->meta().rows)) {
     return base::fail(base::Code::damaged, store_->directory() + ": the rows have checksum " + base::to_text(*rows) +
@@ -77,7 +89,7 @@ base::Status OpenJob::open_connections() {
                                                base::to_text(writer_->meta().rows));
   }
   request.visitor.on_last_row_seen();
-  base::Result<std::unique_ptr<Reader>> reader = Reader::open(*store_, request.options.page_cache_bytes - recent_bytes_max(request.options));
+  base::Result<std::unique_ptr<Reader>> reader = Reader::open(*store_, request.options.page_cache_bytes - recent_bytes_max(request.options), ReadsIn::loop);
   if (!reader) return base::fail(reader.error());
   reader_ = std::move(*reader);
   space_ = writer_->space(*store_);
@@ -113,10 +125,20 @@ void BatchJob::prepare(Store& store, Writer& writer, const Batch& batch, std::ui
 void BatchJob::run() {
   const Call call(*store_, "store/batch", batch_->applied.index.value());
   status_ = writer_->limit_wal(wal_bytes_max_);
-  if (status_) status_ = writer_->write(*batch_);
-  if (!status_ && status_.error().code == base::Code::no_space) {
-    if (const base::Status trimmed = trim_wal(*store_); !trimmed) status_ = trimmed;
-  }
+  if (status_) status_ = trimmed_if_full(*store_, writer_->write(*batch_));
+  space_ = writer_->space(*store_);
+}
+
+void CleanJob::prepare(Store& store, Writer& writer, std::uint64_t volume, std::uint64_t bytes) {
+  store_ = &store;
+  writer_ = &writer;
+  volume_ = volume;
+  bytes_ = bytes;
+}
+
+void CleanJob::run() {
+  const Call call(*store_, "store/clean", volume_);
+  status_ = trimmed_if_full(*store_, writer_->clean(volume_, bytes_));
   space_ = writer_->space(*store_);
 }
 

@@ -24,6 +24,7 @@ class JobListener {
  public:
   virtual void on_opened() = 0;
   virtual void on_batch_written() = 0;
+  virtual void on_cleaned() = 0;
   virtual void on_checkpointed() = 0;
 
  protected:
@@ -86,6 +87,27 @@ class BatchJob final : public io::Job {
   Writer* writer_ = nullptr;
   const Batch* batch_ = nullptr;
   std::uint64_t wal_bytes_max_ = 0;
+  base::Status status_;
+  std::optional<Space> space_;
+};
+
+// Moves some values out of a volume.
+class CleanJob final : public io::Job {
+ public:
+  explicit CleanJob(JobListener& listener) : listener_(listener) {}
+  void prepare(Store& store, Writer& writer, std::uint64_t volume, std::uint64_t bytes);
+  void run() override;
+  void finished() override { listener_.on_cleaned(); }
+  void visit_results(io::ResultVisitor& visitor) override;
+  const base::Status& status() const { return status_; }
+  const std::optional<Space>& space() const { return space_; }  // after it
+
+ private:
+  JobListener& listener_;
+  Store* store_ = nullptr;
+  Writer* writer_ = nullptr;
+  std::uint64_t volume_ = 0;
+  std::uint64_t bytes_ = 0;
   base::Status status_;
   std::optional<Space> space_;
 };

@@ -12,9 +12,11 @@ namespace sqlite {
 inline constexpr std::size_t kPageBytes = 8192;
 inline constexpr std::size_t kPageReservedBytes = 16;  // a u64 checksum, then eight zeros
 inline constexpr std::size_t kPageContentBytes = kPageBytes - kPageReservedBytes;
+inline constexpr std::size_t kWalHeaderBytes = 32;
 inline constexpr std::size_t kWalFrameBytes = kPageBytes + 24;  // of `db-wal`: a header and a page (SQLite file format, §4.1)
 inline constexpr std::size_t kFileHeaderBytes = 100;  // of SQLite, at the start of page 1
-inline constexpr std::uint32_t kFormatVersion = 2;
+inline constexpr std::uint32_t kFormatVersion = 3;
+inline constexpr std::uint32_t kFormatVersionWithoutVolumes = 2;  // until the first reference to one
 inline constexpr std::uint32_t kFormatVersionOldest = 1;  // is brought up to date when it is opened
 inline constexpr std::uint32_t kApplicationId = 0x4C4B5354;  // "LKST"
 

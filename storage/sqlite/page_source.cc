@@ -21,21 +21,13 @@ std::uint64_t index_word(Store& store, std::uint64_t word) {
   return static_cast<const volatile std::uint32_t*>(region)[word % kWordsPerRegion];
 }
 
-sqlite3_file* file_of_connection(sqlite3* connection, int which) {
-  sqlite3_file* file = nullptr;
-  const int found = sqlite3_file_control(connection, "main", which, static_cast<void*>(&file));
-  ASSERT(found == SQLITE_OK);
-  ASSERT(file != nullptr && file->pMethods != nullptr);
-  return file;
-}
-
 }  // namespace
 
 PageSource::PageSource(Store& store, Connection& connection)
     : store_(store),
       connection_(connection.handle()),
-      database_(file_of_connection(connection_, SQLITE_FCNTL_FILE_POINTER)),
-      wal_(file_of_connection(connection_, SQLITE_FCNTL_JOURNAL_POINTER)) {
+      database_(&connection.file(SQLITE_FCNTL_FILE_POINTER)),
+      wal_(&connection.file(SQLITE_FCNTL_JOURNAL_POINTER)) {
   const std::uint64_t count = index_word(store, kFrameCountWord);
   for (std::uint64_t frame = index_word(store, kCopiedCountWord); frame < count; ++frame) {
     frames_[index_word(store, kIndexHeaderWords + frame)] = frame;
@@ -43,11 +35,10 @@ PageSource::PageSource(Store& store, Connection& connection)
 }
 
 base::Status PageSource::read(std::uint64_t number, std::span<char, kPageBytes> page) {
-  constexpr std::uint64_t kWalHeaderSize = 32;
   const auto frame = frames_.find(number);
   const bool is_in_wal = frame != frames_.end();
   sqlite3_file* const file = is_in_wal ? wal_ : database_;
-  const std::uint64_t end = is_in_wal ? kWalHeaderSize + (frame->second + 1) * kWalFrameBytes : number * kPageBytes;
+  const std::uint64_t end = is_in_wal ? kWalHeaderBytes + (frame->second + 1) * kWalFrameBytes : number * kPageBytes;
   const int result = file->pMethods->xRead(file, page.data(), static_cast<int>(page.size()), static_cast<sqlite3_int64>(end - kPageBytes));
   if (result == SQLITE_OK) return {};
   if (result != SQLITE_IOERR_SHORT_READ) return base::fail(error_of(connection_, result));

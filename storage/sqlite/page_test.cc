@@ -71,7 +71,7 @@ TEST_CASE("the header says what a file is") {
       {"not SQLite", 0, 'X', HeaderKind::foreign},
       {"another program's database", 68, 'X', HeaderKind::foreign},
       {"the format before", 63, 1, HeaderKind::ours},
-      {"a later format", 63, 3, HeaderKind::newer},
+      {"a later format", 63, 4, HeaderKind::newer},
       {"no format", 63, 0, HeaderKind::foreign},
       {"another page size", 16, 0x10, HeaderKind::foreign},
       {"a rollback journal", 19, 1, HeaderKind::foreign},

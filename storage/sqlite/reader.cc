@@ -33,25 +33,17 @@ void TurnBytes::clear() {
   used_ = 0;
 }
 
-base::Result<std::unique_ptr<Reader>> Reader::open(Store& store, std::uint64_t cache_bytes) {
+base::Result<std::unique_ptr<Reader>> Reader::open(Store& store, std::uint64_t cache_bytes, ReadsIn reads_in) {
   base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::read, cache_bytes);
   if (!connection) return base::fail(connection.error());
-  std::unique_ptr<Reader> reader(new Reader(std::move(*connection)));
-  struct Wanted {
-    Statement& statement;
-    std::string sql;
-  };
-  std::vector<Wanted> all = {{reader->begin_, "BEGIN"}, {reader->rollback_, "ROLLBACK"}};
+  std::unique_ptr<Reader> reader(new Reader(std::move(*connection), ValueReader(store, reads_in)));
+  std::vector<Connection::Wanted> all = {{reader->begin_, "BEGIN"}, {reader->rollback_, "ROLLBACK"}};
   for (std::size_t i = 0; i < kBucketCount; ++i) {
     const auto bucket = static_cast<Bucket>(i);
     all.push_back({reader->select_[i], select_sql(bucket)});
     all.push_back({reader->select_at_or_after_[i], select_at_or_after_sql(bucket)});
   }
-  for (const Wanted& wanted : all) {
-    base::Result<Statement> prepared = reader->connection_.prepare(wanted.sql);
-    if (!prepared) return base::fail(prepared.error());
-    wanted.statement = std::move(*prepared);
-  }
+  if (base::Status prepared = reader->connection_.prepare_all(all); !prepared) return base::fail(prepared.error());
   return reader;
 }
 
@@ -75,10 +67,11 @@ base::Result<std::optional<RowView>> Reader::run(Bucket bucket, Statement& selec
     return base::fail(found.error());
   }
   if (!*found) return std::optional<RowView>();
-  RowView row = row_view(bucket, select);
-  row.value = turn_bytes_.keep(row.value);
+  base::Result<RowView> row = values_.read(bucket, select);
+  if (row) row->value = turn_bytes_.keep(row->value);
   select.reset();
-  return std::optional<RowView>(row);
+  if (!row) return base::fail(row.error());
+  return std::optional<RowView>(*row);
 }
 
 void Reader::end_transaction() {
@@ -92,6 +85,7 @@ void Reader::end_transaction() {
 void Reader::end_turn() {
   end_transaction();
   turn_bytes_.clear();
+  values_.close_files();
 }
 
 }  // namespace sqlite

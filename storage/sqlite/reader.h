@@ -15,6 +15,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/value_reader.h"
 
 namespace sqlite {
 
@@ -35,7 +36,7 @@ class TurnBytes {
 
 class Reader {
  public:
-  static base::Result<std::unique_ptr<Reader>> open(Store& store, std::uint64_t cache_bytes);
+  static base::Result<std::unique_ptr<Reader>> open(Store& store, std::uint64_t cache_bytes, ReadsIn reads_in);
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
@@ -48,13 +49,14 @@ class Reader {
   void end_turn();
 
  private:
-  explicit Reader(Connection connection) : connection_(std::move(connection)) {}
+  Reader(Connection connection, ValueReader values) : connection_(std::move(connection)), values_(std::move(values)) {}
   base::Result<std::optional<RowView>> run(Bucket bucket, Statement& select, std::uint64_t id);
 
   // Declared before its statements, which must go first.
   Connection connection_;
   Statement begin_, rollback_;
   std::array<Statement, kBucketCount> select_, select_at_or_after_;
+  ValueReader values_;
   TurnBytes turn_bytes_;
   bool in_transaction_ = false;
 };

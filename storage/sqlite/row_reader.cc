@@ -17,7 +17,7 @@ constexpr std::uint64_t kBytesBesideValue = 16;      // the overhead per row
 base::Result<std::unique_ptr<RowReader>> RowReader::open(Store& store) {
   base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::read, kRowCacheBytes);
   if (!connection) return base::fail(connection.error());
-  std::unique_ptr<RowReader> reader(new RowReader(std::move(*connection)));
+  std::unique_ptr<RowReader> reader(new RowReader(store, std::move(*connection)));
   if (base::Status begun = reader->begin_transaction(); !begun) return base::fail(begun.error());
   return reader;
 }
@@ -57,9 +57,10 @@ base::Result<std::optional<RowView>> RowReader::next() {
   const base::Result<bool> found = step();
   if (!found) return base::fail(found.error());
   if (!*found) return std::optional<RowView>();
-  const RowView row = row_view(bucket_, *rows_);
-  read_bytes_ += row.value.size() + kBytesBesideValue;
-  return std::optional(row);
+  const base::Result<RowView> row = values_.read(bucket_, *rows_);
+  if (!row) return base::fail(row.error());
+  read_bytes_ += row->value.size() + kBytesBesideValue;
+  return std::optional(*row);
 }
 
 base::Result<std::optional<RowSize>> RowReader::next_size() {
@@ -67,9 +68,10 @@ base::Result<std::optional<RowSize>> RowReader::next_size() {
   const base::Result<bool> found = step();
   if (!found) return base::fail(found.error());
   if (!*found) return std::optional<RowSize>();
-  const RowSize row = row_size(bucket_, *rows_);
-  read_bytes_ += row.value_bytes + kBytesBesideValue;
-  return std::optional(row);
+  const base::Result<RowSize> row = row_size(bucket_, *rows_);
+  if (!row) return base::fail(row.error());
+  read_bytes_ += row->value_bytes + kBytesBesideValue;
+  return std::optional(*row);
 }
 
 }  // namespace sqlite

@@ -10,6 +10,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/value_reader.h"
 
 namespace sqlite {
 
@@ -31,7 +32,7 @@ class RowReader final : public Rows {
   base::Result<std::optional<RowSize>> next_size() override;
 
  private:
-  explicit RowReader(Connection connection) : connection_(std::move(connection)) {}
+  RowReader(Store& store, Connection connection) : connection_(std::move(connection)), values_(store, ReadsIn::job) {}
   base::Status begin_transaction();
   base::Status prepare(Bucket bucket, const std::string& sql, bool has_values);
   base::Result<bool> step();
@@ -39,6 +40,7 @@ class RowReader final : public Rows {
   // Declared before its statement, which must be destroyed first.
   Connection connection_;
   std::optional<Statement> rows_;  // at the current row of bucket_; nullopt at the end
+  ValueReader values_;
   Bucket bucket_ = Bucket::key;
   bool has_values_ = false;
   base::EntryId applied_;

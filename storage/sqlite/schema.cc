@@ -1,6 +1,7 @@
 #include "storage/sqlite/schema.h"
 
 #include "core/base/assert.h"
+#include "storage/sqlite/volume_format.h"
 
 namespace sqlite {
 
@@ -50,12 +51,15 @@ std::string erase_sql(Bucket bucket) { return "DELETE FROM " + quoted(bucket) + 
 
 std::string select_sql(Bucket bucket) { return select_from(bucket) + " WHERE id=?1"; }
 
-std::string select_at_or_after_sql(Bucket bucket) { return select_from(bucket) + " WHERE id>=?1 ORDER BY id LIMIT 1"; }
+std::string select_at_or_after_sql(Bucket bucket) { return select_from_sql(bucket) + " LIMIT 1"; }
+
+std::string select_from_sql(Bucket bucket) { return select_from(bucket) + " WHERE id>=?1 ORDER BY id"; }
 
 std::string select_all_sql(Bucket bucket) { return select_from(bucket) + " ORDER BY id"; }
 
 std::string select_sizes_sql(Bucket bucket) {
-  return std::string(has_revision(bucket) ? "SELECT id,main,sub,length(value) FROM " : "SELECT id,length(value) FROM ") + quoted(bucket) + " ORDER BY id";
+  const std::string columns = has_revision(bucket) ? "id,main,sub,iif(typeof(value)='text',value,length(value))" : "id,length(value)";
+  return "SELECT " + columns + " FROM " + quoted(bucket) + " ORDER BY id";
 }
 
 std::string meta_read_sql() {
@@ -73,16 +77,26 @@ Statement& bind_row(Statement& put, const RowView& row) {
   return put.bind(2, row.main).bind(3, row.sub).bind(4, row.value);
 }
 
+Statement& bind_reference(Statement& put, const RowView& row, std::string_view reference) {
+  return bind_row(put, row).bind_text(4, reference);
+}
+
+bool has_reference(Bucket bucket, const Statement& select) { return has_revision(bucket) && select.is_text(3); }
+
 RowView row_view(Bucket bucket, const Statement& select) {
   const auto id = static_cast<std::uint64_t>(select.integer(0));
   if (!has_revision(bucket)) return {bucket, id, 0, 0, select.bytes(1)};
   return {bucket, id, select.integer(1), select.integer(2), select.bytes(3)};
 }
 
-RowSize row_size(Bucket bucket, const Statement& select) {
+base::Result<RowSize> row_size(Bucket bucket, const Statement& select) {
   const auto id = static_cast<std::uint64_t>(select.integer(0));
-  if (!has_revision(bucket)) return {id, 0, 0, static_cast<std::uint64_t>(select.integer(1))};
-  return {id, select.integer(1), select.integer(2), static_cast<std::uint64_t>(select.integer(3))};
+  if (!has_revision(bucket)) return RowSize{id, 0, 0, static_cast<std::uint64_t>(select.integer(1))};
+  if (!has_reference(bucket, select)) return RowSize{id, select.integer(1), select.integer(2), static_cast<std::uint64_t>(select.integer(3))};
+  const RowView stored = row_view(bucket, select);
+  const base::Result<BulkReference> reference = parse_reference(stored);
+  if (!reference) return base::fail(reference.error());
+  return RowSize{id, stored.main, stored.sub, reference->head.size() + reference->size + reference->tail.size()};
 }
 
 base::Hash128 hash(const RowView& row) {

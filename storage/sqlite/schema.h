@@ -20,6 +20,7 @@ std::string put_sql(Bucket bucket);
 std::string erase_sql(Bucket bucket);            // ?1: id
 std::string select_sql(Bucket bucket);           // ?1: id; columns for row_view()
 std::string select_at_or_after_sql(Bucket bucket);  // ?1: id; at most one row
+std::string select_from_sql(Bucket bucket);      // the same, and all later rows
 std::string select_all_sql(Bucket bucket);
 std::string select_sizes_sql(Bucket bucket);     // for row_size(); large values are not read
 
@@ -29,8 +30,12 @@ std::string meta_read_sql();
 std::string meta_write_sql();
 
 Statement& bind_row(Statement& put, const RowView& row);
-// The current row of a select; its value lives until the next step.
+// The same with a reference to a volume (volume_format.h) in place of the value.
+Statement& bind_reference(Statement& put, const RowView& row, std::string_view reference);
+// The current row of a select, as it is stored; its value lives until the next step.
 RowView row_view(Bucket bucket, const Statement& select);
-RowSize row_size(Bucket bucket, const Statement& select);
+// Whether that value is a reference.
+bool has_reference(Bucket bucket, const Statement& select);
+base::Result<RowSize> row_size(Bucket bucket, const Statement& select);
 
 }  // namespace sqlite

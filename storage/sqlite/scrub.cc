@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "storage/sqlite/schema.h"
+#include "storage/sqlite/vfs.h"
 
 namespace sqlite {
 
@@ -13,15 +14,21 @@ namespace {
 constexpr std::uint64_t kPagesPerRead = 8;
 }
 
-void ScrubJob::prepare(Store& store, std::uint64_t pages) {
+void ScrubJob::prepare(Store& store, Writer& writer, std::uint64_t pages) {
   ASSERT(pages > 0);
   store_ = &store;
+  writer_ = &writer;
   pages_ = pages;
 }
 
 void ScrubJob::run() {
-  const auto file = store_->disk().open_page_file(store_->path(kDatabaseFile), io::Open::existing);
-  status_ = file ? read(**file) : base::fail(file.error());
+  if (next_row_ == 0) {
+    const auto file = store_->disk().open_page_file(store_->path(kDatabaseFile), io::Open::existing);
+    status_ = file ? read(**file) : base::fail(file.error());
+    if (!status_ || !is_at_end()) return;
+  }
+  const Call call(*store_, "store/scrub", next_row_);
+  status_ = writer_->verify_volumes(next_row_, pages_ * kPageBytes);
 }
 
 base::Status ScrubJob::read(io::PageFile& file) {

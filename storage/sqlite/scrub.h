@@ -1,6 +1,6 @@
-// storage/sqlite/scrub.h: continuously verifies the database file's checksums, to find corruption before a request does.
+// storage/sqlite/scrub.h: continuously verifies the store's checksums, to find corruption before a request does.
 //
-//   waiting -> a slice (a job) -> waiting ... -> the last page -> resting -> the first page ...
+//   waiting -> a slice (a job) -> waiting ... -> the last page -> the values in volumes ... -> resting -> the first page ...
 //
 // Slices run between the store worker's other jobs, so nothing writes the file during a slice. After a complete checkpoint every page,
 // including free ones, matches its checksum, and no later checkpoint leaves a torn page. A page that does not match may have a newer copy
@@ -17,6 +17,7 @@
 #include "io/workers.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/shm.h"
+#include "storage/sqlite/writer.h"
 
 namespace sqlite {
 
@@ -32,24 +33,26 @@ class ScrubJob final : public io::Job {
  public:
   explicit ScrubJob(ScrubJobListener& listener) : listener_(listener) {}
 
-  // Prepares to check the next `pages` pages, or as many as remain. Requires: pages > 0.
-  void prepare(Store& store, std::uint64_t pages);
+  // Prepares to check the next `pages` pages, or as many bytes of values. Requires: pages > 0.
+  void prepare(Store& store, Writer& writer, std::uint64_t pages);
   void run() override;
   void finished() override { listener_.on_scrubbed(); }
 
-  // `damaged` means that a page does not match its checksum; other errors come from the disk. Either way, the next slice starts at that
-  // page.
+  // `damaged` means that a page or value does not match its checksum; other errors come from the disk. Either way, the next slice starts
+  // there.
   const base::Status& status() const { return status_; }
-  // Whether the slice reached the last page. The next one starts at the first.
-  bool is_at_end() const { return next_ == PageNumber{}.value; }
+  // Whether the slice reached the end. The next one starts at the first page.
+  bool is_at_end() const { return next_ == PageNumber{}.value && next_row_ == 0; }
 
  private:
   base::Status read(io::PageFile& file);
 
   ScrubJobListener& listener_;
   Store* store_ = nullptr;
+  Writer* writer_ = nullptr;
   std::uint64_t pages_ = 0;
   std::uint64_t next_ = PageNumber{}.value;
+  std::uint64_t next_row_ = 0;  // not 0: the pages are done
   std::vector<std::byte> buffer_;
   base::Status status_;
 };

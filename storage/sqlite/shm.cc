@@ -136,6 +136,18 @@ void Store::forget_frames_from(std::uint64_t frame) {
   if (frame < frames_.size()) frames_.resize(frame);
 }
 
+void Store::set_volume_for_loop(std::uint64_t number, std::unique_ptr<io::PageFile> file) {
+  const std::lock_guard lock(mutex_);
+  std::swap(volumes_[number], file);  // the old one closes outside the lock
+  if (volumes_[number] == nullptr) volumes_.erase(number);
+}
+
+io::PageFile* Store::volume_for_loop(std::uint64_t number) {
+  const std::lock_guard lock(mutex_);
+  const auto found = volumes_.find(number);
+  return found == volumes_.end() ? nullptr : found->second.get();
+}
+
 void Store::fail(const base::Error& error) {
   const io::OrderedSection section(replay_hook_);
   const std::lock_guard lock(mutex_);

@@ -2,14 +2,15 @@
 //
 // The store worker writes through one connection while the loop reads through another, on another thread in
 // io/real. What both touch is here: SQLite's shared-memory index (its "-shm" file, which we keep in memory)
-// with its locks, the hashes of the frames of `-wal`, and whether a sync has failed. This and the table by
-// which the process-wide VFS finds a member's disk are the only state under a lock outside io/real
+// with its locks, the hashes of the frames of `-wal`, the loop's handles of the volumes, and whether a sync has
+// failed. This and the table by which the process-wide VFS finds a member's disk are the only state under a lock outside io/real
 // (docs/determinism.md names the exemption); a stress test runs it under ThreadSanitizer.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -72,6 +73,10 @@ class Store {
   std::optional<std::uint64_t> frame(std::uint64_t frame);
   void forget_frames_from(std::uint64_t frame);
 
+  // A job sets the handle before it commits the first reference to that volume, and null once no reader can see one.
+  void set_volume_for_loop(std::uint64_t number, std::unique_ptr<io::PageFile> file);
+  io::PageFile* volume_for_loop(std::uint64_t number);  // null: there is no such volume
+
   // A failed sync is final: every later call on this store's files fails with this error.
   void fail(const base::Error& error);
   base::Status check_not_failed();
@@ -93,6 +98,7 @@ class Store {
   int shared_counts_[kIndexLockCount] = {};
   bool exclusive_[kIndexLockCount] = {};
   std::vector<std::optional<std::uint64_t>> frames_;
+  std::map<std::uint64_t, std::unique_ptr<io::PageFile>> volumes_;
   std::atomic<bool> failed_{false};
   base::Error failure_{base::Code::io, {}};  // valid once failed_
 };

@@ -28,6 +28,8 @@ namespace sqlite {
 
 namespace {
 
+const BackendOptions kStressOptions;
+
 struct NoRandom final : io::Random {
   std::uint64_t draw(std::string_view, std::initializer_list<std::uint64_t>) override { return 42; }
 };
@@ -197,8 +199,8 @@ TEST_CASE("one thread writes and checkpoints while two others read, and every re
     const Call call(store, "test", 0);
     base::Marks marks;
     REQUIRE(prepare_directory(store, true, marks));
-    writer = Writer::open(store, 64U << 20U).value();
-    reader = Reader::open(store, 1U << 20U).value();
+    writer = Writer::open(store, kStressOptions).value();
+    reader = Reader::open(store, 1U << 20U, ReadsIn::loop).value();
   }
   // Every batch writes the same number into both rows, far apart, so a read that mixes two batches shows.
   // A checkpoint is complete when it falls between two reads; on a busy machine the first such may be long in coming.
@@ -249,7 +251,7 @@ TEST_CASE("one thread writes and checkpoints while two others read, and every re
   std::string last;
   while (!finished || reads == 0) {
     if (reads % 50 == 10) {
-      base::Result<std::unique_ptr<SnapshotReader>> opened = SnapshotReader::open(store);
+      base::Result<std::unique_ptr<SnapshotReader>> opened = SnapshotReader::open(store, false);
       REQUIRE(opened.has_value());
       snapshot = std::move(*opened);
     } else if (reads % 50 == 30 && snapshot != nullptr) {
@@ -292,8 +294,8 @@ TEST_CASE("a reader waits for a writer that gets no processor, for as long as th
   const Call call(store, "test", 0);
   base::Marks marks;
   REQUIRE(prepare_directory(store, true, marks));
-  const std::unique_ptr<Writer> writer = Writer::open(store, 64U << 20U).value();
-  const std::unique_ptr<Reader> reader = Reader::open(store, 1U << 20U).value();
+  const std::unique_ptr<Writer> writer = Writer::open(store, kStressOptions).value();
+  const std::unique_ptr<Reader> reader = Reader::open(store, 1U << 20U, ReadsIn::loop).value();
   Batch batch;
   batch.changes.push_back({ChangeKind::put, Row{Bucket::auth, 1, 0, 0, "value"}});
   batch.applied = {base::Term(1), base::LogIndex(1)};

@@ -35,7 +35,7 @@ base::Status SnapshotBuilder::begin() {
   if (base::Status done = remove_generation(disk_, options_.directory_prefix, mark_.generation); !done) return done;
   base::Marks ignored;
   if (base::Status done = prepare_directory(*store_, true, ignored); !done) return done;
-  base::Result<std::unique_ptr<Writer>> writer = Writer::open(*store_, options_.wal_bytes_max);
+  base::Result<std::unique_ptr<Writer>> writer = Writer::open(*store_, options_);
   if (!writer) return base::fail(writer.error());
   writer_ = std::move(*writer);
   return writer_->begin_filling();
@@ -63,6 +63,7 @@ base::Status SnapshotBuilder::write(std::string piece) {
   if (parser_.header() && parser_.header()->applied.index != mark_.applied) {
     return invalid("has a header for log index " + base::to_text(parser_.header()->applied.index));
   }
+  if (parser_.header() && parser_.header()->allows_volumes) writer_->use_volumes();
   if (base::Status written = writer_->fill(rows); !written) return written;
   if (writer_->wal_bytes() < options_.wal_bytes_max / 2) return {};
   const base::Result<bool> covered = writer_->checkpoint();
@@ -94,8 +95,11 @@ base::Status SnapshotBuilder::check_written() {
   const base::Result<bool> covered = writer_->checkpoint();
   if (!covered) return base::fail(covered.error());
   ASSERT(*covered);  // nobody else reads
+  base::Result<std::unique_ptr<Writer>> reopened = Writer::open(*store_, options_);
+  if (!reopened) return base::fail(reopened.error());
+  writer_ = std::move(*reopened);
   NoVisitor visitor;
-  const base::Result<base::Hash128> rows = writer_->visit(*store_, visitor);
+  const base::Result<base::Hash128> rows = writer_->load(visitor);
   if (!rows) return base::fail(rows.error());
   if (store_->replay_hook().verdict(*rows == writer_->meta().rows)) return {};
   return base::fail(base::Code::damaged, store_->directory() + ": the rows read back do not match their checksum");

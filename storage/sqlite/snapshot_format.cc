@@ -33,7 +33,7 @@ void append_header(std::string& out, const SnapshotHeader& header) {
   std::string bytes;
   base::ByteWriter writer(bytes);
   writer.u32(kMagic);
-  writer.u32(kSnapshotVersion);
+  writer.u32(header.allows_volumes ? kSnapshotVersion : 1);
   writer.u64(header.applied.index.value());
   writer.u64(header.applied.term.value());
   writer.u64(header.rows.high);
@@ -88,11 +88,13 @@ base::Status SnapshotParser::parse_header() {
   base::ByteReader reader(bytes);
   if (reader.u32() != kMagic) return damaged("has an invalid magic number");
   // First the version: another one may sum up otherwise.
-  if (const std::uint32_t version = reader.u32(); version != kSnapshotVersion) {
+  const std::uint32_t version = reader.u32();
+  if (version == 0 || version > kSnapshotVersion) {
     return base::fail(base::Code::invalid, "the snapshot has format version " + std::to_string(version) +
-                                               ", but this server supports only version " + std::to_string(kSnapshotVersion));
+                                               ", but this server supports only versions 1 to " + std::to_string(kSnapshotVersion));
   }
   SnapshotHeader header;
+  header.allows_volumes = version > 1;
   header.applied.index = base::LogIndex(reader.u64());
   header.applied.term = base::Term(reader.u64());
   header.rows.high = reader.u64();

@@ -16,7 +16,7 @@
 
 namespace sqlite {
 
-inline constexpr std::uint32_t kSnapshotVersion = 1;
+inline constexpr std::uint32_t kSnapshotVersion = 2;
 inline constexpr std::size_t kRowValueBytesMax = 1'000'000'000;  // SQLite's own bound
 
 // What `meta` says in the store that it was taken of.
@@ -24,6 +24,7 @@ struct SnapshotHeader {
   base::EntryId applied;
   base::Hash128 rows;
   base::Hash128 state;
+  bool allows_volumes = false;  // in the receiver's store; that is all that version 2 adds
 };
 
 void append_header(std::string& out, const SnapshotHeader& header);

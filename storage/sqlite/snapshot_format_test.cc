@@ -101,7 +101,7 @@ TEST_CASE("what makes no sense is refused") {
   const RowView a{Bucket::lease, 4, 0, 0, ""};
   const RowView b{Bucket::auth, 2, 0, 0, ""};
   std::string newer = head;
-  newer[4] = 2;
+  newer[4] = 3;
   std::string foreign = head;
   foreign[0] = 'X';
   std::string changed = head;

@@ -14,22 +14,22 @@ namespace {
 constexpr std::uint64_t kCacheBytes = 1U << 20U;  // every page is read once
 }  // namespace
 
-base::Result<std::unique_ptr<SnapshotReader>> SnapshotReader::open(Store& store) {
+base::Result<std::unique_ptr<SnapshotReader>> SnapshotReader::open(Store& store, bool allows_volumes) {
   const Call call(store);
   base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::read, kCacheBytes);
   if (!connection) return base::fail(connection.error());
   std::unique_ptr<SnapshotReader> reader(new SnapshotReader(store, std::move(*connection)));
-  if (base::Status begun = reader->begin(); !begun) return base::fail(begun.error());
+  if (base::Status begun = reader->begin(allows_volumes); !begun) return base::fail(begun.error());
   return reader;
 }
 
-base::Status SnapshotReader::begin() {
+base::Status SnapshotReader::begin(bool allows_volumes) {
   if (base::Status begun = connection_.run("BEGIN"); !begun) return begun;
   base::Result<Statement> select = connection_.prepare(meta_read_sql());
   if (!select) return base::fail(select.error());
   const base::Result<Meta> meta = read_meta(*select);  // the transaction begins with this
   if (!meta) return base::fail(meta.error());
-  header_ = {meta->applied, meta->rows, meta->state};
+  header_ = {meta->applied, meta->rows, meta->state, allows_volumes};
   append_header(bytes_, header_);
   return {};
 }
@@ -64,7 +64,9 @@ base::Status SnapshotReader::encode_next() {
     const base::Result<bool> found = rows_->step();
     if (!found) return base::fail(found.error());
     if (*found) {
-      append_row(bytes_, row_view(bucket, *rows_));
+      const base::Result<RowView> row = values_.read(bucket, *rows_);
+      if (!row) return base::fail(row.error());
+      append_row(bytes_, *row);
       ++row_count_;
       return {};
     }

@@ -13,12 +13,13 @@
 #include "core/base/result.h"
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/snapshot_format.h"
+#include "storage/sqlite/value_reader.h"
 
 namespace sqlite {
 
 class SnapshotReader {
  public:
-  static base::Result<std::unique_ptr<SnapshotReader>> open(Store& store);
+  static base::Result<std::unique_ptr<SnapshotReader>> open(Store& store, bool allows_volumes);
   SnapshotReader(const SnapshotReader&) = delete;
   SnapshotReader& operator=(const SnapshotReader&) = delete;
 
@@ -28,13 +29,14 @@ class SnapshotReader {
 
  private:
   SnapshotReader(Store& store, Connection connection) : store_(store), connection_(std::move(connection)) {}
-  base::Status begin();
+  base::Status begin(bool allows_volumes);
   base::Status encode_next();
 
   Store& store_;
   // Declared before its statement, which must go first.
   Connection connection_;
   std::optional<Statement> rows_;  // of bucket_, at its current row
+  ValueReader values_{store_, ReadsIn::loop};
   int bucket_ = 0;
   std::uint64_t row_count_ = 0;
   bool is_encoded_ = false;  // to the end

@@ -163,9 +163,9 @@ Sources::Sources(const BackendOptions& options, Listener& listener)
 
 Sources::~Sources() { ASSERT(is_empty()); }
 
-base::Result<std::unique_ptr<Snapshot>> Sources::take(Store& store, std::uint64_t store_bytes, std::uint64_t wal_bytes) {
+base::Result<std::unique_ptr<Snapshot>> Sources::take(Store& store, bool allows_volumes, std::uint64_t store_bytes, std::uint64_t wal_bytes) {
   wal_bytes_ = wal_bytes;
-  base::Result<std::unique_ptr<SnapshotReader>> reader = SnapshotReader::open(store);
+  base::Result<std::unique_ptr<SnapshotReader>> reader = SnapshotReader::open(store, allows_volumes);
   if (!reader) return base::fail(reader.error());
   return std::make_unique<Source>(*this, std::move(*reader), store_bytes, next_budget_);
 }

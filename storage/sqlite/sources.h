@@ -32,7 +32,7 @@ class Sources {
   ~Sources();  // Requires: is_empty().
 
   // `store_bytes`: of the pages in use, from which follows about how much there is to read.
-  base::Result<std::unique_ptr<Snapshot>> take(Store& store, std::uint64_t store_bytes, std::uint64_t wal_bytes);
+  base::Result<std::unique_ptr<Snapshot>> take(Store& store, bool allows_volumes, std::uint64_t store_bytes, std::uint64_t wal_bytes);
   // The same for jobs on `queue`, which outlives their work. All rows are to be read `times`.
   base::Result<std::unique_ptr<RowSnapshot>> take_rows(Store& store, io::WorkQueue& queue, unsigned times, std::uint64_t store_bytes,
                                                        std::uint64_t wal_bytes);

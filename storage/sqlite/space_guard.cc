@@ -17,8 +17,9 @@ std::uint64_t SpaceGuard::needed(std::uint64_t row_bytes, const Sizes& sizes) co
   // A row larger than half a page takes a whole page. And until it is in the store it is also in the WAL, which has grown since the last
   // measurement.
   const std::uint64_t rows = row_bytes + row_bytes / 2;
-  const std::uint64_t growth = beyond(sizes.pages * kPageBytes, space_.db_bytes) + beyond(rows, sizes.free_pages * kPageBytes) + row_bytes;
-  return options_.free_bytes_min + growth + beyond(tight_wal_bytes(), space_.wal_bytes);
+  const std::uint64_t reusable = sizes.volumes.bytes > 0 ? 0 : sizes.free_pages * kPageBytes;  // large values take no free pages
+  const std::uint64_t growth = beyond(sizes.pages * kPageBytes, space_.db_bytes) + beyond(rows, reusable) + row_bytes;
+  return options_.free_bytes_min + sizes.volumes.largest_live_bytes + growth + beyond(tight_wal_bytes(), space_.wal_bytes);
 }
 
 }  // namespace sqlite

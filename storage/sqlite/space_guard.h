@@ -1,7 +1,7 @@
 // storage/sqlite/space_guard.h: decides whether the disk has space for new data, or only for operations that free space.
 //
-// Writes that were already accepted must still reach the files, and freeing space needs space too: a compaction goes through `-wal`, and
-// the WAL needs its next segment. So new data is refused while that much is still free, before any write fails.
+// Writes that were already accepted must still reach the files, and freeing space needs space too: a compaction goes through `-wal`,
+// cleaning copies a volume, and the WAL needs its next segment. So new data is refused while that much is still free, before any write fails.
 #pragma once
 
 #include <cstdint>

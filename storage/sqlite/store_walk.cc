@@ -25,7 +25,7 @@ enum class PageUse : std::uint8_t { none = 0, root = 1, free = 2, first_overflow
 
 class StoreWalk {
  public:
-  StoreWalk(Store& store, Connection& connection, std::uint64_t page_count, RowVisitor& visitor)
+  StoreWalk(Store& store, Connection& connection, std::uint64_t page_count, const StoredRowVisitor& visitor)
       : store_(store), pages_(store, connection), visitor_(visitor), uses_(page_count + 1), parents_(page_count + 1) {}
 
   // Without a bucket its rows are only checked.
@@ -69,8 +69,6 @@ class StoreWalk {
     }
     return {};
   }
-
-  const base::Hash128& sum() const { return sum_; }
 
  private:
   static constexpr std::size_t kDepthMax = 20;                                            // as in SQLite
@@ -138,10 +136,9 @@ class StoreWalk {
         record = large_;
       }
       if (!bucket_) continue;
-      const std::optional<RowView> row = format::parse_row(*bucket_, id, record);
+      const std::optional<format::StoredRow> row = format::parse_row(*bucket_, id, record);
       if (!row) return refuse(number, "has a row with the wrong columns");
-      sum_.add(hash(*row));
-      visitor_.on_row(*row);
+      if (base::Status visited = visitor_(row->row, row->is_reference); !visited) return visited;
     }
     return {};
   }
@@ -160,13 +157,12 @@ class StoreWalk {
 
   Store& store_;
   PageSource pages_;
-  RowVisitor& visitor_;
+  const StoredRowVisitor& visitor_;
   std::vector<PageUse> uses_;  // by page number
   std::vector<std::uint32_t> parents_;
   std::vector<std::vector<char>> path_;  // from the root down
   std::array<char, kPageBytes> page_{};  // any other one
   std::string large_;                    // a record with overflow pages
-  base::Hash128 sum_;
 
   // Of the current table.
   std::optional<Bucket> bucket_;
@@ -188,7 +184,7 @@ base::Result<std::map<std::string, std::uint64_t>> root_pages(Connection& connec
 
 }  // namespace
 
-base::Result<base::Hash128> walk_store(Store& store, Connection& connection, std::uint64_t page_count, RowVisitor& visitor) {
+base::Status walk_store(Store& store, Connection& connection, std::uint64_t page_count, const StoredRowVisitor& visitor) {
   base::Result<std::map<std::string, std::uint64_t>> roots = root_pages(connection);
   if (!roots) return base::fail(roots.error());
   StoreWalk walk(store, connection, page_count, visitor);
@@ -203,8 +199,7 @@ base::Result<base::Hash128> walk_store(Store& store, Connection& connection, std
   }
   if (status) status = walk.walk_free_list();
   if (status) status = walk.check_pointer_maps();
-  if (!status) return base::fail(status.error());
-  return walk.sum();
+  return status;
 }
 
 }  // namespace sqlite

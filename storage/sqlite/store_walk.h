@@ -6,8 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
-#include "core/base/hash.h"
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
@@ -15,8 +15,11 @@
 
 namespace sqlite {
 
-// Shows every row to `visitor`, by bucket and ID, and returns the sum of their hashes. Fails as `damaged` if the pages do not fit together;
-// the visitor may have seen rows by then. Requires: as PageSource.
-base::Result<base::Hash128> walk_store(Store& store, Connection& connection, std::uint64_t page_count, RowVisitor& visitor);
+// `is_reference`: the row's value is one (volume_format.h). An error ends the walk.
+using StoredRowVisitor = std::function<base::Status(const RowView& row, bool is_reference)>;
+
+// Shows every row to `visitor`, by bucket and ID. Fails as `damaged` if the pages do not fit together; the visitor may have seen rows by
+// then. Requires: as PageSource.
+base::Status walk_store(Store& store, Connection& connection, std::uint64_t page_count, const StoredRowVisitor& visitor);
 
 }  // namespace sqlite

@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/schema.h"
-#include "storage/sqlite/store_walk.h"
 #include "storage/sqlite/vfs.h"
 
 namespace sqlite {
@@ -15,6 +14,8 @@ namespace {
 
 // Batches are a few megabytes; what they touch should stay in memory until they commit.
 constexpr std::uint64_t kWriterCacheBytes = 16U << 20U;
+// A store that is being filled syncs its volumes now and then. One sync of gigabytes would stall the WAL on the same disk.
+constexpr std::uint64_t kFilledUnsyncedBytesMax = 4U << 20U;
 
 std::int64_t as_signed(std::uint64_t value) { return static_cast<std::int64_t>(value); }
 std::uint64_t as_unsigned(std::int64_t value) { return static_cast<std::uint64_t>(value); }
@@ -38,10 +39,10 @@ base::Status create_tables(Connection& connection, base::StoreGeneration generat
 base::Status upgrade_tables(Connection& connection) {
   const base::Result<std::int64_t> version = connection.integer("PRAGMA user_version");
   if (!version) return base::fail(version.error());
-  if (*version >= kFormatVersion) return {};
+  if (*version >= kFormatVersionWithoutVolumes) return {};
   // Version 1 had no bucket for compactions.
   const std::string sql = "BEGIN IMMEDIATE;" + create_table_sql(Bucket::compaction) +
-                          ";PRAGMA user_version=" + std::to_string(kFormatVersion) + ";COMMIT";
+                          ";PRAGMA user_version=" + std::to_string(kFormatVersionWithoutVolumes) + ";COMMIT";
   return connection.run(sql.c_str());
 }
 
@@ -59,13 +60,13 @@ base::Result<Meta> read_meta(Statement& select) {
   return meta;
 }
 
-base::Result<std::unique_ptr<Writer>> Writer::open(Store& store, std::uint64_t wal_bytes_max) {
+base::Result<std::unique_ptr<Writer>> Writer::open(Store& store, const BackendOptions& options) {
   base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::write, kWriterCacheBytes);
   if (!connection) return base::fail(connection.error());
   if (base::Status done = upgrade_tables(*connection); !done) return base::fail(done.error());
-  std::unique_ptr<Writer> writer(new Writer(std::move(*connection)));
+  std::unique_ptr<Writer> writer(new Writer(store, std::move(*connection), options));
   if (base::Status done = writer->prepare(); !done) return base::fail(done.error());
-  if (base::Status done = writer->limit_wal(wal_bytes_max); !done) return base::fail(done.error());
+  if (base::Status done = writer->limit_wal(options.wal_bytes_max); !done) return base::fail(done.error());
   const base::Result<Meta> meta = sqlite::read_meta(writer->meta_read_);
   if (!meta) return base::fail(meta.error());
   writer->meta_ = *meta;
@@ -75,28 +76,21 @@ base::Result<std::unique_ptr<Writer>> Writer::open(Store& store, std::uint64_t w
 
 base::Status Writer::prepare() {
   sqlite3_wal_hook(connection_.handle(), on_commit, &sizes_.wal_frames);
-  struct Wanted {
-    Statement& statement;
-    std::string sql;
-  };
-  std::vector<Wanted> all = {{begin_, "BEGIN IMMEDIATE"},
-                             {commit_, "COMMIT"},
-                             {meta_read_, meta_read_sql()},
-                             {meta_write_, meta_write_sql()},
-                             {page_count_, "PRAGMA page_count"},
-                             {free_count_, "PRAGMA freelist_count"}};
+  std::vector<Connection::Wanted> all = {{begin_, "BEGIN IMMEDIATE"},
+                                         {commit_, "COMMIT"},
+                                         {meta_read_, meta_read_sql()},
+                                         {meta_write_, meta_write_sql()},
+                                         {page_count_, "PRAGMA page_count"},
+                                         {free_count_, "PRAGMA freelist_count"}};
   for (std::size_t i = 0; i < kBucketCount; ++i) {
     const auto bucket = static_cast<Bucket>(i);
+    if (bucket == Bucket::key) continue;
     all.push_back({put_[i], put_sql(bucket)});
     all.push_back({erase_[i], erase_sql(bucket)});
     all.push_back({select_[i], select_sql(bucket)});
   }
-  for (const Wanted& wanted : all) {
-    base::Result<Statement> prepared = connection_.prepare(wanted.sql);
-    if (!prepared) return base::fail(prepared.error());
-    wanted.statement = std::move(*prepared);
-  }
-  return {};
+  if (base::Status prepared = connection_.prepare_all(all); !prepared) return prepared;
+  return keys_.prepare();
 }
 
 base::Status Writer::limit_wal(std::uint64_t wal_bytes_max) {
@@ -119,22 +113,21 @@ base::Status Writer::read_sizes() {
     wanted.into = as_unsigned(wanted.statement.integer(0));
     wanted.statement.reset();
   }
+  sizes_.volumes = volumes().totals();
   return {};
 }
 
-base::Result<base::Hash128> Writer::visit(Store& store, RowVisitor& visitor) {
-  if (base::Status done = read_sizes(); !done) return base::fail(done.error());
-  return walk_store(store, connection_, sizes_.pages, visitor);
+base::Result<base::Hash128> Writer::load(RowVisitor& visitor) {
+  base::Result<base::Hash128> rows = keys_.load(sizes_.pages, visitor);
+  sizes_.volumes = volumes().totals();
+  return rows;
 }
 
 std::optional<Space> Writer::space(Store& store) const {
   const auto size_of = [this](int which) {
-    sqlite3_file* file = nullptr;
+    sqlite3_file& file = connection_.file(which);
     sqlite3_int64 size = 0;
-    const int found = sqlite3_file_control(connection_.handle(), "main", which, static_cast<void*>(&file));
-    ASSERT(found == SQLITE_OK);
-    if (file == nullptr || file->pMethods == nullptr || file->pMethods->xFileSize(file, &size) != SQLITE_OK) return std::uint64_t{0};
-    return as_unsigned(size);
+    return file.pMethods->xFileSize(&file, &size) == SQLITE_OK ? as_unsigned(size) : 0;
   };
   const base::Result<std::uint64_t> free = store.disk().free_bytes();
   if (!free) return std::nullopt;
@@ -143,10 +136,22 @@ std::optional<Space> Writer::space(Store& store) const {
 
 std::uint64_t Writer::wal_bytes() const { return sizes_.wal_frames * kWalFrameBytes; }
 
-base::Status Writer::commit(base::Status done) {
+// SQLite does not sync a commit, but it may reach the disk at any time. So the values that it refers to are synced first.
+base::Status Writer::commit(base::Status done, std::uint64_t unsynced_bytes_max) {
+  const std::uint64_t bulk_bytes = volumes().totals().bytes - sizes_.volumes.bytes;
+  const bool sets_format = bulk_bytes > 0 && !has_volume_format_;
+  if (done && sets_format) done = connection_.run(("PRAGMA user_version=" + std::to_string(kFormatVersion)).c_str());
+  if (done) done = keys_.volumes().flush(unsynced_bytes_max);
   if (done) done = commit_.run();
-  if (!done) roll_back();
-  return done;
+  if (!done) {
+    roll_back();
+    return done;
+  }
+  keys_.volumes().commit();
+  sizes_.volumes = volumes().totals();
+  last_bulk_bytes_ = bulk_bytes;
+  has_volume_format_ = has_volume_format_ || sets_format;
+  return {};
 }
 
 base::Status Writer::write(const Batch& batch) {
@@ -162,11 +167,12 @@ base::Status Writer::write(const Batch& batch) {
 
 base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
   for (const Change& change : batch.changes) {
-    const auto bucket = static_cast<std::size_t>(change.row.bucket);
     base::Status done;
     switch (change.kind) {
-      case ChangeKind::put: done = bind_row(put_[bucket], change.row.view()).run(); break;
-      case ChangeKind::erase: done = erase_[bucket].bind(1, as_signed(change.row.id)).run(); break;
+      case ChangeKind::put: done = put(change.row.view()); break;
+      case ChangeKind::erase:
+        if (const auto erased = erase(change.row.bucket, change.row.id); !erased) done = base::fail(erased.error());
+        break;
       case ChangeKind::discard: done = discard(change.row.bucket, change.row.id, meta.rows); break;
     }
     if (!done) return done;
@@ -177,15 +183,35 @@ base::Status Writer::write_rows(const Batch& batch, Meta& meta) {
   return {};
 }
 
-base::Status Writer::discard(Bucket bucket, std::uint64_t id, base::Hash128& rows) {
+base::Status Writer::put(const RowView& row) {
+  return row.bucket == Bucket::key ? keys_.put(row, uses_volumes_) : bind_row(put_[static_cast<std::size_t>(row.bucket)], row).run();
+}
+
+base::Result<std::optional<base::Hash128>> Writer::erase(Bucket bucket, std::uint64_t id) {
+  if (bucket == Bucket::key) return keys_.erase(id);
   Statement& select = select_[static_cast<std::size_t>(bucket)];
-  const base::Result<bool> row = select.bind(1, as_signed(id)).step();
+  const base::Result<bool> found = select.bind(1, as_signed(id)).step();
+  if (!found) return base::fail(found.error());
+  if (!*found) return std::nullopt;
+  const base::Hash128 erased = hash(row_view(bucket, select));
+  select.reset();
+  if (base::Status done = erase_[static_cast<std::size_t>(bucket)].bind(1, as_signed(id)).run(); !done) return base::fail(done.error());
+  return erased;
+}
+
+base::Status Writer::discard(Bucket bucket, std::uint64_t id, base::Hash128& rows) {
+  const base::Result<std::optional<base::Hash128>> row = erase(bucket, id);
   if (!row) return base::fail(row.error());
   // A stale inner page can hide the row. It would stay, still match the sum of all rows, and bring a deleted key back in a snapshot.
   if (!*row) return base::fail(base::Code::damaged, "the store has lost row " + std::to_string(id) + ", which was to be deleted");
-  rows.remove(hash(row_view(bucket, select)));
-  select.reset();
-  return erase_[static_cast<std::size_t>(bucket)].bind(1, as_signed(id)).run();
+  rows.remove(**row);
+  return {};
+}
+
+base::Status Writer::clean(std::uint64_t volume, std::uint64_t bytes) {
+  if (base::Status begun = begin_.run(); !begun) return begun;
+  if (base::Status done = commit(keys_.clean(volume, bytes)); !done) return done;
+  return read_sizes();
 }
 
 base::Status Writer::write_meta(const Meta& meta) {
@@ -201,6 +227,7 @@ base::Status Writer::write_meta(const Meta& meta) {
 // SQLite may have rolled back by itself, and a failing rollback leaves nothing to do: the caller knows that
 // the batch is not there.
 void Writer::roll_back() {
+  keys_.volumes().roll_back();
   if (!connection_.is_in_transaction()) return;
   const base::Status ignored = connection_.run("ROLLBACK");
   static_cast<void>(ignored);
@@ -224,8 +251,12 @@ base::Result<bool> Writer::checkpoint() {
   if (result != SQLITE_OK) return base::fail(error_of(connection_.handle(), result));
   // A passive checkpoint that a reader kept from copying everything is no error, and covers nothing.
   const bool is_complete = frames == copied && frames >= 0;
-  if (is_complete) sizes_.wal_frames = 0;
-  return is_complete;
+  if (!is_complete) return false;
+  sizes_.wal_frames = 0;
+  // Every reader sees the last commit now, and so does a start after any crash.
+  if (base::Status deleted = keys_.volumes().delete_empty(); !deleted) return base::fail(deleted.error());
+  sizes_.volumes = volumes().totals();
+  return true;
 }
 
 base::Status Writer::give_back_wal() {
@@ -236,11 +267,8 @@ base::Status Writer::give_back_wal() {
 }
 
 base::Status Writer::sync_wal() {
-  sqlite3_file* wal = nullptr;
-  const int found = sqlite3_file_control(connection_.handle(), "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
-  ASSERT(found == SQLITE_OK);
-  ASSERT(wal != nullptr && wal->pMethods != nullptr);  // in WAL mode it is open with its connection
-  const int result = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
+  sqlite3_file& wal = connection_.file(SQLITE_FCNTL_JOURNAL_POINTER);
+  const int result = wal.pMethods->xSync(&wal, SQLITE_SYNC_NORMAL);
   return result == SQLITE_OK ? base::Status() : base::fail(error_of(connection_.handle(), result));
 }
 
@@ -253,10 +281,10 @@ base::Status Writer::fill(std::span<const RowView> rows) {
   if (base::Status begun = begin_.run(); !begun) return begun;
   base::Status done;
   for (const RowView& row : rows) {
-    done = bind_row(put_[static_cast<std::size_t>(row.bucket)], row).run();
+    done = put(row);
     if (!done) break;
   }
-  return commit(std::move(done));
+  return commit(std::move(done), kFilledUnsyncedBytesMax);
 }
 
 base::Status Writer::finish_filling(const Meta& meta) {

@@ -12,6 +12,7 @@
 #include "core/base/result.h"
 #include "storage/sqlite/backend.h"
 #include "storage/sqlite/connection.h"
+#include "storage/sqlite/key_table.h"
 #include "storage/sqlite/space_guard.h"
 #include "storage/sqlite/tail.h"
 
@@ -30,6 +31,10 @@ struct Sizes {
   std::uint64_t pages = 0;
   std::uint64_t free_pages = 0;
   std::uint64_t wal_frames = 0;  // in use, and not known to be in the database file
+  VolumeTotals volumes;
+
+  std::uint64_t bytes() const { return pages * kPageBytes + volumes.bytes; }
+  std::uint64_t bytes_in_use() const { return (pages - free_pages) * kPageBytes + volumes.live_bytes; }
 };
 
 // The tables of a new store, and the row in `meta`.
@@ -43,8 +48,8 @@ base::Result<Meta> read_meta(Statement& select);
 
 class Writer {
  public:
-  // `-wal` shrinks to `wal_bytes_max` when it begins anew; while it lasts it may be larger.
-  static base::Result<std::unique_ptr<Writer>> open(Store& store, std::uint64_t wal_bytes_max);
+  // `-wal` shrinks to `options.wal_bytes_max` when it begins anew; while it lasts it may be larger. Both references outlive the writer.
+  static base::Result<std::unique_ptr<Writer>> open(Store& store, const BackendOptions& options);
   Writer(const Writer&) = delete;
   Writer& operator=(const Writer&) = delete;
 
@@ -54,16 +59,25 @@ class Writer {
   std::optional<Space> space(Store& store) const;
   std::uint64_t wal_bytes() const;
 
-  // As walk_store().
-  base::Result<base::Hash128> visit(Store& store, RowVisitor& visitor);
+  const Volumes& volumes() const { return keys_.volumes(); }
+  std::uint64_t last_bulk_bytes() const { return last_bulk_bytes_; }  // that the last transaction added to the volumes
+
+  // Shows every row to `visitor`, checks the store, and returns the sum of the rows' hashes. Once, before any change of a store with rows.
+  base::Result<base::Hash128> load(RowVisitor& visitor);
+  // As Backend::use_volumes().
+  void use_volumes() { uses_volumes_ = true; }
 
   // As open() says, from the next time on.
   base::Status limit_wal(std::uint64_t wal_bytes_max);
   // One transaction, all or nothing.
   base::Status write(const Batch& batch);
+  // As KeyTable::clean(), in one transaction.
+  base::Status clean(std::uint64_t volume, std::uint64_t bytes);
+  base::Status verify_volumes(std::uint64_t& next_row, std::uint64_t bytes) { return keys_.verify(next_row, bytes); }
   // Gives up to `pages_max` free pages back to the disk.
   base::Status vacuum(std::uint64_t pages_max);
-  // Copies `-wal` into the database file. True: all of it is there and synced, so meta().applied is durable.
+  // Copies `-wal` into the database file. True: all of it is there and synced, so meta().applied is durable, and the
+  // empty volumes are deleted.
   base::Result<bool> checkpoint();
   // All of `-wal` has been copied: its room goes back to the disk, unless somebody reads.
   base::Status give_back_wal();
@@ -77,11 +91,15 @@ class Writer {
   base::Status finish_filling(const Meta& meta);
 
  private:
-  explicit Writer(Connection connection) : connection_(std::move(connection)) {}
+  Writer(Store& store, Connection connection, const BackendOptions& options)
+      : connection_(std::move(connection)), keys_(store, connection_, options) {}
   base::Status prepare();
   base::Status read_sizes();
-  base::Status commit(base::Status done);  // rolls back when it is an error
+  // Rolls back when `done` is an error. So many bytes of the volumes need not be durable yet.
+  base::Status commit(base::Status done, std::uint64_t unsynced_bytes_max = 0);
   base::Status write_rows(const Batch& batch, Meta& meta);
+  base::Status put(const RowView& row);
+  base::Result<std::optional<base::Hash128>> erase(Bucket bucket, std::uint64_t id);  // as KeyTable::erase()
   base::Status discard(Bucket bucket, std::uint64_t id, base::Hash128& rows);
   base::Status write_meta(const Meta& meta);
   void roll_back();
@@ -89,10 +107,14 @@ class Writer {
   // Declared before its statements, which must go first.
   Connection connection_;
   Statement begin_, commit_, meta_read_, meta_write_, page_count_, free_count_;
-  std::array<Statement, kBucketCount> put_, erase_, select_;
+  std::array<Statement, kBucketCount> put_, erase_, select_;  // but for `key`
+  KeyTable keys_;
   Meta meta_;
   Sizes sizes_;
   std::uint64_t wal_bytes_max_ = 0;
+  std::uint64_t last_bulk_bytes_ = 0;
+  bool uses_volumes_ = false;
+  bool has_volume_format_ = false;  // this writer has committed that version
 };
 
 }  // namespace sqlite

@@ -15,12 +15,14 @@ namespace sqlite {
 
 namespace {
 
+const BackendOptions kOptions;
+
 struct WriterFixture {
   WriterFixture() {
     base::Marks marks;
     REQUIRE(prepare_directory(store, true, marks));
-    writer = Writer::open(store, 64U << 20U).value();
-    reader = Reader::open(store, 1U << 20U).value();
+    writer = Writer::open(store, kOptions).value();
+    reader = Reader::open(store, 1U << 20U, ReadsIn::loop).value();
   }
   base::Status write(std::uint64_t id) {
     Batch batch;
@@ -66,8 +68,8 @@ TEST_CASE("a store of format version 1 is brought up to date, and keeps its rows
     REQUIRE(connection->run("DROP TABLE \"compaction\";PRAGMA user_version=1"));
   }
   for (int i = 0; i < 2; ++i) {  // the second time there is nothing left to do
-    f.writer = Writer::open(f.store, 64U << 20U).value();
-    f.reader = Reader::open(f.store, 1U << 20U).value();
+    f.writer = Writer::open(f.store, kOptions).value();
+    f.reader = Reader::open(f.store, 1U << 20U, ReadsIn::loop).value();
     CHECK(f.reader->read(Bucket::key, 1).value().has_value());
     CHECK_FALSE(f.reader->read(Bucket::compaction, 1).value().has_value());
     CHECK(f.writer->meta().applied.index == base::LogIndex(1));
@@ -76,7 +78,7 @@ TEST_CASE("a store of format version 1 is brought up to date, and keeps its rows
   }
   base::Result<Connection> connection = Connection::open(f.store, kDatabaseFile, Access::write, 1U << 20U);
   REQUIRE(connection.has_value());
-  CHECK_EQ(connection->integer("PRAGMA user_version").value(), kFormatVersion);
+  CHECK_EQ(connection->integer("PRAGMA user_version").value(), kFormatVersionWithoutVolumes);
 }
 
 TEST_CASE("a batch that fails leaves nothing behind") {

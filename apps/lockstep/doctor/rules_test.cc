@@ -10,6 +10,7 @@
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/test_facts.h"
 #include "apps/runs/shell_word.h"
+#include "core/node/level.h"
 
 namespace lockstep {
 
@@ -101,7 +102,7 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"the same on lockstepd, which does not count free pages", 3,
        [](ClusterFacts& facts) {
          answer_of(facts, 1).status.store_bytes = 1'700'000'000;
-         set_metrics(facts, 1, "lockstep_feature_level 7\n");
+         set_metrics(facts, 1, "lockstep_feature_level " + std::to_string(node::to_number(node::kNewestLevel)) + "\n");
        },
        ""},
       {"a full disk", 3,

@@ -16,6 +16,7 @@
 #include "apps/lockstepd/program.h"
 #include "apps/runs/arguments.h"
 #include "core/etcd/redaction/redaction.h"
+#include "storage/sqlite/volume_format.h"
 
 namespace lockstep {
 
@@ -70,11 +71,7 @@ struct Unmap {
 
 base::Status redact_kept_files(const std::string& directory, const std::vector<flight::KeptFile>& files,
                                etcd::redaction::Placeholder& placeholder) {
-  struct Store {
-    std::span<char> db;
-    std::span<char> wal;
-  };
-  std::map<std::uint64_t, Store> stores;  // by generation
+  std::map<std::uint64_t, StoreFiles> stores;  // by generation
   std::vector<std::unique_ptr<char, Unmap>> mappings;
   for (const flight::KeptFile& kept : files) {
     if (kept.size == 0) continue;
@@ -86,13 +83,15 @@ base::Status redact_kept_files(const std::string& directory, const std::vector<f
     const std::string folder = kept.path.substr(0, kept.path.find('/'));
     std::uint64_t generation = 0;
     const bool is_of_store = runs::parse_number(folder.substr(folder.find('-') + 1), generation);
-    if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
+    const std::optional<std::uint64_t> volume = sqlite::volume_number(kept.path.substr(kept.path.find('/') + 1));
+    if (is_of_store && volume) stores[generation].volumes[*volume] = bytes;
+    else if (is_of_store && kept.path.ends_with("/db")) stores[generation].db = bytes;
     else if (is_of_store && kept.path.ends_with("/db-wal")) stores[generation].wal = bytes;
     else if (folder == "wal" && kept.path.ends_with(".log")) redact_segment(bytes, placeholder);
     else wipe(bytes);  // a start deletes this file without reading it
   }
   for (const auto& [generation, store] : stores) {
-    if (base::Status done = redact_store(store.db, store.wal, base::StoreGeneration(generation), placeholder); !done) return done;
+    if (base::Status done = redact_store(store, base::StoreGeneration(generation), placeholder); !done) return done;
   }
   return {};
 }

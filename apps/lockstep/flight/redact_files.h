@@ -5,6 +5,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <span>
 
 #include "core/base/ids.h"
@@ -22,9 +24,14 @@ inline void wipe(std::span<char> bytes) {
 // Redacts a WAL segment (docs/formats/wal.md).
 void redact_segment(std::span<char> file, etcd::redaction::Placeholder& placeholder);
 
-// Redacts a store (docs/formats/store.md). Either file may be empty. Fails if intact pages do not form a b-tree; the files must
+struct StoreFiles {
+  std::span<char> db;
+  std::span<char> wal;
+  std::map<std::uint64_t, std::span<char>> volumes;  // by number
+};
+
+// Redacts a store (docs/formats/store.md). Any file may be empty. Fails if intact pages do not form a b-tree; the files must
 // then not be shared.
-base::Status redact_store(std::span<char> db, std::span<char> wal, base::StoreGeneration generation,
-                          etcd::redaction::Placeholder& placeholder);
+base::Status redact_store(const StoreFiles& files, base::StoreGeneration generation, etcd::redaction::Placeholder& placeholder);
 
 }  // namespace lockstep

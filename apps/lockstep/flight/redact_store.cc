@@ -8,6 +8,7 @@
 #include "apps/lockstep/flight/redact_files.h"
 #include "core/etcd/redaction/message.h"
 #include "storage/sqlite/file_format.h"
+#include "storage/sqlite/volume_format.h"
 
 namespace lockstep {
 
@@ -19,6 +20,60 @@ using sqlite::kPageBytes;
 using sqlite::format::big_endian;
 using sqlite::format::kUsable;
 using sqlite::format::take_sqlite_varint;
+
+bool ends_with_text(Bytes record) {
+  std::size_t at = 0;
+  std::uint64_t type = 0;
+  for (const std::uint64_t end = take_sqlite_varint(record, at); at < std::min<std::uint64_t>(end, record.size());)
+    type = take_sqlite_varint(record, at);
+  return type > 12 && type % 2 == 1;
+}
+
+// Redacts the values that rows refer to, and zeroes the rest of the volumes.
+class VolumeRedactor {
+ public:
+  VolumeRedactor(const StoreFiles& files, etcd::redaction::Placeholder& placeholder) : volumes_(files.volumes), placeholder_(placeholder) {}
+
+  // `parts` hold one reference. Its checksums are zeroed, because they would confirm a guess of the value.
+  bool redact(const std::vector<Bytes>& parts) {
+    std::string stored;
+    for (const Bytes part : parts) stored.append(part.data(), part.size());
+    const base::Result<sqlite::BulkReference> reference = sqlite::parse_reference({.value = stored});
+    if (!reference) return false;
+    const auto volume = volumes_.find(reference->volume);
+    if (volume != volumes_.end() && reference->offset + reference->size <= volume->second.size()) {
+      const Bytes bulk = volume->second.subspan(reference->offset, reference->size);
+      if (placeholder_.redacts_values()) redact_bulk(bulk);
+      kept_[reference->volume][reference->offset] = reference->size;
+    }
+    std::size_t left = placeholder_.redacts_values() ? sqlite::BulkReference::kChecksumBytes : 0;
+    for (Bytes part : parts) wipe(etcd::redaction::take_front(part, left));
+    return true;
+  }
+
+  void wipe_garbage() {
+    for (const auto& [number, file] : volumes_) {
+      std::uint64_t end = 0;
+      for (const auto& [offset, size] : kept_[number]) {
+        if (offset > end) wipe(file.subspan(end, offset - end));
+        end = std::max(end, offset + size);
+      }
+      wipe(file.subspan(end));
+    }
+  }
+
+ private:
+  // A bulk is one field: a tag, a length and the value. The length follows from the size, so damage in the bulk cannot hide the value.
+  void redact_bulk(Bytes bulk) {
+    std::size_t length_bytes = 1;
+    while (bulk.size() > 1 + length_bytes && (bulk.size() - 1 - length_bytes) >> (7 * length_bytes) != 0) ++length_bytes;
+    placeholder_.fill(etcd::redaction::Fill::plain, bulk.subspan(std::min(bulk.size(), 1 + length_bytes)));
+  }
+
+  const std::map<std::uint64_t, Bytes>& volumes_;
+  etcd::redaction::Placeholder& placeholder_;
+  std::map<std::uint64_t, std::map<std::uint64_t, std::uint64_t>> kept_;  // sizes, by volume and offset
+};
 
 // Where each column of a record begins, and where the last one ends (§2.1).
 std::vector<std::uint64_t> column_bounds(Bytes record) {
@@ -90,8 +145,8 @@ class WalFrames {
 class PageWalk {
  public:
   // `pages` is indexed by page number. An element is empty if the page has no intact copy.
-  PageWalk(std::vector<Bytes> pages, etcd::redaction::Placeholder& placeholder)
-      : pages_(std::move(pages)), is_visited_(pages_.size()), placeholder_(placeholder) {}
+  PageWalk(std::vector<Bytes> pages, VolumeRedactor& volumes, etcd::redaction::Placeholder& placeholder)
+      : pages_(std::move(pages)), is_visited_(pages_.size()), volumes_(volumes), placeholder_(placeholder) {}
 
   bool run() {
     for (std::uint64_t map = 2; map < pages_.size(); map += sqlite::format::kPagesPerPointerMap) visit(map);  // pointer maps (§1.8)
@@ -168,28 +223,36 @@ class PageWalk {
       const Schema schema = name == "key" ? Schema::key_row : name == "auth" ? Schema::auth_row : Schema::none;
       to_visit_.push_back({big_endian(record, bounds[3], bounds[4] - bounds[3]), schema});
     }
-    etcd::redaction::FieldRedactor value(placeholder_, node.schema);
-    value.feed(record.subspan(bounds[bounds.size() - 2]));
+    std::vector<Bytes> parts = {record.subspan(bounds[bounds.size() - 2])};
     left -= local;
-    if (left == 0) return at + local;
-    for (Bytes more = visit(big_endian(page, at + local, 4)); !more.empty(); more = visit(big_endian(more, 0, 4))) {  // §1.7
+    const bool overflows = left > 0;
+    for (Bytes more = visit(overflows ? big_endian(page, at + local, 4) : 0); !more.empty();
+         more = visit(big_endian(more, 0, 4))) {  // §1.7
       Bytes rest = more.subspan(4);
-      value.feed(etcd::redaction::take_front(rest, left));
+      parts.push_back(etcd::redaction::take_front(rest, left));
       wipe(rest);
     }
-    return at + local + 4;
+    if (node.schema == Schema::key_row && ends_with_text(record)) {
+      if (!volumes_.redact(parts)) return SIZE_MAX;
+    } else {
+      etcd::redaction::FieldRedactor value(placeholder_, node.schema);
+      for (const Bytes part : parts) value.feed(part);
+    }
+    return at + local + (overflows ? 4 : 0);
   }
 
   std::vector<Bytes> pages_;
   std::vector<bool> is_visited_;
+  VolumeRedactor& volumes_;
   etcd::redaction::Placeholder& placeholder_;
   std::vector<Node> to_visit_;
 };
 
 }  // namespace
 
-base::Status redact_store(Bytes db, Bytes wal, base::StoreGeneration generation, etcd::redaction::Placeholder& placeholder) {
-  const WalFrames frames(wal);
+base::Status redact_store(const StoreFiles& files, base::StoreGeneration generation, etcd::redaction::Placeholder& placeholder) {
+  const Bytes db = files.db;
+  const WalFrames frames(files.wal);
   const std::size_t db_pages = db.size() / kPageBytes;
   const auto in_db = [db](std::uint64_t number) { return db.subspan((number - 1) * kPageBytes, kPageBytes); };
   const auto as_page = [](Bytes page) { return sqlite::Page(std::as_writable_bytes(page)); };
@@ -204,7 +267,8 @@ base::Status redact_store(Bytes db, Bytes wal, base::StoreGeneration generation,
     newest[frames.page_number(i)] = frames.page(i);
   }
 
-  PageWalk walk(std::move(newest), placeholder);
+  VolumeRedactor volumes(files, placeholder);
+  PageWalk walk(std::move(newest), volumes, placeholder);
   if (!walk.run()) return base::fail(base::Code::damaged, "a page of the store has a valid checksum but cannot be parsed");
 
   for (std::uint64_t number = 1; number <= db_pages; ++number) {
@@ -217,6 +281,7 @@ base::Status redact_store(Bytes db, Bytes wal, base::StoreGeneration generation,
     if (!walk.has_visited(frames.page_number(i), frames.page(i))) wipe(frames.page(i));
   }
   frames.seal();
+  volumes.wipe_garbage();
   return {};
 }
 

@@ -90,12 +90,17 @@ replica::Options options_of(const etcd::ServerConfig& config, LogEnd end) {
   return options;
 }
 
+// A start leaves the volumes to the scrub, but an examination verifies them too.
+sqlite::BackendOptions examining_options(const etcd::ServerConfig& config) {
+  sqlite::BackendOptions options = etcd::store_options(config.tuning);
+  options.opens_with_bulks = true;
+  return options;
+}
+
 class LoneReplica final : private replica::ReplicaListener {
  public:
   LoneReplica(const io::World& world, const etcd::ServerConfig& config, LogEnd end)
-      : end_(end),
-        machine_(world, etcd::store_options(config.tuning)),
-        replica_(world, options_of(config, end), machine_, &transport_, *this) {
+      : end_(end), machine_(world, examining_options(config)), replica_(world, options_of(config, end), machine_, &transport_, *this) {
     replica_.start();
   }
 

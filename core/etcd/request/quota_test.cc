@@ -101,6 +101,7 @@ TEST_CASE("a quota of 13 pages accepts some data, and more after compacting and 
   CHECK_EQ(test.status().dbsizeinuse(), 20 << 10);
   CHECK(test.server.put("1st", "small").ok());
   CHECK_GT(test.fill(), 0);
+  test.server.sim.run_for(1s);  // the quota counts the last puts at once, and the status when they are in the files
   const etcdserverpb::StatusResponse full = test.status();
   CHECK_EQ(full.dbsizequota(), 13 * kPage);
   CHECK_GT(full.dbsizeinuse() + 256 + kPage, 13 * kPage);

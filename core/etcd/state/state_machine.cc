@@ -12,7 +12,11 @@ namespace etcd {
 
 StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, Level understood,
                            std::uint64_t slice_steps_max, const Limits& limits)
-    : Machine(world, std::move(options)), pace_(pace), understood_(understood), slice_steps_max_(slice_steps_max), limits_(limits) {}
+    : Machine(world, std::move(options), mvcc::bulk_of),
+      pace_(pace),
+      understood_(understood),
+      slice_steps_max_(slice_steps_max),
+      limits_(limits) {}
 
 Header StateMachine::header() const { return {cluster(), member(), open_store().store().current(), open_store().backend().applied_term()}; }
 

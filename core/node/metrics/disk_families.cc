@@ -32,8 +32,8 @@ void add_disk_families(MetricsText& text, const Context& context) {
   add_disk(text, context);
   add_snapshots(text, context.world.observer.measures());
   const sqlite::Backend& backend = context.machine.backend();
-  text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's file.", store_size(backend));
-  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the store's file, excluding free pages.", store_size_in_use(backend));
+  text.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store's files.", store_size(backend));
+  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the store's files, excluding free space.", store_size_in_use(backend));
   text.gauge("etcd_mvcc_db_open_read_transactions", "Read transactions that are open for backups and snapshots.",
              backend.open_read_count());
 }

@@ -42,6 +42,9 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.vacuum_pages = tuning.store_vacuum_pages;
   options.vacuum_delay = tuning.store_vacuum_delay;
   options.page_cache_bytes = tuning.store_page_cache_bytes;
+  options.bulk_bytes_min = tuning.store_bulk_bytes_min;
+  options.volume_bytes = tuning.store_volume_bytes;
+  options.opens_with_bulks = false;
   options.scrub_bytes = tuning.store_scrub_bytes;
   options.scrub_delay = tuning.store_scrub_delay;
   options.scrub_rest = tuning.store_scrub_rest;

@@ -154,7 +154,7 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
       config_(application_->config()),
       listener_(listener),
       startup_(world_, config_, log_options(tuning_), names, finder, *this),
-      repair_(world_, config_, tuning_, log_options(tuning_), store_options(tuning_), member_, machine_, *this),
+      repair_(world_, config_, tuning_, log_options(tuning_), machine_.store_options(), member_, machine_, *this),
       member_(world_, machine_, *this, tuning_.peer),
       timeouts_(world_.clock, config_.request_timeout()),
       membership_notifier_(world_, *this),

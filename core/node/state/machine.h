@@ -47,7 +47,9 @@ class CommitWait : public base::ListNode<CommitWait> {
 class Machine : public replica::StateMachine, protected sqlite::BackendListener, protected StoreSwitchListener {
  public:
   // Requires when destroyed: !is_open(), close() has completed, or the member crashed.
-  Machine(const io::World& world, sqlite::BackendOptions options);
+  Machine(const io::World& world, sqlite::BackendOptions options, sqlite::BackendOptions::BulkOf bulk_of);
+
+  const sqlite::BackendOptions& store_options() const { return options_; }
 
   // For the headers of responses. No call waits for a response before this is known.
   void set_identity(base::ClusterId cluster, base::MemberId member);

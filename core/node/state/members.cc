@@ -115,6 +115,7 @@ void Members::raise_level(Level level) {
   const bool is_stored = level_ > Level::first;
   const base::Hash128 replaced = level_hash_;
   level_ = level;
+  if (level_ >= Level::volumes) backend_.use_volumes();
   lockstep::FeatureLevel record;
   record.set_level(to_number(level));
   sqlite::Row row{sqlite::Bucket::members, kLevelRow, 0, 0, record.SerializeAsString()};

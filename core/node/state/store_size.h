@@ -17,9 +17,9 @@ constexpr std::int64_t as_etcd_counts(std::uint64_t store_bytes) {
   return static_cast<std::int64_t>(store_bytes - std::min(store_bytes, kEmptyBytes) + kEmptyBytesOfEtcd);
 }
 
-// The size of the database file.
+// The size of the database file and the volumes.
 inline std::int64_t store_size(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_bytes()); }
-// The same without free pages.
+// The same without free pages and garbage.
 inline std::int64_t store_size_in_use(const sqlite::Backend& backend) { return as_etcd_counts(backend.size_in_use_bytes()); }
 
 }  // namespace node

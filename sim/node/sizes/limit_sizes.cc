@@ -28,6 +28,8 @@ constexpr std::array kNodeLimits = {
     LimitRange{"cut_entries_max", 5, 40, &Tuning::cut_entries_max},  // per tick; with fewer, a member needs a minute to open its gate
     LimitRange{"freed_changes", 1, 20, &Tuning::freed_changes},
     LimitRange{"recent_rows", 1, 8, &Tuning::recent_rows},
+    LimitRange{"store_bulk_bytes_min", 1, 12, &Tuning::store_bulk_bytes_min},
+    LimitRange{"store_volume_bytes", 32, 2048, &Tuning::store_volume_bytes},
     LimitRange{"held_call_bytes", 1, 64, &Tuning::held_call_bytes},
     LimitRange{"waiting_clients", 1, 6, &Tuning::waiting_clients},
     LimitRange{"backup_untaken_seconds", 1, 3, &Tuning::backup_untaken_seconds},

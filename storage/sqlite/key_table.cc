@@ -1,0 +1,157 @@
+#include "storage/sqlite/key_table.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/crc32c.h"
+#include "storage/sqlite/schema.h"
+
+namespace sqlite {
+
+KeyTable::KeyTable(Store& store, Connection& connection, const BackendOptions& options)
+    : store_(store), connection_(connection), options_(options), volumes_(store, options.volume_bytes), values_(store, ReadsIn::job) {}
+
+base::Status KeyTable::prepare() {
+  return connection_.prepare_all({{put_, put_sql(Bucket::key)},
+                                  {erase_, erase_sql(Bucket::key)},
+                                  {select_, select_sql(Bucket::key)},
+                                  {select_from_, select_from_sql(Bucket::key)}});
+}
+
+base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor& visitor) {
+  base::Hash128 sum;
+  const auto on_row = [&](const RowView& stored, bool is_reference) -> base::Status {
+    if (!is_reference) {
+      sum.add(hash(stored));
+      visitor.on_row(stored);
+      return {};
+    }
+    const base::Result<BulkReference> reference = parse_reference(stored);
+    if (!reference) return base::fail(reference.error());
+    const base::Result<RowView> row = options_.opens_with_bulks ? values_.read(stored, *reference) : outline_of(stored, *reference);
+    if (!row) return base::fail(row.error());
+    volumes_.add(stored.id, *reference);
+    last_reference_ = stored.id;
+    sum.add(reference->hash);
+    visitor.on_row(*row);
+    return {};
+  };
+  base::Status done = walk_store(store_, connection_, page_count, on_row);
+  values_.close_files();
+  if (done) done = volumes_.open();
+  if (!done) return base::fail(done.error());
+  return sum;
+}
+
+base::Status KeyTable::put(const RowView& row, bool may_use_volume) {
+  if (row.id <= last_reference_) {  // it may replace a reference
+    if (const auto erased = erase(row.id); !erased) return base::fail(erased.error());
+  }
+  const bool may_have_bulk = may_use_volume && row.value.size() >= options_.bulk_bytes_min;
+  const std::string_view bulk = may_have_bulk ? options_.bulk_of(row.value) : std::string_view();
+  return bulk.size() >= options_.bulk_bytes_min ? put_reference(row, bulk, Volumes::Age::fresh) : bind_row(put_, row).run();
+}
+
+base::Status KeyTable::put_reference(const RowView& row, std::string_view bulk, Volumes::Age age) {
+  BulkReference reference;
+  base::Crc32c crc;
+  crc.add(row.value);
+  reference.crc = crc.value();
+  reference.hash = hash(row);
+  reference.head = row.value.substr(0, static_cast<std::size_t>(bulk.data() - row.value.data()));
+  reference.tail = row.value.substr(reference.head.size() + bulk.size());
+  if (base::Status appended = volumes_.append(age, row.id, bulk, reference); !appended) return appended;
+  last_reference_ = std::max(last_reference_, row.id);
+  reference_.clear();
+  append_reference(reference_, reference);
+  return bind_reference(put_, row, reference_).run();
+}
+
+base::Result<std::optional<base::Hash128>> KeyTable::erase(std::uint64_t id) {
+  const base::Result<bool> found = select_.bind(1, static_cast<std::int64_t>(id)).step();
+  if (!found) return base::fail(found.error());
+  if (!*found) return std::nullopt;
+  base::Status done;
+  base::Hash128 erased;
+  if (has_reference(Bucket::key, select_)) {
+    const base::Result<BulkReference> reference = parse_reference(row_view(Bucket::key, select_));
+    done = reference ? volumes_.release(*reference) : base::fail(reference.error());
+    if (done) erased = reference->hash;
+  } else {
+    erased = hash(row_view(Bucket::key, select_));
+  }
+  select_.reset();
+  if (done) done = erase_.bind(1, static_cast<std::int64_t>(id)).run();
+  if (!done) return base::fail(done.error());
+  return erased;
+}
+
+template <typename Visit>
+base::Result<bool> KeyTable::scan(std::uint64_t& next, std::uint64_t last, std::uint64_t volume, std::uint64_t bytes, const Visit& visit) {
+  const auto run = [&]() -> base::Result<bool> {
+    select_from_.bind(1, static_cast<std::int64_t>(next));
+    for (std::uint64_t read = 0; read < bytes; ++next) {
+      const base::Result<bool> found = select_from_.step();
+      if (!found) return base::fail(found.error());
+      if (!*found) return true;
+      const bool is_reference = has_reference(Bucket::key, select_from_);
+      const RowView stored = row_view(Bucket::key, select_from_);
+      if (stored.id > last) return true;
+      next = stored.id;
+      read += stored.value.size();
+      if (!is_reference) continue;
+      const base::Result<BulkReference> reference = parse_reference(stored);
+      if (!reference) return base::fail(reference.error());
+      if (volume != 0 && reference->volume != volume) continue;
+      const base::Result<RowView> row = values_.read(stored, *reference);
+      if (!row) return base::fail(row.error());
+      read += reference->size;
+      visit(*row, *reference);
+    }
+    return false;
+  };
+  base::Result<bool> is_at_end = run();
+  select_from_.reset();
+  values_.close_files();
+  return is_at_end;
+}
+
+base::Status KeyTable::clean(std::uint64_t volume, std::uint64_t bytes) {
+  struct Survivor {
+    Row row;
+    std::size_t bulk_at = 0;
+    BulkReference reference;  // without its views
+  };
+  std::vector<Survivor> survivors;  // the table must not change under the scan
+  const auto keep = [&](const RowView& row, const BulkReference& reference) {
+    Survivor& one = survivors.emplace_back();
+    one.row = {row.bucket, row.id, row.main, row.sub, std::string(row.value)};
+    one.bulk_at = reference.head.size();
+    one.reference.volume = volume;
+    one.reference.size = reference.size;
+  };
+  volumes_.close(volume);
+  std::uint64_t next = volumes_.at(volume).first_id;
+  const base::Result<bool> is_at_end = scan(next, volumes_.at(volume).last_id, volume, bytes, keep);
+  if (!is_at_end) return base::fail(is_at_end.error());
+  for (const Survivor& one : survivors) {
+    const RowView row = one.row.view();
+    if (base::Status released = volumes_.release(one.reference); !released) return released;
+    if (base::Status put = put_reference(row, row.value.substr(one.bulk_at, one.reference.size), Volumes::Age::old); !put) return put;
+  }
+  volumes_.advance(volume, next);
+  if (*is_at_end && volumes_.at(volume).live_bytes > 0)
+    return base::fail(base::Code::damaged, "the store has lost a row that refers to " + store_.path(volume_name(volume)));
+  return {};
+}
+
+base::Status KeyTable::verify(std::uint64_t& next, std::uint64_t bytes) {
+  base::Result<bool> is_at_end = true;
+  if (volumes_.totals().live_bytes > 0) is_at_end = scan(next, last_reference_, 0, bytes, [](const RowView&, const BulkReference&) {});
+  if (!is_at_end) return base::fail(is_at_end.error());
+  if (*is_at_end) next = 0;
+  return {};
+}
+
+}  // namespace sqlite

@@ -1,0 +1,55 @@
+// storage/sqlite/key_table.h: changes the bucket `key` within the writer's transaction, and keeps its rows and the volumes consistent.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/base/hash.h"
+#include "core/base/result.h"
+#include "storage/sqlite/backend.h"
+#include "storage/sqlite/connection.h"
+#include "storage/sqlite/store_walk.h"
+#include "storage/sqlite/value_reader.h"
+#include "storage/sqlite/volumes.h"
+
+namespace sqlite {
+
+class KeyTable {
+ public:
+  // All references outlive it.
+  KeyTable(Store& store, Connection& connection, const BackendOptions& options);
+  base::Status prepare();
+
+  // As walk_store(), and opens the volumes.
+  base::Result<base::Hash128> load(std::uint64_t page_count, RowVisitor& visitor);
+
+  base::Status put(const RowView& row, bool may_use_volume);
+  // Returns the row's hash, or nullopt if there was no such row.
+  base::Result<std::optional<base::Hash128>> erase(std::uint64_t id);
+  // Moves about `bytes` of values out of a volume.
+  base::Status clean(std::uint64_t volume, std::uint64_t bytes);
+  // Verifies about `bytes` of values in volumes, from row `next` on. Leaves `next` at the row that failed or comes next, or 0 at the end.
+  base::Status verify(std::uint64_t& next, std::uint64_t bytes);
+
+  Volumes& volumes() { return volumes_; }
+  const Volumes& volumes() const { return volumes_; }
+
+ private:
+  base::Status put_reference(const RowView& row, std::string_view bulk, Volumes::Age age);
+  // Calls `visit` with each whole row of [next, last] that has its bulk in `volume`, or in any if that is 0. Stops after about `bytes`.
+  // Returns whether it reached the end.
+  template <typename Visit>
+  base::Result<bool> scan(std::uint64_t& next, std::uint64_t last, std::uint64_t volume, std::uint64_t bytes, const Visit& visit);
+
+  Store& store_;
+  Connection& connection_;
+  const BackendOptions& options_;
+  Statement put_, erase_, select_, select_from_;
+  Volumes volumes_;
+  ValueReader values_;
+  std::uint64_t last_reference_ = 0;  // no row above it has a reference
+  std::string reference_;             // as it is bound
+};
+
+}  // namespace sqlite
