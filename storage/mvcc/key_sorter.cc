@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kDigitCount = 7;
 constexpr unsigned kChunkShift = 32;
+constexpr int kPrefetchDistance = 8;
 
 // The first seven bytes, padded with zeros, and then their number; or 8 if more follow. These order like the keys.
 std::uint64_t digits_of(std::string_view rest) {
@@ -56,7 +57,10 @@ void KeySorter::sort_group(std::vector<Item>& items, const Group& group, std::ve
     common = common.substr(0, common_prefix_size(common, key_of(*item).substr(group.depth)));
   }
   const std::size_t depth = group.depth + common.size();
-  for (auto item = begin; item != end; ++item) item->digits = digits_of(key_of(*item).substr(depth));
+  for (auto item = begin; item != end; ++item) {
+    if (end - item > kPrefetchDistance) __builtin_prefetch(record_of(item[kPrefetchDistance]) + depth);
+    item->digits = digits_of(key_of(*item).substr(depth));
+  }
   std::sort(begin, end, [](const Item& a, const Item& b) { return std::tie(a.digits, a.position) < std::tie(b.digits, b.position); });
   for (std::size_t first = group.begin, next = first; first < group.end; first = next) {
     while (next < group.end && items[next].digits == items[first].digits) ++next;
@@ -79,7 +83,6 @@ std::vector<KeySorter::Item> KeySorter::sorted() const {
 }
 
 void KeySorter::drain(const std::function<void(std::string_view key, const KeyVersion& version)>& take) {
-  constexpr std::size_t kPrefetchDistance = 8;
   const std::vector<Item> items = sorted();
   for (std::size_t i = 0; i < items.size(); ++i) {
     if (i + kPrefetchDistance < items.size()) __builtin_prefetch(record_of(items[i + kPrefetchDistance]));

@@ -64,7 +64,7 @@ std::string encode(const Record& record) {
   return out;
 }
 
-base::Result<Record> decode(std::string_view bytes) {
+[[gnu::flatten]] base::Result<Record> decode(std::string_view bytes) {
   Record record;
   while (!bytes.empty()) {
     if (!take_field(bytes, record)) {

@@ -33,8 +33,9 @@ constexpr std::uint64_t kRowsOfRefusal = 8;
 // SQLite searches its list of free pages for each page that it returns to the disk. With more than so many, a step returns fewer.
 constexpr std::uint64_t kFreePagesPerVacuumStep = 100'000;
 
-// Without writes, cleaning moves a quarter of a batch's bytes four times per batch delay.
-constexpr std::int64_t kCleaningsPerBatch = 4;
+// The WAL's syncs wait for those of cleaning. So it takes small steps, unless it has to keep pace with the writes or free space now.
+constexpr std::int64_t kCleaningsPerBatchDelay = 4;
+constexpr std::uint64_t kCleaningsPerVolume = 32;
 
 constexpr int kScrubFailuresMax = 3;  // a disk that cannot read a place may be able to a moment later
 
@@ -459,7 +460,7 @@ bool Backend::Impl::begin_cleaning() {
   if (!volume) return false;
   stage_ = Stage::cleaning;
   is_wal_copied_ = false;
-  const std::uint64_t bytes_min = std::min(options_.batch_bytes, options_.volume_bytes) / kCleaningsPerBatch + 1;
+  const std::uint64_t bytes_min = options_.volume_bytes / (needs_space() ? 4 : kCleaningsPerVolume) + 1;
   clean_job_.prepare(*store_, *writer_, *volume, std::max(std::exchange(clean_bytes_, 0), bytes_min));
   queue_.submit(clean_job_);
   return true;
@@ -475,7 +476,7 @@ void Backend::Impl::on_cleaned() {
   if (status) {
     world_.observer.reached(base::Mark::store_volume_cleaned);
     bulk_bytes_ += writer_->last_bulk_bytes();
-    if (!needs_space() || tail_->has_sealed()) arm(clean_timer_, options_.batch_delay / kCleaningsPerBatch);
+    if (!needs_space() || tail_->has_sealed()) arm(clean_timer_, options_.batch_delay / kCleaningsPerBatchDelay);
   } else {
     thorough_below_ = 0;
     arm(clean_timer_, options_.room_delay);
