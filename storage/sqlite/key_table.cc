@@ -9,11 +9,16 @@
 
 namespace sqlite {
 
+namespace {
+constexpr std::size_t kRowsPerInsert = 16;  // one statement for several rows halves SQLite's work
+}
+
 KeyTable::KeyTable(Store& store, Connection& connection, const BackendOptions& options)
     : store_(store), connection_(connection), options_(options), volumes_(store, options.volume_bytes), values_(store, ReadsIn::job) {}
 
 base::Status KeyTable::prepare() {
   return connection_.prepare_all({{put_, put_sql(Bucket::key)},
+                                  {append_, append_keys_sql(kRowsPerInsert)},
                                   {erase_, erase_sql(Bucket::key)},
                                   {select_, select_sql(Bucket::key)},
                                   {select_from_, select_from_sql(Bucket::key)}});
@@ -22,6 +27,7 @@ base::Status KeyTable::prepare() {
 base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor& visitor) {
   base::Hash128 sum;
   const auto on_row = [&](const RowView& stored, bool is_reference) -> base::Status {
+    if (stored.bucket == Bucket::key) last_id_ = stored.id;
     if (!is_reference) {
       sum.add(hash(stored));
       visitor.on_row(stored);
@@ -32,7 +38,6 @@ base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor&
     const base::Result<RowView> row = options_.opens_with_bulks ? values_.read(stored, *reference) : outline_of(stored, *reference);
     if (!row) return base::fail(row.error());
     volumes_.add(stored.id, *reference);
-    last_reference_ = stored.id;
     sum.add(reference->hash);
     visitor.on_row(*row);
     return {};
@@ -45,15 +50,41 @@ base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor&
 }
 
 base::Status KeyTable::put(const RowView& row, bool may_use_volume) {
-  if (row.id <= last_reference_) {  // it may replace a reference
+  if (row.id <= last_id_) {
     if (const auto erased = erase(row.id); !erased) return base::fail(erased.error());
   }
+  last_id_ = std::max(last_id_, row.id);
   const bool may_have_bulk = may_use_volume && row.value.size() >= options_.bulk_bytes_min;
   const std::string_view bulk = may_have_bulk ? options_.bulk_of(row.value) : std::string_view();
-  return bulk.size() >= options_.bulk_bytes_min ? put_reference(row, bulk, Volumes::Age::fresh) : bind_row(put_, row).run();
+  if (bulk.size() >= options_.bulk_bytes_min) return put_reference(row, bulk, Volumes::Age::fresh);
+  appended_.push_back(row);
+  return appended_.size() < kRowsPerInsert ? base::Status() : insert_appended();
+}
+
+base::Status KeyTable::insert_appended() {
+  base::Status done;
+  if (appended_.size() == kRowsPerInsert) {
+    for (std::size_t i = 0; i < kRowsPerInsert; ++i) bind_row(append_, appended_[i], i);
+    done = append_.run();
+  } else {
+    for (std::size_t i = 0; i < appended_.size() && done; ++i) done = bind_row(put_, appended_[i]).run();
+  }
+  appended_.clear();
+  return done;
+}
+
+base::Status KeyTable::flush(std::uint64_t unsynced_max) {
+  base::Status inserted = insert_appended();
+  return inserted ? volumes_.flush(unsynced_max) : inserted;
+}
+
+void KeyTable::roll_back() {
+  appended_.clear();
+  volumes_.roll_back();
 }
 
 base::Status KeyTable::put_reference(const RowView& row, std::string_view bulk, Volumes::Age age) {
+  if (base::Status inserted = insert_appended(); !inserted) return inserted;  // rows in order fill their pages
   BulkReference reference;
   base::Crc32c crc;
   crc.add(row.value);
@@ -62,13 +93,13 @@ base::Status KeyTable::put_reference(const RowView& row, std::string_view bulk, 
   reference.head = row.value.substr(0, static_cast<std::size_t>(bulk.data() - row.value.data()));
   reference.tail = row.value.substr(reference.head.size() + bulk.size());
   if (base::Status appended = volumes_.append(age, row.id, bulk, reference); !appended) return appended;
-  last_reference_ = std::max(last_reference_, row.id);
   reference_.clear();
   append_reference(reference_, reference);
   return bind_reference(put_, row, reference_).run();
 }
 
 base::Result<std::optional<base::Hash128>> KeyTable::erase(std::uint64_t id) {
+  if (base::Status inserted = insert_appended(); !inserted) return base::fail(inserted.error());
   const base::Result<bool> found = select_.bind(1, static_cast<std::int64_t>(id)).step();
   if (!found) return base::fail(found.error());
   if (!*found) return std::nullopt;
@@ -148,7 +179,7 @@ base::Status KeyTable::clean(std::uint64_t volume, std::uint64_t bytes) {
 
 base::Status KeyTable::verify(std::uint64_t& next, std::uint64_t bytes) {
   base::Result<bool> is_at_end = true;
-  if (volumes_.totals().live_bytes > 0) is_at_end = scan(next, last_reference_, 0, bytes, [](const RowView&, const BulkReference&) {});
+  if (volumes_.totals().live_bytes > 0) is_at_end = scan(next, last_id_, 0, bytes, [](const RowView&, const BulkReference&) {});
   if (!is_at_end) return base::fail(is_at_end.error());
   if (*is_at_end) next = 0;
   return {};

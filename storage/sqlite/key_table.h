@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/hash.h"
 #include "core/base/result.h"
@@ -24,7 +25,11 @@ class KeyTable {
   // As walk_store(), and opens the volumes.
   base::Result<base::Hash128> load(std::uint64_t page_count, RowVisitor& visitor);
 
+  // The row's value must live until flush().
   base::Status put(const RowView& row, bool may_use_volume);
+  // Before the commit; as Volumes::flush().
+  base::Status flush(std::uint64_t unsynced_max);
+  void roll_back();
   // Returns the row's hash, or nullopt if there was no such row.
   base::Result<std::optional<base::Hash128>> erase(std::uint64_t id);
   // Moves about `bytes` of values out of a volume.
@@ -36,6 +41,7 @@ class KeyTable {
   const Volumes& volumes() const { return volumes_; }
 
  private:
+  base::Status insert_appended();
   base::Status put_reference(const RowView& row, std::string_view bulk, Volumes::Age age);
   // Calls `visit` with each whole row of [next, last] that has its bulk in `volume`, or in any if that is 0. Stops after about `bytes`.
   // Returns whether it reached the end.
@@ -45,11 +51,12 @@ class KeyTable {
   Store& store_;
   Connection& connection_;
   const BackendOptions& options_;
-  Statement put_, erase_, select_, select_from_;
+  Statement put_, append_, erase_, select_, select_from_;
   Volumes volumes_;
   ValueReader values_;
-  std::uint64_t last_reference_ = 0;  // no row above it has a reference
-  std::string reference_;             // as it is bound
+  std::uint64_t last_id_ = 0;      // there is no row above it
+  std::vector<RowView> appended_;  // not inserted yet
+  std::string reference_;          // as it is bound
 };
 
 }  // namespace sqlite

@@ -47,6 +47,13 @@ std::string put_sql(Bucket bucket) {
   return "INSERT OR REPLACE INTO " + quoted(bucket) + (has_revision(bucket) ? " VALUES(?1,?2,?3,?4)" : " VALUES(?1,?2)");
 }
 
+// With any other conflict rule, SQLite would copy the pages into a statement journal.
+std::string append_keys_sql(std::size_t rows) {
+  std::string sql = "INSERT OR FAIL INTO " + quoted(Bucket::key) + " VALUES(?,?,?,?)";
+  for (std::size_t i = 1; i < rows; ++i) sql += ",(?,?,?,?)";
+  return sql;
+}
+
 std::string erase_sql(Bucket bucket) { return "DELETE FROM " + quoted(bucket) + " WHERE id=?1"; }
 
 std::string select_sql(Bucket bucket) { return select_from(bucket) + " WHERE id=?1"; }
@@ -71,10 +78,11 @@ std::string meta_write_sql() {
          "WHERE id=1";
 }
 
-Statement& bind_row(Statement& put, const RowView& row) {
-  put.bind(1, static_cast<std::int64_t>(row.id));
+Statement& bind_row(Statement& put, const RowView& row, std::size_t ordinal) {
+  const int before = 4 * static_cast<int>(ordinal);
+  put.bind(before + 1, static_cast<std::int64_t>(row.id));
   if (!has_revision(row.bucket)) return put.bind(2, row.value);
-  return put.bind(2, row.main).bind(3, row.sub).bind(4, row.value);
+  return put.bind(before + 2, row.main).bind(before + 3, row.sub).bind(before + 4, row.value);
 }
 
 Statement& bind_reference(Statement& put, const RowView& row, std::string_view reference) {

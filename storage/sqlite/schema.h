@@ -17,6 +17,7 @@ std::string create_meta_sql();
 
 // Parameters as bind_row() sets them.
 std::string put_sql(Bucket bucket);
+std::string append_keys_sql(std::size_t rows);   // so many rows of `key` that do not exist yet
 std::string erase_sql(Bucket bucket);            // ?1: id
 std::string select_sql(Bucket bucket);           // ?1: id; columns for row_view()
 std::string select_at_or_after_sql(Bucket bucket);  // ?1: id; at most one row
@@ -29,7 +30,7 @@ std::string select_sizes_sql(Bucket bucket);     // for row_size(); large values
 std::string meta_read_sql();
 std::string meta_write_sql();
 
-Statement& bind_row(Statement& put, const RowView& row);
+Statement& bind_row(Statement& put, const RowView& row, std::size_t ordinal = 0);
 // The same with a reference to a volume (volume_format.h) in place of the value.
 Statement& bind_reference(Statement& put, const RowView& row, std::string_view reference);
 // The current row of a select, as it is stored; its value lives until the next step.

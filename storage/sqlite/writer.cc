@@ -141,7 +141,7 @@ base::Status Writer::commit(base::Status done, std::uint64_t unsynced_bytes_max)
   const std::uint64_t bulk_bytes = volumes().totals().bytes - sizes_.volumes.bytes;
   const bool sets_format = bulk_bytes > 0 && !has_volume_format_;
   if (done && sets_format) done = connection_.run(("PRAGMA user_version=" + std::to_string(kFormatVersion)).c_str());
-  if (done) done = keys_.volumes().flush(unsynced_bytes_max);
+  if (done) done = keys_.flush(unsynced_bytes_max);
   if (done) done = commit_.run();
   if (!done) {
     roll_back();
@@ -227,7 +227,7 @@ base::Status Writer::write_meta(const Meta& meta) {
 // SQLite may have rolled back by itself, and a failing rollback leaves nothing to do: the caller knows that
 // the batch is not there.
 void Writer::roll_back() {
-  keys_.volumes().roll_back();
+  keys_.roll_back();
   if (!connection_.is_in_transaction()) return;
   const base::Status ignored = connection_.run("ROLLBACK");
   static_cast<void>(ignored);
