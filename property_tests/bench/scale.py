@@ -164,7 +164,7 @@ def soak(options: argparse.Namespace, server: Server) -> None:
         loads = [start(bench_command(options, server, 'txn', '--fill', '--clients', 300, '--rate', options.rate, '--seconds', seconds))]
         while (revision := revision_of(channel)) <= options.keys and loads[0].poll() is None:
             time.sleep(1)
-        loads.append(start(bench_command(options, server, 'lease', '--leases', 5000, '--rate', 500, '--seconds', seconds)))
+        loads.append(start(bench_command(options, server, 'lease', '--leases', 5000, '--rate', 500, '--operations', 500 * seconds)))
         start(['etcdctl', '--endpoints', server.endpoint, 'watch', '--prefix', '/registry/secrets/'], subprocess.DEVNULL)
         begin, periods = time.monotonic(), int(seconds / options.compaction_seconds)
         for period in range(periods):
@@ -175,7 +175,8 @@ def soak(options: argparse.Namespace, server: Server) -> None:
             previous, revision = revision, revision_of(channel)
             took = compact(channel, previous)
             in_use = metric(server.client_port, 'etcd_mvcc_db_total_size_in_use_in_bytes')
-            print(f'{time.monotonic() - begin:5.0f} s: compaction {took:.1f} s, in use {in_use / MIB:.0f} MiB, '
+            size = metric(server.client_port, 'etcd_mvcc_db_total_size_in_bytes')
+            print(f'{time.monotonic() - begin:5.0f} s: compaction {took:.1f} s, in use {in_use / MIB:.0f} of {size / MIB:.0f} MiB, '
                   f'memory {server.memory_bytes() / MIB:.0f} MiB, '
                   f'leaders {metric(server.client_port, "etcd_server_leader_changes_seen_total"):.0f}', flush=True)
         for load in loads:
