@@ -107,6 +107,7 @@ class Secrets(FlightTest):
             http(f'{member.client_url}/debug/vars')
             etcdctl(member.client_url, '--user', ROOT, 'defrag')
         self.assertTrue(HASHES[0] in all_bytes(self.current / 'files'))
+        self.assertTrue(any(VALUE.encode() in volume.read_bytes() for volume in self.current.glob('files/store-*/volume-*')))
         self.assert_has_none(self.current, 'stopped', tokens)
 
     def test_signed_tokens_replay_without_their_key(self) -> None:

@@ -6,6 +6,7 @@ usage: second_release_test.py SOURCE LOCKSTEPD
 The old program is built from the history of the git repository SOURCE, which needs yaml-cpp. Without either the tests are skipped.
 """
 import contextlib
+import functools
 import shutil
 import signal
 import subprocess
@@ -37,6 +38,11 @@ def flip_first_bit(path: Path) -> None:
     """Corrupts the file, or undoes that. A missing store would be no damage before its first checkpoint."""
     content = path.read_bytes()
     path.write_bytes(bytes([content[0] ^ 1]) + content[1:])
+
+
+def succeeds(url: str, *command: str) -> bool:
+    """Of etcdctl."""
+    return bool(etcdctl(url, *command).returncode == 0)
 
 
 class SecondReleaseTest(unittest.TestCase):
@@ -87,6 +93,11 @@ class SecondReleaseTest(unittest.TestCase):
         self.assertEqual(cluster.processes[name].wait(TIMEOUT), 1, cluster.last_words(name))
         self.assertIn(text, cluster.last_words(name))
 
+    def store_large_value(self, cluster: Cluster, key: str) -> None:
+        """Into the files of m0's store."""
+        for command in (('put', key, key * 1000), ('defrag',)):
+            self.wait_until(cluster, 'm0', functools.partial(succeeds, cluster.client_url('m0'), *command))
+
     def test_rolling_upgrade(self) -> None:
         """One member goes back before the last one has followed. No acknowledged write is lost, and the level rises at the end."""
         with self.cluster_of(self.released, self.released, self.released) as cluster:
@@ -97,11 +108,16 @@ class SecondReleaseTest(unittest.TestCase):
                 self.assertEqual(level_of(cluster, 'm0'), RELEASED_LEVEL)
                 self.start(cluster, name, program)
                 self.wait_until_served(cluster, name)
+                self.store_large_value(cluster, 'early')  # not in a volume, or m0 could not go back
                 count = len(writer.acknowledged)
                 self.wait_until(cluster, name, lambda: len(writer.acknowledged) > count + 10)
             writer.stop()
             self.wait_until(cluster, 'm0', lambda: level_of(cluster, 'm0') > RELEASED_LEVEL)
+            self.store_large_value(cluster, 'late')
+            self.assertTrue(list(Path(cluster.directory).glob('m0/store-*/volume-*')))
             for name in cluster.names:
+                for key in ('early', 'late'):
+                    self.assertEqual(etcdctl(cluster.client_url(name), 'get', key).stdout.split(), [key, key * 1000])
                 keys = etcdctl(cluster.client_url(name), 'get', '--prefix', 'n', '--keys-only').stdout.split()
                 self.assertLessEqual({f'n{number}' for number in writer.acknowledged}, set(keys))
 

@@ -396,6 +396,7 @@ void Backend::Impl::pump() {
     if (!tail_->open_is_empty()) tail_->seal();
   }
   if (sources_.cut_off(wal_bytes())) world_.observer.reached(base::Mark::store_snapshot_cut_off);
+  if (refuses_data_ && sizes_.volumes.has_empty) sources_.cut_off_all();  // they keep those volumes, however little `-wal` grows
   if (sources_.is_empty()) waits_for_sources_ = false;
   if (may_scrub()) return scrub();
   if (begin_cleaning()) return;

@@ -194,7 +194,7 @@ TEST_CASE("a snapshot keeps its volumes, and its receiver uses volumes only if t
   }
 }
 
-TEST_CASE("a store that refuses data can still clean its volumes, and then takes data again") {
+TEST_CASE("a store that refuses data aborts snapshots that keep its garbage, cleans its volumes, and takes data again") {
   BackendOptions options = small_volumes();
   options.free_bytes_min = 100'000;
   options.batch_bytes = 50'000;
@@ -207,7 +207,10 @@ TEST_CASE("a store that refuses data can still clean its volumes, and then takes
     ++last;
     test.member.put(last, bulky_value(last));
   }
-  for (std::uint64_t id = 1; id <= last; id += 3) test.member.backend().discard(Bucket::key, id);
+  const std::unique_ptr<Snapshot> stalled = test.member.backend().take_snapshot().value();
+  for (std::uint64_t id = 1; id <= last; ++id) {
+    if (id <= 20 || id % 3 == 0) test.member.backend().discard(Bucket::key, id);
+  }
   CHECK(test.sim.run_until([&] { return test.member.backend().has_room_for(100 * kBulkBytes); }, 60s));
   CHECK_FALSE(test.member.failed);
 }
