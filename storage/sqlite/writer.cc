@@ -145,6 +145,8 @@ base::Status Writer::commit(base::Status done, std::uint64_t unsynced_bytes_max)
   if (done) done = commit_.run();
   if (!done) {
     roll_back();
+    // Any other error is final, and may have come after all of the commit was written. The next start then needs the values.
+    if (done.error().code == base::Code::no_space) keys_.roll_back();
     return done;
   }
   keys_.volumes().commit();
@@ -227,7 +229,6 @@ base::Status Writer::write_meta(const Meta& meta) {
 // SQLite may have rolled back by itself, and a failing rollback leaves nothing to do: the caller knows that
 // the batch is not there.
 void Writer::roll_back() {
-  keys_.roll_back();
   if (!connection_.is_in_transaction()) return;
   const base::Status ignored = connection_.run("ROLLBACK");
   static_cast<void>(ignored);
