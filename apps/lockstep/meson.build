@@ -116,6 +116,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'membership/seed-150816-learner-added-as-a-voter', 'membership/seed-160875-login-always-at-the-dead-member',
     'membership/seed-171311-acknowledged-behind-its-replacement',
     'membership/seed-170235-removal-answered-before-its-commit',
+    'membership/seed-526-volume-truncated-after-a-commit',
     'membership/seed-171438-twin-added-as-a-voter',
     'membership/seed-300529-operator-without-a-certificate',
     'membership/seed-400997-restore-forgets-the-revision-of-users',
