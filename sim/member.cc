@@ -369,7 +369,7 @@ std::string Member::target_of(const Action& action) {
     if (is_of_store && sqlite::volume_number(std::string_view(one.path).substr(directory.size()))) volumes.push_back(one.path);
   }
   if (volumes.empty()) return file;
-  const std::uint64_t draw = course_.sim.decisions().below("spoilt-volume", {action.id}, 2 * volumes.size());
+  const std::uint64_t draw = course_.sim.decisions().below("corrupted-volume", {action.id}, 2 * volumes.size());
   return draw < volumes.size() ? volumes[draw] : file;
 }
 

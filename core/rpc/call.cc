@@ -33,7 +33,7 @@ void clear_header(std::string& value) {
   }
 }
 
-// Half the cost of an assignment, which has to allow for overlapping bytes.
+// Avoids an assignment, which has to allow for overlapping bytes.
 void set_header(std::string& header, std::string_view value) {
   header.clear();
   header.append(value);

@@ -10,7 +10,7 @@
 namespace sqlite {
 
 namespace {
-constexpr std::size_t kRowsPerInsert = 16;  // one statement for several rows halves SQLite's work
+constexpr std::size_t kRowsPerInsert = 16;  // SQLite then starts and ends fewer statements
 }
 
 KeyTable::KeyTable(Store& store, Connection& connection, const BackendOptions& options)
