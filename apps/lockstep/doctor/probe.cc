@@ -44,18 +44,23 @@ std::vector<std::string> words_in(const std::string& page) {
 Probe::Probe(BenchWorld& world, io::tls::Side& pages, Login& login, const io::Address& address, bool is_given, bool may_have_token,
              const Timeouts& timeouts)
     : world_(world),
+      pages_(pages),
       address_(address),
       timeouts_(timeouts),
       deadline_(world.world().clock.now() + timeouts.command),
       may_have_token_(may_have_token),
       login_(login),
-      metrics_(world.real().world(), pages, address, "/metrics"),
-      variables_(world.real().world(), pages, address, "/debug/vars"),
-      profiles_(world.real().world(), pages, address, "/debug/pprof/"),
       channel_(world.world(), address, {.connect_timeout = std::min(timeouts.dial, timeouts.command)}, this) {
   answer_.url = io::to_url(address);
   answer_.is_given = is_given;
+  fetch_pages();
   ask();
+}
+
+void Probe::fetch_pages() {
+  metrics_.emplace(world_.real().world(), pages_, address_, "/metrics");
+  variables_.emplace(world_.real().world(), pages_, address_, "/debug/vars");
+  profiles_.emplace(world_.real().world(), pages_, address_, "/debug/pprof/");
 }
 
 void Probe::ask() {
@@ -96,7 +101,9 @@ void Probe::take_step() {
       stage_ = Stage::pages;
       return;
     case Stage::pages:
-      if ((metrics_.is_over() && variables_.is_over() && profiles_.is_over()) || world_.world().clock.now() >= deadline_) finish();
+      // A member that is starting may have refused the HTTP requests, and then accepted the gRPC connection.
+      if (is_connected_ && metrics_->is_over() && metrics_->page().status == 0 && !std::exchange(has_refetched_, true)) fetch_pages();
+      if ((metrics_->is_over() && variables_->is_over() && profiles_->is_over()) || world_.world().clock.now() >= deadline_) finish();
       return;
     case Stage::over: return;
   }
@@ -176,15 +183,15 @@ void Probe::take_users() {
 }
 
 void Probe::take_pages() {
-  answer_.pages_failure = metrics_.is_over() ? metrics_.failure() : "timed out";
+  answer_.pages_failure = metrics_->is_over() ? metrics_->failure() : "timed out";
   if (answer_.pages_failure.empty()) {
-    answer_.metrics_page = metrics_.page().body;
+    answer_.metrics_page = metrics_->page().body;
     answer_.metrics = Metrics(answer_.metrics_page);
     answer_.service = service_in(answer_.metrics);
   }
-  if (variables_.is_over() && variables_.failure().empty()) answer_.command_line = words_in(variables_.page().body);
-  answer_.has_profiles = profiles_.is_over() && profiles_.failure().empty();
-  for (const HttpFetch* const page : {&metrics_, &variables_, &profiles_}) {
+  if (variables_->is_over() && variables_->failure().empty()) answer_.command_line = words_in(variables_->page().body);
+  answer_.has_profiles = profiles_->is_over() && profiles_->failure().empty();
+  for (const HttpFetch* const page : {&*metrics_, &*variables_, &*profiles_}) {
     if (page->clock_offset()) answer_.clock_offset = page->clock_offset();
     if (!page->certificates().empty()) answer_.certificates = page->certificates();
   }
@@ -199,10 +206,10 @@ void Probe::finish() {
   }
   if (answer_.status.member != 0) return;
   answer_.failure = why_not();
-  if (metrics_.is_over() && metrics_.failure().empty()) answer_.metrics = Metrics(metrics_.page().body);
-  if (is_there || is_connected_ || !metrics_.is_connected()) return;
-  answer_.is_mute = !metrics_.is_over();
-  answer_.is_taken = metrics_.is_over();
+  if (metrics_->is_over() && metrics_->failure().empty()) answer_.metrics = Metrics(metrics_->page().body);
+  if (is_there || is_connected_ || !metrics_->is_connected()) return;
+  answer_.is_mute = !metrics_->is_over();
+  answer_.is_taken = metrics_->is_over();
 }
 
 std::string Probe::why_not() const {

@@ -57,6 +57,7 @@ class Probe final : private rpc::ChannelListener {
   void on_connected() override { is_connected_ = true; }
   void on_disconnected(const base::Error& why) override { disconnected_ = why.detail; }
   void ask();
+  void fetch_pages();
   void take_step();
   void on_asked();
   void take_status();
@@ -68,6 +69,7 @@ class Probe final : private rpc::ChannelListener {
   std::string why_not() const;
 
   BenchWorld& world_;
+  io::tls::Side& pages_;
   const io::Address address_;
   const Timeouts timeouts_;
   base::Instant deadline_;
@@ -83,9 +85,10 @@ class Probe final : private rpc::ChannelListener {
   Call users_;
   Stage stage_ = Stage::asking;
   bool has_token_ = false;  // the requests carried a token
-  HttpFetch metrics_;
-  HttpFetch variables_;
-  HttpFetch profiles_;
+  bool has_refetched_ = false;
+  std::optional<HttpFetch> metrics_;  // always set, like the next two
+  std::optional<HttpFetch> variables_;
+  std::optional<HttpFetch> profiles_;
   rpc::Channel channel_;  // destroyed first, because it refers to the calls
 };
 
