@@ -5,6 +5,7 @@
 #include <string>
 
 #include "property_tests/property.h"
+#include "storage/mvcc/quick_hash.h"
 #include "storage/mvcc/test_store.h"
 
 namespace mvcc {
@@ -20,6 +21,12 @@ KvHash hash_of(TestStore& test, std::int64_t revision = 0, HashBudget budget = {
     const base::Result<bool> done = scan.run_slice(budget);
     REQUIRE(done.has_value());
     if (*done) return scan.result();
+  }
+}
+std::uint32_t quick_hash_of(TestStore& test, Revision revision, std::uint64_t steps) {
+  QuickHash hash(test.store(), revision);
+  for (;;) {
+    if (const std::optional<KvHash> done = hash.run_slice(io::Slice(test.store().budget(), steps))) return done->hash;
   }
 }
 void put(TestStore& test, std::string_view key, std::string_view value) {
@@ -42,6 +49,9 @@ TEST_CASE("the hash is etcd's, before and after rows are gone") {
         if (removes) test.finish_compaction();
         const KvHash seen = hash_of(test, 0, {rows, 1U << 20U});
         CHECK_EQ(seen.hash, hash);
+        for (Revision at = compacted.value_or(Revision(1)); at <= test.store().current(); at = at.next()) {
+          CHECK_EQ(quick_hash_of(test, at, rows), hash_of(test, to_signed(at)).hash);
+        }
         CHECK_EQ(seen.revision, revision);
         CHECK(seen.compacted == compacted);
       };

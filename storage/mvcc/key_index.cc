@@ -56,6 +56,12 @@ KeyVersion KeyIndex::put(std::string_view key, Revision revision, RowId row) {
   return version;
 }
 
+void KeyIndex::append(std::string_view key, const KeyVersion& version) {
+  const auto leaf = leaf_of(key);
+  change_leaf(leaf->second, [&] { leaf->second.append(key, version); });
+  if (!fits(leaf->second.key_count(), leaf->second.key_bytes())) split(leaf);
+}
+
 void KeyIndex::erase(std::string_view key, Revision revision, RowId row) {
   KeyLeaf& leaf = leaf_of(key)->second;
   change_leaf(leaf, [&] { leaf.erase(key, revision, row); });

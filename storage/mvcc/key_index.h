@@ -67,6 +67,8 @@ class KeyIndex {
   KeyVersion put(std::string_view key, Revision revision, RowId row);
   // Requires: the key exists.
   void erase(std::string_view key, Revision revision, RowId row);
+  // A version from another store's history, which may have gaps.
+  void append(std::string_view key, const KeyVersion& version);
   // Takes the newest version of the key away again, and a key without history with it. Requires: it stands in `row`.
   void undo(std::string_view key, RowId row);
 

@@ -84,6 +84,21 @@ void KeyLeaf::erase(std::string_view key, Revision revision, RowId row) {
   changed_ = std::max(changed_, revision);
 }
 
+void KeyLeaf::append(std::string_view key, const KeyVersion& version) {
+  const KeyBlock::Place place = block_.locate(key);
+  if (place.is_found) {
+    KeyHistory& history = history_at(place);
+    if (!history.newest().is_tombstone()) --live_key_count_;
+    history.push(version);
+  } else {
+    block_.insert(place, key, PackedSlot({0, version}).bytes());
+    ++key_count_;
+  }
+  if (!version.is_tombstone()) ++live_key_count_;
+  if (place.is_found || version.is_tombstone()) compactable_ = std::min(compactable_, version.modified);
+  changed_ = std::max(changed_, version.modified);
+}
+
 void KeyLeaf::undo(std::string_view key, RowId row) {
   const KeyBlock::Place place = block_.locate(key);
   ASSERT(place.is_found);

@@ -32,6 +32,7 @@ class KeyLeaf {
   // As in KeyIndex.
   KeyVersion put(std::string_view key, Revision revision, RowId row);
   void erase(std::string_view key, Revision revision, RowId row);
+  void append(std::string_view key, const KeyVersion& version);
   void undo(std::string_view key, RowId row);
 
   std::size_t key_count() const { return key_count_; }

@@ -21,6 +21,12 @@ struct Record {
   std::int64_t lease = 0;
 };
 
+// Whether a row of this revision may hold the record. One without a version is a tombstone.
+inline bool is_record_of(const Record& record, std::int64_t revision) {
+  if (record.version == 0) return record.mod_revision == 0;
+  return record.mod_revision == revision && record.version > 0 && record.create_revision > 0 && record.create_revision <= revision;
+}
+
 std::string encode(const Record& record);
 
 // Views into `bytes`. `damaged` when these hold anything but the fields that encode() writes, or no key.

@@ -52,6 +52,15 @@ void RowChecksums::add(const sqlite::RowView& row) {
   if (block.count == block_size_) block.bytes.shrink_to_fit();
 }
 
+std::vector<RowChecksums::Entry> RowChecksums::block_from(RowId first) const {
+  auto block = blocks_.upper_bound(first);
+  if (block != blocks_.begin() && std::prev(block)->second.last_row >= first) --block;
+  if (block == blocks_.end()) return {};
+  std::vector<Entry> entries = block->second.entries();
+  std::erase_if(entries, [first](const Entry& entry) { return entry.row < first; });
+  return entries;
+}
+
 std::uint64_t RowChecksums::compact_block(Pass& pass, RowId first_removed, const std::function<RowFate(RowId)>& fate) {
   ASSERT(!pass.is_done);
   const auto found = blocks_.lower_bound(pass.next);

@@ -24,6 +24,15 @@ enum class RowFate : std::uint8_t { kept, removed, hashed_and_removed };
 
 class RowChecksums {
  public:
+  struct Part {
+    std::uint32_t crc = 0;
+    std::uint64_t size = 0;
+  };
+  struct Entry {
+    RowId row;
+    Revision revision;
+    Part part;
+  };
   // Where a compaction's pass over the rows stands.
   struct Pass {
     Revision revision;
@@ -36,21 +45,14 @@ class RowChecksums {
 
   // In the order of IDs.
   void add(const sqlite::RowView& row);
+  // The next rows from `first` on, up to the end of their block. Empty after the last row.
+  std::vector<Entry> block_from(RowId first) const;
 
   // Hashes the next block of the pass, and forgets its removed rows. All rows below `first_removed` are kept; `fate` is asked in order about
   // others. Returns the cost, in rows. Requires: !pass.is_done.
   std::uint64_t compact_block(Pass& pass, RowId first_removed, const std::function<RowFate(RowId)>& fate);
 
  private:
-  struct Part {
-    std::uint32_t crc = 0;
-    std::uint64_t size = 0;
-  };
-  struct Entry {
-    RowId row;
-    Revision revision;
-    Part part;
-  };
   struct Block {
     void append(const Entry& entry);
     std::vector<Entry> entries() const;

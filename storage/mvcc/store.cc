@@ -207,6 +207,25 @@ bool Store::abandon_some(std::uint64_t rows_max) {
   return true;
 }
 
+void Store::stage(Revision revision, SubRevision sub, const KeyChange& change) {
+  ASSERT(!entry_is_open_);
+  ASSERT(revision > current_);
+  budget().pay(io::Work::row_added);
+  last_row_ = last_row_.next();
+  const Revision created = change.kind == RowKind::put ? revision_from(change.fields.create_revision) : Revision();
+  index_.append(change.fields.key, {revision, created, static_cast<std::uint64_t>(change.fields.version), last_row_});
+  pending_.push_back(make_row(last_row_, revision, sub, change.kind, std::string(change.record)));
+  keep_rows(1);
+}
+
+void Store::publish(Revision revision, const std::vector<KeyChange>* changes) {
+  ASSERT(!entry_is_open_);
+  ASSERT(revision > current_);
+  if (listener_ != nullptr) changes != nullptr ? listener_->on_changes(revision, *changes) : listener_->on_many_changes(revision);
+  current_ = revision;
+  live_key_count_ = index_.live_key_count();
+}
+
 void Store::check_invariants() const {
   ASSERT(current_ >= kEmptyStoreRevision);
   ASSERT(compacted() <= current_);

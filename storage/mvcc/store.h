@@ -142,6 +142,12 @@ class Store {
   // Of the open entry, less what end_some() has dealt with.
   std::size_t change_count() const { return pending_.size(); }
 
+  // A store that copies another one's history does so outside of entries. A staged row is stored, but readers do not see it yet.
+  // Requires: the row is above current() and above the last row, and is_record_of() accepts it.
+  void stage(Revision revision, SubRevision sub, const KeyChange& change);
+  // Readers see the staged rows up to `revision`. `changes` are all of them, or null if the listener must read them.
+  void publish(Revision revision, const std::vector<KeyChange>* changes);
+
   // Forgetting what compaction has made superfluous (compaction.h). Slices run between entries; rows of keys that
   // readers found on an earlier turn may be gone after one.
   bool is_compaction_pending() const { return compaction_.is_pending(); }
@@ -160,6 +166,7 @@ class Store {
   io::Budget& budget() const { return backend_.budget(); }
   io::ReplayHook& replay_hook() const { return backend_.replay_hook(); }
 
+  const RowChecksums& checksums() const { return checksums_; }
   RowId last_row() const { return last_row_; }  // of the newest change; 0: none was ever made
   std::size_t key_count() const { return index_.key_count(); }
   std::size_t live_key_count() const { return live_key_count_; }  // keys that exist at current()
