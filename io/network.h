@@ -21,6 +21,7 @@ enum class Security : std::uint8_t {
   members,          // with those between members
   clients_or_none,  // for listening: the first byte of each stream decides
   monitors,         // for listening: as clients, and the address of a caller has to be one that his certificate names
+  upstream,         // for connecting: with the certificates for another cluster, whose client this member is
 };
 
 struct Address {

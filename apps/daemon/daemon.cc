@@ -81,6 +81,11 @@ base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::t
     if (is_for_members) network.secure_members(std::move(credentials));
     else network.secure_clients(std::move(credentials));
   }
+  if (tls.upstream) {
+    auto credentials = std::make_shared<io::real::tls::Credentials>(*tls.upstream);
+    if (base::Status checked = credentials->check(); !checked) return checked;
+    network.secure_upstream(std::move(credentials));
+  }
   if (tls.monitors) network.secure_monitors(std::make_shared<io::real::tls::Credentials>(*tls.monitors));
   return {};
 }

@@ -33,7 +33,8 @@ class OwnPaths {
       if (has_log_files(alone)) add(output);
     }
     for (const std::string& file : settings.program->key_files(settings)) add(file);
-    for (const auto* const addresses : {&member.config.listen_client, &member.config.listen_http, &member.config.listen_metrics}) {
+    for (const auto* const addresses :
+         {&member.config.listen_client, &member.config.listen_http, &member.config.listen_interim, &member.config.listen_metrics}) {
       for (const io::Address& address : *addresses) {
         if (address.host.find('/') != std::string::npos) add(address.host);  // a unix socket
       }

@@ -16,34 +16,21 @@ namespace {
 
 tl::unexpected<Refusal> no_discovery(std::string text) { return refuse(ExitCode::failed, std::move(text)); }
 
-// An endpoint without a scheme uses TLS if any of the discovery TLS flags is set.
-Parsed<io::Address> endpoint_of(std::string_view text, bool has_tls) {
+Parsed<io::Address> endpoint_of(const std::string& flag, std::string_view text, bool has_tls) {
   if (text.find(',') != std::string_view::npos && !text.starts_with("unix")) {
-    return no_discovery("--discovery-endpoints: \"" + std::string(text) +
+    return no_discovery("--" + flag + ": \"" + std::string(text) +
                         "\" is a single list item that contains a comma; write each endpoint as a separate item");
   }
   const bool has_scheme = text.find("://") != std::string_view::npos;
   const base::Result<base::Url> url = base::parse_url(has_scheme ? std::string(text) : "http://" + std::string(text));
-  if (!url) return no_discovery("--discovery-endpoints: " + url.error().detail);
+  if (!url) return no_discovery("--" + flag + ": " + url.error().detail);
   if (url->scheme.starts_with("unix")) {
     base::Result<io::Address> path = listen_address(*url, io::Security::clients);
-    if (!path) return no_discovery("--discovery-endpoints: " + path.error().detail);
+    if (!path) return no_discovery("--" + flag + ": " + path.error().detail);
     return std::move(*path);
   }
   const bool is_secure = url->scheme == "https" || (!has_scheme && has_tls);
   return io::Address{url->host, url->port, is_secure ? io::Security::clients : io::Security::none};
-}
-
-Parsed<std::vector<io::Address>> endpoints_of(const std::vector<std::string>& items, bool has_tls) {
-  std::vector<io::Address> endpoints;
-  for (const std::string& item : items) {
-    const std::string_view one = base::trimmed(item);
-    if (one.empty()) return no_discovery("--discovery-endpoints must not contain empty endpoints");
-    Parsed<io::Address> endpoint = endpoint_of(one, has_tls);
-    if (!endpoint) return tl::unexpected(endpoint.error());
-    if (std::find(endpoints.begin(), endpoints.end(), *endpoint) == endpoints.end()) endpoints.push_back(std::move(*endpoint));
-  }
-  return endpoints;
 }
 
 base::Duration time_of(const Settings& settings, std::string_view flag) {
@@ -72,7 +59,7 @@ Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std
   }
   Parsed<std::optional<io::real::tls::Settings>> tls = tls_of(settings);
   if (!tls) return tl::unexpected(tls.error());
-  Parsed<std::vector<io::Address>> endpoints = endpoints_of(settings.list("discovery-endpoints"), tls->has_value());
+  Parsed<std::vector<io::Address>> endpoints = read_endpoints(settings, "discovery-endpoints", tls->has_value());
   if (!endpoints) return tl::unexpected(endpoints.error());
   DiscoveryOptions options;
   const bool is_secure =
@@ -94,6 +81,18 @@ Parsed<DiscoveryOptions> read_register(const Settings& settings, std::vector<std
 }
 
 }  // namespace
+
+Parsed<std::vector<io::Address>> read_endpoints(const Settings& settings, const std::string& flag, bool has_tls) {
+  std::vector<io::Address> endpoints;
+  for (const std::string& item : settings.list(flag)) {
+    const std::string_view one = base::trimmed(item);
+    if (one.empty()) return no_discovery("--" + flag + " must not contain empty endpoints");
+    Parsed<io::Address> endpoint = endpoint_of(flag, one, has_tls);
+    if (!endpoint) return tl::unexpected(endpoint.error());
+    if (std::find(endpoints.begin(), endpoints.end(), *endpoint) == endpoints.end()) endpoints.push_back(std::move(*endpoint));
+  }
+  return endpoints;
+}
 
 Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, std::vector<std::string>& warnings) {
   const std::string_view fallback = settings.has_flag("discovery-fallback") ? settings.get("discovery-fallback") : "";

@@ -23,6 +23,9 @@ struct DiscoveryOptions {
   bool has_log = false;  // the member has run before, so the files of `registry_tls` need not exist
 };
 
+// The client endpoints of another cluster. One without a scheme uses TLS if `has_tls` is set.
+Parsed<std::vector<io::Address>> read_endpoints(const Settings& settings, const std::string& flag, bool has_tls);
+
 // Rejects what etcd rejects: two discovery methods, a token without endpoints, or endpoints without a token. Adds a warning for each
 // setting that has no effect.
 Parsed<DiscoveryOptions> read_discovery(const Settings& settings, bool has_log, std::vector<std::string>& warnings);

@@ -139,6 +139,7 @@ Parsed<bool> check_distinct(const node::Config& config) {
   };
   if (Parsed<bool> added = add("listen-client-urls", config.listen_client); !added) return added;
   if (Parsed<bool> added = add("listen-client-http-urls", config.listen_http); !added) return added;
+  if (Parsed<bool> added = add("standby-listen-urls", config.listen_interim); !added) return added;
   if (Parsed<bool> added = add("listen-metrics-urls", config.listen_metrics); !added) return added;
   return add("listen-peer-urls", config.listen_peer);
 }
@@ -156,6 +157,11 @@ Parsed<bool> fill_addresses(const Settings& settings, const std::string& default
   if (!http) return tl::unexpected(http.error());
   Parsed<std::vector<io::Address>> metrics = addresses_of(settings, "listen-metrics-urls", io::Security::monitors);
   if (!metrics) return tl::unexpected(metrics.error());
+  if (settings.has_flag("standby-listen-urls")) {
+    Parsed<std::vector<io::Address>> interim = addresses_of(settings, "standby-listen-urls", io::Security::clients);
+    if (!interim) return tl::unexpected(interim.error());
+    config.listen_interim = std::move(*interim);
+  }
   config.listen_client = std::move(*client);
   config.listen_http = std::move(*http);
   config.listen_metrics = std::move(*metrics);

@@ -139,6 +139,7 @@ bool is_secure(const io::Address& address) { return address.security != io::Secu
 std::vector<io::Address> addresses_of_clients(const node::Config& config) {
   std::vector<io::Address> all = config.listen_client;
   all.insert(all.end(), config.listen_http.begin(), config.listen_http.end());
+  all.insert(all.end(), config.listen_interim.begin(), config.listen_interim.end());
   return all;
 }
 

@@ -23,6 +23,7 @@ struct TlsOptions {
   std::optional<io::real::tls::Settings> clients;
   std::optional<io::real::tls::Settings> members;
   std::optional<io::real::tls::Settings> monitors;  // the client settings, for --listen-metrics-urls
+  std::optional<io::real::tls::Settings> upstream;  // for another cluster; the program sets it
   std::vector<SelfSigned> self_signed;
 };
 

@@ -16,6 +16,7 @@
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
 #include "sim/etcd/scenario/single.h"
+#include "sim/etcd/standby/standby_scenario.h"
 
 namespace {
 
@@ -30,6 +31,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_disaster());
   program.scenarios.push_back(sim::etcd::make_repair());
+  program.scenarios.push_back(sim::etcd::make_standby());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));
@@ -41,7 +43,7 @@ runs::CommandTable command_table(const runs::Program& program) {
   return {program.name,
           "Diagnoses, backs up, measures and simulates etcd v3 clusters. `lockstep --version` prints the version.",
           {{"Operate a cluster",
-            {doctor_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
+            {doctor_command(), promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
            // A recording is a directory too, so its forms of `replay` and `report` come before those for data directories.
            {"Investigate an incident",
             {flight_list_command(), flight_save_command(), flight_export_command(), replay_recording_command(), report_recording_command(),

@@ -37,7 +37,7 @@ drive_dep = declare_dependency(link_with: drive_lib, include_directories: root_i
 test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_include_directories: false, dependencies: [drive_dep, test_dep]))
 
 # The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
-lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc',
+lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc', 'promote_command.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
   'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
@@ -92,6 +92,10 @@ test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'repair', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_standby', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'standby', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_standby_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--scenario', 'standby', '--seeds', '1001..1200', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sim_import_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'import', '--seeds', '1001..2000', '--jobs', '2', '--traces', meson.current_build_dir()])
 test('sim_discovery_long', lockstep_exe, suite: 'long', timeout: 1800, is_parallel: false,

@@ -7,6 +7,7 @@
 #include "apps/lockstepd/auth_options.h"
 #include "apps/lockstepd/compaction_options.h"
 #include "apps/lockstepd/feature_gates.h"
+#include "apps/lockstepd/standby_options.h"
 
 namespace lockstepd {
 namespace {
@@ -59,6 +60,7 @@ Parsed<Options> make_options(const Settings& settings, const std::string& defaul
   if (!auth) return tl::unexpected(auth.error());
   options.config.auth = std::move(*auth);
   filled = read_connections(settings, options, options.config);
+  if (filled) filled = read_standby(settings, options);
   if (!filled) return tl::unexpected(filled.error());
   return options;
 }

@@ -116,6 +116,18 @@ void EtcdProgram::add_own_flags() {
   });
   add_flags_after("discovery-password", {
     {"discovery-fallback", Kind::text, Support::used, "exit", "action when discovery fails; the only supported value is exit"},
+    {"standby-source", Kind::text, Support::used, "",
+     "comma-separated client endpoints of an etcd or lockstepd cluster; a new cluster becomes its read-only standby until "
+     "`lockstep promote` (not an etcd flag)"},
+    {"standby-cacert", Kind::text, Support::used, "", "CA bundle (PEM) for the certificates of --standby-source; default: the system's CAs"},
+    {"standby-cert", Kind::text, Support::used, "", "client certificate (PEM) that a standby presents to --standby-source"},
+    {"standby-key", Kind::text, Support::used, "", "private key (PEM) for --standby-cert"},
+    {"standby-user", Kind::text, Support::used, "", "user with the role root as whom a standby logs in at --standby-source"},
+    {"standby-password", Kind::text, Support::used, "", "password of --standby-user"},
+    {"standby-check-interval", Kind::duration, Support::used, "1m0s",
+     "time between comparisons of a standby's hash with that of its source; for each, etcd reads its whole database"},
+    {"standby-listen-urls", Kind::urls, Support::used, "",
+     "comma-separated URLs on which a standby serves operators; if set, --listen-client-urls stay closed until the promotion"},
   });
   add_flags_after("key-file", {
     {"client-cert-file", Kind::text, Support::used, "",

@@ -1,5 +1,8 @@
 #include "core/etcd/command.h"
 
+#include <algorithm>
+#include <array>
+
 namespace etcd {
 
 namespace {
@@ -31,6 +34,8 @@ std::optional<Level> find_level(CommandKind kind) {
     case CommandKind::role_revoke_permission:
     case CommandKind::login: return Level::users;
     case CommandKind::downgrade: return Level::downgrades;
+    case CommandKind::standby_step:
+    case CommandKind::standby_control: return Level::standby;
   }
   return std::nullopt;
 }
@@ -69,8 +74,17 @@ std::string_view name_of(CommandKind kind) {
     case CommandKind::role_revoke_permission: return "AuthRoleRevokePermission";
     case CommandKind::login: return "Authenticate";
     case CommandKind::downgrade: return "DowngradeInfoSet";
+    case CommandKind::standby_step: return "StandbyStep";
+    case CommandKind::standby_control: return "StandbyControl";
   }
   return "Unknown";
+}
+
+bool changes_data(CommandKind kind) {
+  constexpr std::array kOthers = {CommandKind::publish_member, CommandKind::set_cluster_version, CommandKind::raise_level,
+                                  CommandKind::alarm,          CommandKind::login,               CommandKind::downgrade,
+                                  CommandKind::standby_step,   CommandKind::standby_control};
+  return std::find(kOthers.begin(), kOthers.end(), kind) == kOthers.end();
 }
 
 Level level_of(CommandKind kind) { return find_level(kind).value_or(Level::first); }

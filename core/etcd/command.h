@@ -42,6 +42,8 @@ enum class CommandKind : std::uint8_t {
   role_revoke_permission = 22,
   login = 23,      // lockstep.records.Login
   downgrade = 24,  // membershippb.DowngradeInfoSetRequest: begins one, or ends it
+  standby_step = 25,     // lockstep.standby.Step, from a leader
+  standby_control = 26,  // lockstep.standby.ControlRequest
 };
 
 // Metrics count reads like commands.
@@ -49,6 +51,8 @@ enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of com
 
 // What the cluster must have agreed on before such a command may be proposed.
 Level level_of(CommandKind kind);
+// Whether it changes keys, leases or users, which a standby takes only from its source.
+bool changes_data(CommandKind kind);
 
 // etcd's names for its log commands. Commands that only Lockstep has are named in the same style.
 std::string_view name_of(CommandKind kind);

@@ -20,7 +20,7 @@ TEST_CASE("the example in docs/formats/etcd-command.md") {
 }
 
 TEST_CASE("a command of no known kind is told apart") {
-  for (const std::string_view bytes : {std::string_view(""), std::string_view("\0", 1), std::string_view("\x19"), std::string_view("\xff")}) {
+  for (const std::string_view bytes : {std::string_view(""), std::string_view("\0", 1), std::string_view("\x1b"), std::string_view("\xff")}) {
     CHECK(!decode_command(bytes).has_value());
   }
 }

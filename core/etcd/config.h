@@ -55,6 +55,22 @@ struct AuthConfig {
   bool has_users_of_certificates = false;                     // --client-cert-auth: a name in a client's certificate is a user
 };
 
+struct StandbyLimits {
+  std::uint64_t step_items = 256;            // rows or leases in one log entry, up to kStepItemsMax
+  std::uint64_t step_bytes = 512U << 10U;    // the last row may exceed it
+  std::uint64_t buffered_bytes = 4U << 20U;  // received from the source and not yet processed; above it the stream is not read
+  std::uint64_t response_bytes = 8U << 20U;  // after a larger response, the watch asks for fragments
+};
+
+// The cluster that a standby follows (docs/operating/standby.md).
+struct StandbyConfig {
+  std::vector<io::Address> source;  // client endpoints; empty: this member does not make its cluster a standby
+  std::string user;                 // empty: do not log in
+  std::string password;
+  base::Duration check_interval = std::chrono::minutes(1);  // between comparisons of the hashes
+  StandbyLimits limits;
+};
+
 struct FeatureGate {
   std::string name;
   std::string stage;  // ALPHA or BETA
@@ -69,6 +85,7 @@ struct ServerConfig : Config {
   base::Duration watch_progress_notify_interval = std::chrono::minutes(10);  // for watchers that want to hear even when there is nothing; at least 100 ms
   std::vector<FeatureGate> feature_gates;  // for metrics: all that there are
   AuthConfig auth;
+  StandbyConfig standby;
   // Comparisons of the members' keys (behaviour reference §8.3).
   base::Duration corrupt_check_time{};      // between those that the leader makes; 0: none
   bool initial_corrupt_check = false;       // the feature gate InitialCorruptCheck: a member compares itself with the others before it serves

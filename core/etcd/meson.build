@@ -25,12 +25,15 @@ etcd_sources = files(
   'state/access.cc', 'state/apply_alarm.cc', 'state/apply_auth.cc', 'state/apply_command.cc', 'state/apply_kv.cc', 'state/apply_lease.cc',
   'state/compactor.cc', 'state/compare.cc', 'state/downgrade_job.cc', 'state/entry_run.cc', 'state/key_ranges.cc', 'state/kv_changes.cc',
   'state/leases.cc', 'state/open_store.cc', 'state/range.cc', 'state/range_scan.cc', 'state/response_parts.cc', 'state/state_machine.cc',
-  'state/txn.cc', 'state/users.cc',
+  'state/apply_standby.cc', 'state/txn.cc', 'state/users.cc',
   'tracing/busy_groups.cc', 'tracing/key_groups.cc', 'tracing/kv_request_observer.cc', 'tracing/request_key.cc', 'tracing/request_text.cc',
   'ui/group_sizes.cc', 'ui/history.cc', 'ui/json_endpoint.cc', 'ui/load_endpoint.cc', 'ui/sizes_endpoint.cc', 'ui/stats_endpoint.cc',
   'ui/ui_page.cc',
   'watch/catch_up.cc', 'watch/pending_events.cc', 'watch/watch_events.cc', 'watch/watch_hub.cc', 'watch/watch_index.cc',
   'watch/watch_service.cc', 'watch/watch_stream.cc',
+  'standby/change_stream.cc', 'standby/connection.cc', 'standby/follower.cc', 'standby/lease_copy.cc', 'standby/own_rows.cc',
+  'standby/promotion.cc', 'standby/session.cc', 'standby/silence_check.cc', 'standby/snapshot_copy.cc', 'standby/snapshot_file.cc',
+  'standby/source_link.cc', 'standby/status.cc',
   'import/import_record.cc',  # the rest of that folder is a library of its own
 )
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
@@ -62,6 +65,6 @@ test('etcd', executable('etcd_test',
   'discovery/register_client_test.cc',
   'maintenance/snapshot_operation_test.cc',
   'restore/file_hash_test.cc', 'restore/restore_test.cc',
-  'tracing/busy_groups_test.cc', 'tracing/key_groups_test.cc', 'ui/pages_test.cc',
+  'tracing/busy_groups_test.cc', 'tracing/key_groups_test.cc', 'ui/pages_test.cc', 'state/apply_standby_test.cc',
   implicit_include_directories: false,
   dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -43,6 +43,7 @@ struct Config {
 
   std::vector<io::Address> listen_client;   // at least one; port 0 picks a free one
   std::vector<io::Address> listen_http;     // for pages and the JSON gateway alone; given any, the ones above are for gRPC alone
+  std::vector<io::Address> listen_interim;  // for clients too; given any, listen_client is closed until the application opens it
   std::vector<io::Address> listen_metrics;  // for the pages that watch over a member: metrics and health
   std::vector<io::Address> listen_peer;     // may be empty in a cluster of one member
   std::vector<std::string> advertise_client_urls = {"http://localhost:2379"};

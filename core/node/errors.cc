@@ -109,6 +109,10 @@ constexpr std::array<Line, kErrorCount> kLines = {{
     {ErrorId::response_dropped,
      {Code::unknown, "etcdserver: request was applied, but its response is too large to send; read fewer keys per request"}},
     {ErrorId::login_not_applied, {Code::unavailable, "etcdserver: this member has not applied the token's login yet; try again"}},
+    {ErrorId::standby,
+     {Code::failed_precondition,
+      "etcdserver: this cluster is a standby and serves only serializable reads and watches; use its source, or run `lockstep promote`"}},
+    {ErrorId::standby_copying, {Code::failed_precondition, "etcdserver: this cluster is a standby and has not copied its source yet"}},
     {ErrorId::unmarshal_failed,
      {Code::internal, "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"}},
 }};

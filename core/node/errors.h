@@ -91,6 +91,8 @@ enum class ErrorId : std::uint8_t {
   response_too_large,
   response_dropped,
   login_not_applied,
+  standby,
+  standby_copying,
   unmarshal_failed,
 };
 inline constexpr std::size_t kErrorCount = static_cast<std::size_t>(ErrorId::unmarshal_failed) + 1;

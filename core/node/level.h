@@ -23,8 +23,9 @@ enum class Level : std::uint32_t {
   response_limit = 6,  // a write that returns or copies too much is refused (state/response_limit.h)
   self_repair = 7,     // members repair themselves (repair/self_repair.h), and WAL segments have anchors
   volumes = 8,         // stores keep large values in volumes, which earlier versions cannot open
+  standby = 9,         // the commands of a standby cluster
 };
-inline constexpr Level kNewestLevel = Level::volumes;
+inline constexpr Level kNewestLevel = Level::standby;
 constexpr std::uint32_t to_number(Level level) { return static_cast<std::uint32_t>(level); }
 
 // Parses a decimal number. The result may be above kNewestLevel if a newer member sent it.

@@ -13,6 +13,7 @@ Side* SecureNetwork::side_of(Security security) const {
     case Security::none: return nullptr;
     case Security::members: return members_.get();
     case Security::monitors: return monitors_.get();
+    case Security::upstream: return upstream_.get();
     case Security::clients:
     case Security::clients_or_none: return clients_.get();
   }

@@ -17,6 +17,7 @@ class SecureNetwork final : public Network {
   // Call each at most once, before using such an address. Without the call, addresses that request TLS are refused.
   void secure_clients(std::shared_ptr<Trust> trust) { clients_ = std::make_unique<Side>("client", std::move(trust), outer_.workers); }
   void secure_monitors(std::shared_ptr<Trust> trust) { monitors_ = std::make_unique<Side>("metrics", std::move(trust), outer_.workers); }
+  void secure_upstream(std::shared_ptr<Trust> trust) { upstream_ = std::make_unique<Side>("upstream", std::move(trust), outer_.workers); }
   void secure_members(std::shared_ptr<Trust> trust) { members_ = std::make_unique<Side>("peer", std::move(trust), outer_.workers); }
 
   base::Result<std::unique_ptr<Listener>> listen(const Address& address, ListenHandler& handler) override;
@@ -29,6 +30,7 @@ class SecureNetwork final : public Network {
   std::unique_ptr<Side> clients_;
   std::unique_ptr<Side> monitors_;
   std::unique_ptr<Side> members_;
+  std::unique_ptr<Side> upstream_;
 };
 
 }  // namespace io::tls

@@ -9,6 +9,7 @@
 #include "core/api/level.pb.h"
 #include "core/api/maintenance.pb.h"
 #include "core/api/membership.pb.h"
+#include "core/api/standby.pb.h"
 #include "core/etcd/command.h"
 #include "core/raft/configuration.h"
 #include "core/replica/command.h"
@@ -96,6 +97,18 @@ Commands etcd_commands() {
   downgrade.set_enabled(true);
   downgrade.set_ver("3.6.0");
   add(out, "downgrade", etcd::CommandKind::downgrade, downgrade);
+  lockstep::standby::Step step;
+  step.set_session(4);
+  step.add_rows()->set_main(9);
+  step.mutable_rows(0)->set_record("\x0a\x01k");
+  step.set_publish(9);
+  step.add_leases()->set_id(5);
+  step.mutable_report()->set_index_lead(-2);
+  add(out, "standby_step", etcd::CommandKind::standby_step, step);
+  lockstep::standby::ControlRequest control;
+  control.set_phase(lockstep::standby::FENCING);
+  control.set_fence(7);
+  add(out, "standby_control", etcd::CommandKind::standby_control, control);
   return out;
 }
 
@@ -153,7 +166,7 @@ TEST_CASE("etcd's commands in the log are those of version 1") {  // docs/format
   check_golden(std::string(kEtcdCommand), pieces.text());
 
   auto golden = Pieces::read(read_golden(std::string(kEtcdCommand)));
-  CHECK_EQ(golden.size(), 12);
+  CHECK_EQ(golden.size(), 14);
   int number = 0;
   for (const char* const name : {"put", "delete_range", "publish_member", "txn", "compact", "set_cluster_version", "lease_grant",
                                  "lease_revoke", "lease_checkpoint", "raise_level", "alarm"}) {

@@ -27,6 +27,7 @@ sim_etcd_sources = files(
   'watch/gateway_stream.cc', 'watch/side_read.cc', 'watch/watch_clients.cc', 'watch/watch_oracle.cc', 'watch/watch_plan.cc',
   'watch/watch_stream.cc', 'watch/watched.cc', 'watch/watcher.cc',
   'disaster/disaster_scenario.cc',
+  'standby/cutover_clients.cc', 'standby/promoter.cc', 'standby/standby_oracle.cc', 'standby/standby_scenario.cc',
 )
 # Meson 1.0 names one object too many in apps/packages for such a library.
 assert(sim_etcd_sources.length() % 24 != 0, 'the number of sources must not be a multiple of the unity size')
@@ -51,7 +52,7 @@ test('sim_etcd', executable('sim_etcd_test',
   'quota/alarm_oracle_test.cc', 'quota/quota_plan_test.cc',
   'scenario/cluster_test.cc', 'scenario/focused_test.cc', 'scenario/membership_test.cc', 'scenario/story_test.cc',
   'sizes/clock_errors_test.cc', 'sizes/extreme_sizes_test.cc', 'sizes/limit_sizes_test.cc',
-  'spans/span_oracle_test.cc',
+  'spans/span_oracle_test.cc', 'standby/standby_oracle_test.cc',
   'text/answer_text_test.cc', 'text/command_text_test.cc', 'text/json_text_test.cc', 'text/wire_field_test.cc',
   'watch/watch_oracle_test.cc', 'watch/watch_plan_test.cc', 'watch/watcher_test.cc',
   sim_node_tests,

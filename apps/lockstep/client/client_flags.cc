@@ -124,6 +124,13 @@ std::string flag_or_variable(const Flags& flags, std::string_view name) {
   return flags.is_given(name) || variable.empty() ? flags.text(name) : variable;
 }
 
+std::string named_endpoints(const runs::Flags& flags) {
+  std::string endpoints;
+  for (const std::string& list : flags.words()) endpoints += list + ",";
+  endpoints += endpoints.empty() ? flag_or_variable(flags, "endpoints") : flags.text("endpoints");
+  return endpoints;
+}
+
 base::Result<ClientOptions> client_options(const Flags& flags, std::string_view endpoints) {
   ClientOptions out;
   // etcdctl rejects a flag that conflicts with its variable. Earlier versions of this tool accepted such command lines, so it only warns.

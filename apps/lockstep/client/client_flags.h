@@ -33,6 +33,9 @@ std::vector<runs::Flag> with_client_flags(std::vector<runs::Flag> own);
 // The value of the flag if it is given, or else of its ETCDCTL_* variable, or else the flag's default.
 std::string flag_or_variable(const runs::Flags& flags, std::string_view name);
 
+// The command's arguments and --endpoints, or else ETCDCTL_ENDPOINTS, as one list.
+std::string named_endpoints(const runs::Flags& flags);
+
 struct ClientOptions {
   std::vector<io::Address> endpoints;
   io::real::tls::Settings tls;

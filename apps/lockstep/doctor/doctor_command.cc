@@ -30,10 +30,7 @@ struct DoctorOptions {
 };
 
 base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
-  std::string endpoints;
-  for (const std::string& list : flags.words()) endpoints += list + ",";
-  endpoints += endpoints.empty() ? flag_or_variable(flags, "endpoints") : flags.text("endpoints");
-  const base::Result<ClientOptions> client = client_options(flags, endpoints);
+  const base::Result<ClientOptions> client = client_options(flags, named_endpoints(flags));
   if (!client) return base::fail(client.error());
   if (client->endpoints.empty()) return runs::usage_error("name a member: lockstep doctor HOST:PORT");
   if (flags.has("auth-jwt-token")) return runs::usage_error("doctor does not take --auth-jwt-token; log in with --user");

@@ -27,6 +27,9 @@ enum class Cause : std::uint8_t {
   corrupt,
   no_space,
   disk_full,
+  promotion_unfinished,
+  standby_stopped,
+  standby_differs,
   // at risk
   member_silent,
   repairing,
@@ -39,6 +42,7 @@ enum class Cause : std::uint8_t {
   disk_nearly_full,
   few_descriptors,
   lagging,
+  standby_lagging,
   wrong_address,
   learner_waits,
   two_voters,
@@ -52,6 +56,7 @@ enum class Cause : std::uint8_t {
   user_needed,
   // advice
   out_of_reach,
+  standby,
   number_of_voters,
   earlier_level,
   open_to_all,

@@ -73,6 +73,11 @@ class Gathering {
   std::vector<std::unique_ptr<Probe>> probes_;
 };
 
+bool is_of_closed_standby(const ProbeResult& answer) {
+  const std::vector<Metrics::Sample>& info = answer.metrics.all("lockstep_standby_info");
+  return !info.empty() && info.front().label("client_port") == "closed";
+}
+
 // Whether no member has a leader although a quorum responds.
 bool may_be_electing(const std::vector<MemberFacts>& members) {
   std::size_t voters = 0;
@@ -125,7 +130,10 @@ base::Result<ClusterFacts> gather(const GatherOptions& options) {
     Gathering gathering(world, options, asking.pages());
     if (const base::Status done = gathering.perform(); !done) return base::fail(done.error());
     facts.answers = gathering.take_answers();
-    facts.members = members_of(facts.answers);
+    // The URLs that such a standby advertises are closed, or still lead to its source.
+    facts.is_closed_standby = std::any_of(facts.answers.begin(), facts.answers.end(), is_of_closed_standby);
+    if (facts.is_closed_standby) std::erase_if(facts.answers, [](const ProbeResult& answer) { return !answer.is_given; });
+    facts.members = facts.is_closed_standby ? std::vector<MemberFacts>() : members_of(facts.answers);
     facts.has_list = !facts.members.empty();
     if (!facts.has_list) facts.members = members_without_list(facts.answers);
     // An election in progress is not a problem, so wait for it and probe again.

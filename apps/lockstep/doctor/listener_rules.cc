@@ -126,7 +126,7 @@ void judge_certificates(const ClusterFacts& facts, Findings& findings) {
 
 void judge_listeners(const ClusterFacts& facts, Findings& findings) {
   judge_open(facts, findings);
-  if (!facts.has_list && !facts.members.empty()) {
+  if (!facts.has_list && !facts.is_closed_standby && !facts.members.empty()) {
     findings.push_back({Cause::user_needed,
                         "Authentication is enabled: without a user, only the metrics of the given endpoints can be checked",
                         {},

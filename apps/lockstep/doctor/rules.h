@@ -25,6 +25,7 @@ void judge_agreement(const ClusterFacts& facts, Findings& findings);     // vers
 void judge_speed(const ClusterFacts& facts, Findings& findings);         // disk and network latency
 void judge_certificates(const ClusterFacts& facts, Findings& findings);  // expiry
 void judge_listeners(const ClusterFacts& facts, Findings& findings);     // access control
+void judge_standby(const ClusterFacts& facts, Findings& findings);       // lag, agreement with the source, promotion
 
 // Helpers for the rules.
 

@@ -105,6 +105,7 @@ base::Result<bool> BackupRecords::next_key(sqlite::Rows& rows, RecordSink& sink)
     row = {sqlite::Bucket::key, (*found)->id, (*found)->main, (*found)->sub, {}};
     value_bytes = (*found)->value_bytes;
   }
+  if (row.main > small_->last_revision) return false;
   std::string key;
   key.append(mvcc::RowKey(row.main, row.sub).bytes());
   if (key <= key_)

@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "core/etcd/backup/json_text.h"
 #include "core/etcd/state/downgrade_job.h"
+#include "core/etcd/state/standby.h"
 #include "core/etcd/state/users.h"
 #include "core/node/state/alarms.h"
 #include "core/node/state/members.h"
@@ -164,12 +165,16 @@ base::Result<SmallBuckets> read_small_buckets(sqlite::Rows& rows, sqlite::Backen
                                               std::optional<mvcc::Revision> cleared) {
   Members members(backend);
   DowngradeJob downgrade(backend);
+  Standby standby(backend);
   Users users(backend);
   Alarms alarms(backend);
   std::optional<base::Result<mvcc::Revision>> compacted;
   const base::Status reads[] = {
       for_each_row(rows, sqlite::Bucket::members,
-                   [&](const sqlite::RowView& row) { row.id == DowngradeJob::kRow ? downgrade.on_row(row) : members.on_row(row); }),
+                   [&](const sqlite::RowView& row) {
+                     if (row.id == Standby::kRow) return standby.on_row(row);
+                     row.id == DowngradeJob::kRow ? downgrade.on_row(row) : members.on_row(row);
+                   }),
       for_each_row(rows, sqlite::Bucket::auth, [&](const sqlite::RowView& row) { users.on_row(row); }),
       for_each_row(rows, sqlite::Bucket::alarm, [&](const sqlite::RowView& row) { alarms.on_row(row); }),
       for_each_row(rows, sqlite::Bucket::compaction, [&](const sqlite::RowView& row) { compacted = mvcc::parse_compacted_row(row); }),
@@ -177,11 +182,12 @@ base::Result<SmallBuckets> read_small_buckets(sqlite::Rows& rows, sqlite::Backen
   for (const base::Status& status : reads) {
     if (!status) return base::fail(status.error());
   }
-  for (const base::Status& status : {members.loaded(), downgrade.loaded(), users.loaded(), alarms.loaded()}) {
+  for (const base::Status& status : {members.loaded(), downgrade.loaded(), standby.loaded(), users.loaded(), alarms.loaded()}) {
     if (!status) return base::fail(base::Code::invalid, status.error().detail);
   }
   if (compacted && !*compacted) return base::fail(base::Code::invalid, compacted->error().detail);
   SmallBuckets out;
+  if (standby.is_active()) out.last_revision = standby.state().revision();
   add_members(members, out);
   add_downgrade(downgrade, out);
   add_users(users, out);

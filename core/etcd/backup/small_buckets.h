@@ -28,7 +28,8 @@ struct SmallBuckets {
   OwnedRecords members;
   OwnedRecords members_removed;
   OwnedRecords meta;
-  std::string storage_version;  // `3.7.0`; empty while the cluster has not decided on one
+  std::string storage_version;             // `3.7.0`; empty while the cluster has not decided on one
+  std::int64_t last_revision = INT64_MAX;  // a standby has only staged the rows above it
 
   // Of all records.
   std::size_t bytes() const;

@@ -65,6 +65,7 @@ void KvService::add_to(rpc::Server& server) {
 
 void KvService::Range::serve(rpc::UnaryCall& call, etcdserverpb::RangeRequest& request) {
   if (const std::optional<ErrorId> refused = validate(request)) return call.fail(to_status(*refused));
+  if (const auto refused = context_.refused_by_standby(request.serializable())) return call.fail(to_status(*refused));
   if (request.serializable()) return reader_.answer(call, request, context_.world.clock.now());
   operations_.take(context_, reader_, operations_).start(call, request);
 }
@@ -90,7 +91,9 @@ void KvService::Txn::serve(rpc::UnaryCall& call, etcdserverpb::TxnRequest& reque
 }
 
 void KvService::Txn::read(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) {
-  if (is_serializable(request)) return reader_.answer(call, request);
+  const bool may_be_stale = is_serializable(request);
+  if (const auto refused = context_.refused_by_standby(may_be_stale)) return call.fail(to_status(*refused));
+  if (may_be_stale) return reader_.answer(call, request);
   reads_.take(context_, reader_, reads_).start(call, request);
 }
 

@@ -62,6 +62,7 @@ void RangeStreamOperation::on_message(std::string_view message) {
   if (!parse(request_, message)) return finish(to_status(ErrorId::unmarshal_failed));
   if (const std::optional<ErrorId> refused = validate(request_)) return finish(to_status(*refused));
   if (const std::optional<rpc::Status> refused = validate_stream(request_)) return finish(*refused);
+  if (const auto refused = context_.refused_by_standby(request_.serializable())) return finish(to_status(*refused));
   target_ = request_.sort_target();
   // What the first message holds in any case may be sorted as it is read, like a Range.
   const bool is_one_message = request_.limit() > 0 && static_cast<std::uint64_t>(request_.limit()) <= kFirstChunkKeys;

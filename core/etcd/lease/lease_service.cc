@@ -42,11 +42,13 @@ void LeaseService::Revoke::serve(rpc::UnaryCall& call, etcdserverpb::LeaseRevoke
 }
 
 void LeaseService::TimeToLive::serve(rpc::UnaryCall& call, etcdserverpb::LeaseTimeToLiveRequest& request) {
+  if (const auto refused = context_.refused_by_standby()) return call.fail(to_status(*refused));
   request.DiscardUnknownFields();
   operations_.take(lease_context_, operations_).start(call, LeaseCall::Kind::time_to_live, LeaseCall::By::client, request);
 }
 
 void LeaseService::List::serve(rpc::UnaryCall& call, etcdserverpb::LeaseLeasesRequest& /*request*/) {
+  if (const auto refused = context_.refused_by_standby(true)) return call.fail(to_status(*refused));
   operations_.take(lease_context_, slices_, operations_).start(call);
 }
 

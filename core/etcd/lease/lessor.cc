@@ -56,6 +56,7 @@ Lessor::~Lessor() {
 // --- who decides ----------------------------------------------------------------------------------------
 
 void Lessor::on_empty_applied(base::EntryId id) {
+  if (machine_.standby().is_active()) return demote();  // its leases expire at the source
   const replica::Status status = replica_.status();
   if (!is_stopped_ && status.role == raft::Role::leader && status.term == id.term) promote(id.term);
 }

@@ -58,7 +58,7 @@ void AutoCompactor::look() {
 }
 
 void AutoCompactor::on_timer() {
-  if (is_leading_ && proposed_ == 0) {
+  if (is_leading_ && proposed_ == 0 && !context_.is_standby()) {
     if (const std::optional<std::int64_t> revision = due()) compact(*revision);
   }
   look();

@@ -23,7 +23,7 @@ void HashOperation::start(rpc::UnaryCall& call, const etcdserverpb::HashKVReques
   call_ = &call;
   asked_by_ = asked_by;
   call.on_cancel(*this);
-  run_.start(request.revision());
+  request.revision() == 0 && call.metadata(kQuickHashMetadata) ? run_.start_quick() : run_.start(request.revision());
 }
 
 void HashOperation::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {

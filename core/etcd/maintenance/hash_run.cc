@@ -12,14 +12,24 @@ void HashRun::start(std::int64_t revision) {
   slices_.add(*this);
 }
 
+void HashRun::start_quick() {
+  start(0);
+  quick_.emplace(context_.machine.store(), context_.machine.store().current());
+}
+
 void HashRun::stop() {
   Sliced::unlink();
   scan_.reset();
+  quick_.reset();
 }
 
 void HashRun::run_slice() {
   if (context_.is_stopped) return end(tl::unexpected(ErrorId::stopped));
   if (generation_ != context_.machine.generation()) return end(tl::unexpected(kStoreReplaced));
+  if (quick_ && !quick_->is_overtaken()) {
+    const std::optional<mvcc::KvHash> hash = quick_->run_slice(io::Slice::beside_others(context_.loop.budget()));
+    return hash ? end(*hash) : slices_.add(*this);
+  }
   for (const mvcc::KvHash& known : context_.machine.compaction_hashes()) {
     if (revision_ > 0 && known.revision == revision_) return end(known);
   }
@@ -40,6 +50,7 @@ void HashRun::run_slice() {
 void HashRun::end(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   const tl::expected<mvcc::KvHash, ErrorId> kept = hash;  // a copy, because `hash` may point into the scan
   scan_.reset();
+  quick_.reset();
   if (kept) context_.world.observer.measures().add(measure::kHashAtRevision, context_.world.clock.moment() - began_at_);
   listener_.on_hash(kept);
 }

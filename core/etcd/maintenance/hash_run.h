@@ -12,11 +12,15 @@
 #include "core/etcd/request/service_context.h"
 #include "core/node/request/slice_queue.h"
 #include "storage/mvcc/hash.h"
+#include "storage/mvcc/quick_hash.h"
 
 namespace etcd {
 
 // The compact revision as responses report it: -1 if the store was never compacted.
 inline std::int64_t compact_revision_of(const mvcc::KvHash& hash) { return hash.compacted ? to_signed(*hash.compacted) : -1; }
+
+// Metadata with which a standby asks for HashRun::start_quick(). etcd ignores it.
+inline constexpr std::string_view kQuickHashMetadata = "lockstep-quick-hash";
 
 class HashRunListener {
  public:
@@ -35,6 +39,8 @@ class HashRun final : private Sliced {
 
   // `revision` is the client's number. Requires: idle.
   void start(std::int64_t revision);
+  // For the current revision, without reading rows (storage/mvcc/quick_hash.h).
+  void start_quick();
   void stop();  // does not notify the listener; no effect when idle
 
  private:
@@ -48,6 +54,7 @@ class HashRun final : private Sliced {
   base::Instant began_at_;
   base::StoreGeneration generation_;  // of the store that is read
   std::optional<mvcc::HashScan> scan_;
+  std::optional<mvcc::QuickHash> quick_;  // if a compaction overtakes it, scan_ takes over
 };
 
 }  // namespace etcd

@@ -35,6 +35,9 @@ FieldRule rule_of(Schema schema, std::uint64_t field) {
     case Schema::compare: return filled(7, Fill::plain);
     case Schema::operation: return field == 2 ? FieldRule{Schema::put} : nested(4, Schema::txn);
     case Schema::campaign: return filled(3, Fill::plain);
+    case Schema::standby_step: return field == 4 ? FieldRule{Schema::standby_row} : nested(10, Schema::standby_users);
+    case Schema::standby_users: return nested(1, Schema::auth_row);
+    case Schema::standby_row: return nested(3, Schema::key_row);
     case Schema::key_row: return filled(5, Fill::plain);
     case Schema::raft_message: return field == 3 ? FieldRule{Schema::append} : nested(8, Schema::proposal);
     case Schema::append: return nested(4, Schema::entry);
@@ -52,6 +55,7 @@ Schema schema_of_command(CommandKind kind) {
   if (kind == CommandKind::txn) return Schema::txn;
   if (kind == CommandKind::user_add) return Schema::user_add;
   if (kind == CommandKind::user_change_password) return Schema::change_password;
+  if (kind == CommandKind::standby_step) return Schema::standby_step;
   return kind == CommandKind::login ? Schema::login : Schema::none;
 }
 

@@ -10,14 +10,31 @@
 
 namespace etcd {
 
+struct StandbyLag {
+  std::int64_t revisions = 0;
+  base::Duration time{};
+};
+
 struct ServiceContext : Context {
   // `parts` refers to the same configuration and machine.
   ServiceContext(const MemberParts& parts, const ServerConfig& its_config, StateMachine& its_machine, Callers& its_callers)
       : Context{parts, its_callers}, config(its_config), machine(its_machine), callers(its_callers) {}
 
+  // Also before the entry that makes the cluster a standby.
+  bool is_standby() const {
+    return machine.standby().is_active() || (machine.standby().state().phase() == standby::NONE && !config.standby.source.empty());
+  }
+  // A standby serves only what may be stale. Before its first copy it does not even know who may read.
+  std::optional<ErrorId> refused_by_standby(bool may_be_stale = false) const {
+    if (!is_standby()) return std::nullopt;
+    if (!may_be_stale) return ErrorId::standby;
+    return machine.standby().state().phase() <= standby::COPYING ? std::optional(ErrorId::standby_copying) : std::nullopt;
+  }
+
   const ServerConfig& config;
   StateMachine& machine;
   Callers& callers;
+  std::optional<StandbyLag> standby_lag;  // on the leader of a standby
 };
 
 // For a read over several turns whose store has been replaced by a raft snapshot's meanwhile: it would have to begin anew, and clients do

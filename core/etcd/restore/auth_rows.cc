@@ -1,6 +1,7 @@
 #include "core/etcd/restore/auth_rows.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,6 +23,12 @@ constexpr std::uint64_t kAuthFieldsMax = 4'000'000;
 tl::unexpected<base::Error> no_auth(const std::string& what) { return base::fail(base::Code::damaged, "the backup has " + what); }
 
 }  // namespace
+
+base::Status AuthRows::read(const BackupFile& file) {
+  if (base::Status read = file.visit("auth", std::bind_front(&AuthRows::add_setting, this)); !read) return read;
+  if (base::Status read = file.visit("authRoles", std::bind_front(&AuthRows::add_role, this)); !read) return read;
+  return file.visit("authUsers", std::bind_front(&AuthRows::add_user, this));
+}
 
 base::Status AuthRows::add_setting(std::string_view key, std::string_view value) {
   if (key == "authEnabled") is_enabled_ = value == std::string_view("\1", 1);

@@ -9,6 +9,7 @@
 
 #include "core/api/auth_types.pb.h"
 #include "core/base/result.h"
+#include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/key_rows.h"
 
 namespace etcd {
@@ -16,9 +17,7 @@ namespace etcd {
 class AuthRows {
  public:
   // Of etcd's buckets `auth`, `authRoles` and `authUsers`.
-  base::Status add_setting(std::string_view key, std::string_view value);
-  base::Status add_role(std::string_view name, std::string_view value);
-  base::Status add_user(std::string_view name, std::string_view value);
+  base::Status read(const BackupFile& file);
 
   // There is nothing to write. The auth revision outlives the last user: otherwise old JWTs would be valid for a new user of that name.
   bool is_empty() const { return !is_enabled_ && revision_ == 1 && roles_.empty() && users_.empty(); }
@@ -26,6 +25,9 @@ class AuthRows {
   base::Status write(RowConsumer& taker) const;
 
  private:
+  base::Status add_setting(std::string_view key, std::string_view value);
+  base::Status add_role(std::string_view name, std::string_view value);
+  base::Status add_user(std::string_view name, std::string_view value);
   base::Status check_record(std::string_view kind, std::string_view name, std::string_view value);
 
   std::uint64_t field_count_ = 0;  // of all users and roles

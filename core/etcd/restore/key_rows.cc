@@ -18,9 +18,7 @@ tl::unexpected<base::Error> damaged_record(const RevisionKey& at, const std::str
 }
 
 bool is_of(const mvcc::Record& record, const RevisionKey& at) {
-  if (at.is_deletion) return record.mod_revision == 0 && record.version == 0;
-  return record.mod_revision == at.main && record.version > 0 && record.version <= kCounterMax && record.create_revision > 0 &&
-         record.create_revision <= at.main;
+  return at.is_deletion == (record.version == 0) && record.version <= kCounterMax && mvcc::is_record_of(record, at.main);
 }
 
 }  // namespace

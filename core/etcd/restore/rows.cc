@@ -1,6 +1,7 @@
 #include "core/etcd/restore/rows.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <set>
@@ -37,13 +38,8 @@ struct SmallThings {
 };
 
 base::Status SmallThings::read(const BackupFile& file) {
-  const auto add = [](auto& to, auto function) {
-    return [&to, function](std::string_view key, std::string_view value) { return (to.*function)(key, value); };
-  };
-  if (base::Status read = file.visit("lease", add(leases, &LeaseRows::add)); !read) return read;
-  if (base::Status read = file.visit("auth", add(auth, &AuthRows::add_setting)); !read) return read;
-  if (base::Status read = file.visit("authRoles", add(auth, &AuthRows::add_role)); !read) return read;
-  if (base::Status read = file.visit("authUsers", add(auth, &AuthRows::add_user)); !read) return read;
+  if (base::Status read = file.visit("lease", std::bind_front(&LeaseRows::add, &leases)); !read) return read;
+  if (base::Status read = auth.read(file); !read) return read;
   std::set<std::pair<int, std::uint64_t>> seen;  // one alarm has several encodings, and a store refuses to have it twice
   const auto add_alarm = [this, &seen](std::string_view key, std::string_view /*value*/) -> base::Status {
     etcdserverpb::AlarmMember alarm;

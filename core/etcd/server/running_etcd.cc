@@ -12,6 +12,10 @@
 #include "core/etcd/maintenance/maintenance_service.h"
 #include "core/etcd/metrics/etcd_families.h"
 #include "core/etcd/request/local_call.h"
+#include "core/etcd/standby/follower.h"
+#include "core/etcd/standby/standby_service.h"
+#include "core/etcd/standby/status.h"
+#include "core/etcd/state/apply_standby.h"
 #include "core/etcd/ui/load_endpoint.h"
 #include "core/etcd/ui/sizes_endpoint.h"
 #include "core/etcd/ui/stats_endpoint.h"
@@ -50,15 +54,20 @@ std::vector<std::unique_ptr<BackgroundTask>> RunningEtcd::make_tasks() {
 #define TASK(name) tasks.push_back(make_##name(context_));
 #include "core/etcd/server/background_tasks.inc"
 #undef TASK
+  auto follower = std::make_unique<Follower>(context_);
+  follower_ = follower.get();
+  tasks.push_back(std::move(follower));
   return tasks;
 }
 
 void RunningEtcd::add_to(ClientPort& port) {
+  port_ = &port;
   rpc::Server& server = port.server();
   auto& kv = port.add<KvService>(context_);
   auto& lease = port.add<LeaseService>(lease_context_);
   port.add<AuthService>(context_, passwords_);
   port.add<MaintenanceService>(context_, port.store_readers());
+  port.add<StandbyService>(context_);
   auto& watch = port.add<WatchService>(context_);
   // The Lock and Election services are built on these.
   auto& local = port.make<LocalServices>(kv.range(), kv.txn(), kv.delete_range(), lease.grant(), watch.watch());
@@ -88,7 +97,25 @@ bool RunningEtcd::begin_initial_check(io::Completion& done) {
   return true;
 }
 
-void RunningEtcd::add_metrics(MetricsText& text) { add_etcd_families(text, context_); }
+base::Status RunningEtcd::on_serving() {
+  StateMachine& machine = context_.machine;
+  if (context_.is_standby() && !machine.standby().is_active() && !is_unused(machine.store(), machine.leases(), machine.users())) {
+    return base::fail(base::Code::invalid,
+                      "this cluster has data of its own, so it cannot become a standby; "
+                      "remove --standby-source, or start with an empty data directory");
+  }
+  if (!context_.config.listen_interim.empty()) follower_->open_after_promotion([this] { return port_->listen_on_deferred(); });
+  return {};
+}
+
+std::optional<ErrorId> RunningEtcd::refused_command(std::uint8_t kind) const {
+  return context_.is_standby() && changes_data(CommandKind{kind}) ? std::optional(ErrorId::standby) : std::nullopt;
+}
+
+void RunningEtcd::add_metrics(MetricsText& text) {
+  add_etcd_families(text, context_);
+  if (context_.is_standby()) add_standby_families(text, context_);
+}
 
 void RunningEtcd::add_status(etcdserverpb::StatusResponse& response) {
   response.set_storageversion(to_storage_version(context_.machine.members().cluster_version()));

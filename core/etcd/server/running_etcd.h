@@ -17,6 +17,8 @@
 
 namespace etcd {
 
+class Follower;
+
 class RunningEtcd final : public RunningApplication, private InitialCheckListener {
  public:
   // All references outlive it.
@@ -30,6 +32,8 @@ class RunningEtcd final : public RunningApplication, private InitialCheckListene
   void add_to(ClientPort& port) override;
   bool begin_initial_check(io::Completion& done) override;
   void on_initially_checked(base::Status status) override { checked_->complete(std::move(status)); }
+  base::Status on_serving() override;
+  std::optional<ErrorId> refused_command(std::uint8_t kind) const override;
   void on_leader(base::MemberId leader) override { lessor_.on_leader(leader); }
   void add_metrics(MetricsText& text) override;
   void add_status(etcdserverpb::StatusResponse& response) override;
@@ -47,7 +51,9 @@ class RunningEtcd final : public RunningApplication, private InitialCheckListene
   KvRequestObserver requests_;
   std::optional<InitialCheck> initial_check_;
   io::Completion* checked_ = nullptr;
-  History* history_ = nullptr;  // owned by the client port
+  History* history_ = nullptr;    // owned by the client port
+  Follower* follower_ = nullptr;  // one of the tasks
+  ClientPort* port_ = nullptr;
 };
 
 }  // namespace etcd

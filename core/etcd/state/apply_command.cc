@@ -11,6 +11,7 @@
 #include "core/etcd/state/apply_auth.h"
 #include "core/etcd/state/apply_kv.h"
 #include "core/etcd/state/apply_lease.h"
+#include "core/etcd/state/apply_standby.h"
 #include "core/etcd/txn_decoder.h"
 #include "core/node/parse.h"
 #include "core/node/state/node_commands.h"
@@ -172,6 +173,27 @@ base::Result<bool> apply_login(OpenStore& store, const Entry& entry) {
   return true;
 }
 
+base::Result<bool> apply_standby_step(OpenStore& store, const Entry& entry) {
+  standby::Step step;
+  if (!parse(step, entry.command.message)) return false;
+  if (!entry.author.is_member || !apply_step(store, step, entry.id.index, entry.run)) return entry.refuse(ErrorId::raft_proposal_dropped);
+  if (entry.answer != nullptr && !entry.run.is_open()) begin_ok(*entry.answer);
+  return true;
+}
+
+base::Result<bool> apply_standby_control(OpenStore& store, const Entry& entry) {
+  standby::ControlRequest request;
+  if (!parse(request, entry.command.message)) return false;
+  if (const Refusal refused = access_of(store, entry).as_admin()) return entry.refuse(*refused);
+  apply_control(store.standby(), request);
+  if (entry.answer == nullptr) return true;
+  begin_ok(*entry.answer);
+  store.standby().state().AppendToString(entry.answer);
+  return true;
+}
+
+base::Result<bool> refuse_on_standby(OpenStore& /*store*/, const Entry& entry) { return entry.refuse(ErrorId::standby); }
+
 Application application_of(CommandKind kind) {
   switch (kind) {
     case CommandKind::put: return apply_request<etcdserverpb::PutRequest>;
@@ -198,6 +220,8 @@ Application application_of(CommandKind kind) {
     case CommandKind::role_revoke_permission: return apply_auth<etcdserverpb::AuthRoleRevokePermissionRequest>;
     case CommandKind::login: return apply_login;
     case CommandKind::downgrade: return apply_downgrade;
+    case CommandKind::standby_step: return apply_standby_step;
+    case CommandKind::standby_control: return apply_standby_control;
   }
   return nullptr;
 }
@@ -249,6 +273,8 @@ bool is_applicable(std::string_view command, Level understood, const Limits& lim
     case CommandKind::downgrade:
       return is_message<membershippb::DowngradeInfoSetRequest>(bytes,
                                                                [](const auto& set) { return !set.enabled() || parse_version(set.ver()); });
+    case CommandKind::standby_step: return is_message<standby::Step>(bytes);
+    case CommandKind::standby_control: return is_message<standby::ControlRequest>(bytes);
   }
   return false;
 }
@@ -256,7 +282,8 @@ bool is_applicable(std::string_view command, Level understood, const Limits& lim
 base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
                            EntryRun& run) {
   const std::optional<CommandView> view = decode_command(command.bytes);
-  const Application application = view && level_of(view->kind) <= understood ? application_of(view->kind) : nullptr;
+  Application application = view && level_of(view->kind) <= understood ? application_of(view->kind) : nullptr;
+  if (application != nullptr && store.standby().is_active() && changes_data(view->kind)) application = refuse_on_standby;
   base::Result<bool> applied =
       application != nullptr ? application(store, {*view, command.id, author_of(command.requester), header, answer, run}) : false;
   if (!applied) return base::fail(applied.error());

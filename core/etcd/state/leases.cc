@@ -62,6 +62,13 @@ void Leases::grant(LeaseId id, std::int64_t ttl) {
   if (listener_ != nullptr) listener_->on_lease_granted(id, lease->second);
 }
 
+void Leases::set_ttl(LeaseId id, std::int64_t ttl) {
+  Lease& lease = leases_.at(id);
+  lease.granted_ttl = ttl;
+  const base::Hash128 replaced = lease.hash;
+  write(id, lease, &replaced);
+}
+
 void Leases::checkpoint(LeaseId id, std::int64_t remaining_ttl) {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return;

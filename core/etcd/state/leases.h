@@ -67,6 +67,8 @@ class Leases {
 
   // Within an entry. Requires: there is no such lease, and the id is not `none`.
   void grant(LeaseId id, std::int64_t ttl);
+  // Within an entry of a standby, where no lease expires. Requires: there is such a lease.
+  void set_ttl(LeaseId id, std::int64_t ttl);
   // Within an entry. A lease that is not there is passed over.
   void checkpoint(LeaseId id, std::int64_t remaining_ttl);
   // Within an entry, when its keys are gone. Requires: there is such a lease, and nothing hangs on it.

@@ -30,6 +30,7 @@ OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& optio
 }
 
 void OpenStore::on_row(const sqlite::RowView& row) {
+  if (row.bucket == sqlite::Bucket::members && row.id == Standby::kRow) return standby_.on_row(row);
   switch (row.bucket) {
     case sqlite::Bucket::key: leases_.on_row(row); return loader_.on_row(row);
     case sqlite::Bucket::compaction: return loader_.on_row(row);
@@ -62,6 +63,8 @@ base::Status OpenStore::adopt() {
   loaded_.reset();
   if (!loaded) return base::fail(std::move(loaded.error()));
   if (base::Status adopted = Store::adopt(); !adopted) return adopted;
+  if (base::Status standby = standby_.loaded(); !standby) return standby;
+  if (standby_.is_active()) loaded->current = mvcc::revision_from(standby_.state().revision());  // later rows are staged
   if (base::Status downgrade = downgrade_.loaded(); !downgrade) return downgrade;
   if (base::Status users = users_.loaded(); !users) return users;
   if (!leases_loaded_) return leases_loaded_;

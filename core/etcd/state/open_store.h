@@ -11,6 +11,7 @@
 #include "core/etcd/state/compactor.h"
 #include "core/etcd/state/downgrade_job.h"
 #include "core/etcd/state/leases.h"
+#include "core/etcd/state/standby.h"
 #include "core/etcd/state/users.h"
 #include "core/node/state/store.h"
 #include "io/world.h"
@@ -43,6 +44,8 @@ class OpenStore final : public Store, private mvcc::ChangeListener {
   const Users& users() const { return users_; }
   DowngradeJob& downgrade() { return downgrade_; }
   const DowngradeJob& downgrade() const { return downgrade_; }
+  Standby& standby() { return standby_; }
+  const Standby& standby() const { return standby_; }
 
  private:
   void on_row(const sqlite::RowView& row) override;
@@ -55,6 +58,7 @@ class OpenStore final : public Store, private mvcc::ChangeListener {
   mvcc::Store store_;
   Compactor compactor_;
   DowngradeJob downgrade_;
+  Standby standby_{backend()};
   Leases leases_;
   Users users_;
   mvcc::ChangeListener* change_listener_ = nullptr;

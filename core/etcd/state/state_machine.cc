@@ -59,6 +59,11 @@ void StateMachine::on_store_replaced() {
   if (lease_listener_ != nullptr) lease_listener_->on_leases_replaced();
   if (login_listener_ != nullptr) login_listener_->on_all_tokens_void();
   Machine::on_store_replaced();
+  notify_standby_listener();
+}
+
+void StateMachine::notify_standby_listener() {
+  if (standby_listener_ != nullptr && standby().state().phase() != standby::NONE) world_.loop.on_next_turn(*standby_listener_);
 }
 
 // Reads the first key, without its value.
@@ -96,9 +101,12 @@ base::Result<replica::Effect> StateMachine::apply(const replica::Command& comman
   if (!command.bytes.empty() && ChangeLog::covers(CommandKind(command.bytes.front())))
     changes.emplace(world_.observer, open_store(), cluster(), member());
   run_.forget_refusal();
+  const bool was_standby = standby().is_active();
   if (base::Status status = apply_command(open_store(), command, understood_, header, response, run_); !status)
     return base::fail(status.error());
   if (changes && !run_.refusal()) changes->log_command(*decode_command(command.bytes));
+  if (was_standby || standby().is_active()) notify_standby_listener();
+  if (was_standby != standby().is_active() && lease_listener_ != nullptr) lease_listener_->on_standby_changed(command.id);
   return run_.is_open() ? go_on(response) : finish_run();
 }
 

@@ -43,8 +43,9 @@ class StoreFollower : public mvcc::ChangeListener {
 // Likewise of leases, and of what concerns all of them.
 class AppliedLeaseListener : public LeaseListener {
  public:
-  virtual void on_empty_applied(base::EntryId id) = 0;  // the entry with which a leader begins its term
-  virtual void on_leases_replaced() = 0;                // by a snapshot's
+  virtual void on_empty_applied(base::EntryId id) = 0;      // the entry with which a leader begins its term
+  virtual void on_leases_replaced() = 0;                    // by a snapshot's
+  virtual void on_standby_changed(base::EntryId /*id*/) {}  // this entry made the cluster a standby, or promoted it
 
  protected:
   ~AppliedLeaseListener() = default;
@@ -65,12 +66,15 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
 
   // Likewise. An install makes all tokens void: this member may have missed who lost them.
   void set_login_listener(LoginListener* listener);
+  // It is called on the next turn after the standby's state may have changed.
+  void set_standby_listener(io::EndOfTurn* listener) { standby_listener_ = listener; }
 
   void close(io::Completion& done) override;
 
   // Reads use the store's current revision, because an entry may be in progress. See also Machine::generation().
   mvcc::Store& store() { return open_store().store(); }
   const DowngradeJob& downgrade() const { return open_store().downgrade(); }
+  const Standby& standby() const { return open_store().standby(); }
   const Leases& leases() const { return open_store().leases(); }
   const Users& users() const { return open_store().users(); }
   // With the store's current revision.
@@ -118,6 +122,7 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
   }
 
   replica::Effect finish_run();
+  void notify_standby_listener();
 
   const CompactionPace pace_;
   const Level understood_;
@@ -126,6 +131,7 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
   StoreFollower* follower_ = nullptr;
   AppliedLeaseListener* lease_listener_ = nullptr;
   LoginListener* login_listener_ = nullptr;
+  io::EndOfTurn* standby_listener_ = nullptr;
 
   EntryRun run_{stores_.off_loop(), limits_};  // of the entry that is being applied, if it changes keys
 };

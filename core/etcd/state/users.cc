@@ -155,6 +155,28 @@ void Users::disable() {
   if (listener_ != nullptr) listener_->on_all_tokens_void();
 }
 
+std::vector<AuthRow> Users::all_rows() const {
+  std::vector<AuthRow> rows;
+  if (settings_.id != 0) rows.push_back(settings_);
+  for (const auto& [name, user] : users_) rows.push_back(user.row);
+  for (const auto& [name, role] : roles_) {
+    rows.push_back(role.row);
+    for (const auto& [place, permission] : role.permissions) rows.push_back({place.second, permission.hash});
+  }
+  return rows;
+}
+
+void Users::exchange_with(Users& other) {
+  std::swap(is_enabled_, other.is_enabled_);
+  std::swap(revision_, other.revision_);
+  std::swap(settings_, other.settings_);
+  users_.swap(other.users_);
+  roles_.swap(other.roles_);
+  rows_.swap(other.rows_);
+  ranges_.swap(other.ranges_);
+  if (listener_ != nullptr) listener_->on_all_tokens_void();
+}
+
 void Users::void_tokens_of(const std::string& user) {
   if (listener_ != nullptr) listener_->on_tokens_void(user);
 }

@@ -37,7 +37,7 @@ class MachineFixture final : replica::StateMachineListener, io::Completion {
   io::sim::Node& node() { return node_; }
 
   base::Result<replica::Effect> apply_bytes(std::string_view bytes, std::string* response) {
-    base::Result<replica::Effect> effect = machine_->apply({{base::Term(3), machine_->applied().next()}, {}, bytes}, response);
+    base::Result<replica::Effect> effect = machine_->apply({{base::Term(3), machine_->applied().next()}, requester, bytes}, response);
     for (; effect && machine_->is_within_entry(); ++cuts) {
       if (between_slices) between_slices();
       effect = machine_->go_on(response);
@@ -91,6 +91,7 @@ class MachineFixture final : replica::StateMachineListener, io::Completion {
   }
 
   base::StoreMark mark{base::StoreGeneration(1), base::LogIndex(0)};  // as the log would hold it
+  replica::Requester requester;
   Limits limits;  // from the next open() on
   replica::Effect last;
   std::function<void()> between_slices;  // of an entry

@@ -1,6 +1,7 @@
 // API calls and formatting. Keys, values and names are untrusted, so element() sets them as text and never as HTML.
 'use strict';
 
+let isStandby = false;  // such a cluster serves only serializable reads
 let token = '';  // the auth token; kept only in memory, until the page is closed
 
 const encoder = new TextEncoder();

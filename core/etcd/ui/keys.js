@@ -24,7 +24,7 @@ async function searchKeys(prefix, revision) {
 }
 
 async function showMore() {
-  const response = await callApi('kv/range', {key: shown.from, range_end: shown.end, revision: shown.revision, limit: PAGE});
+  const response = await callApi('kv/range', {key: shown.from, range_end: shown.end, revision: shown.revision, limit: PAGE, serializable: isStandby});
   const found = response.kvs || [];
   for (const pair of found) {
     const open = element('button', readable(pair.key), 'text');
@@ -46,7 +46,7 @@ async function versionsOf(key) {
   while (versions.length < VERSIONS) {
     let response;
     try {
-      response = await callApi('kv/range', {key, revision});
+      response = await callApi('kv/range', {key, revision, serializable: isStandby});
     } catch (error) {
       if (error instanceof ApiError && error.message.includes('compacted')) break;
       throw error;

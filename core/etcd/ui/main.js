@@ -32,7 +32,8 @@ async function refreshMembers(stats) {
   const list = await callApi('cluster/member/list', {linearizable: false});
   const self = list.header.member_id;
   const status = await Promise.all((list.members || []).map((member) =>
-    callApi('maintenance/status', {}, member.ID === self ? '' : (member.clientURLs || [''])[0]).catch(() => null)));
+    callApi('maintenance/status', {}, member.ID === self ? '' : (member.clientURLs || [''])[0])
+        .then((one) => (one.header.member_id === member.ID ? one : null)).catch(() => null)));
   const indices = status.filter(Boolean).map((one) => Number(one.raftAppliedIndex || 0));
   const isReached = (id) => stats.reached_members.includes(id);
   const members = (list.members || []).map((member, index) => ({
@@ -68,7 +69,8 @@ async function refresh() {
     const stats = await refreshCharts();
     const facts = {
       hasLeader: stats.has_leader, members: [], alarms: [], used: stats.store_bytes, quota: stats.quota_bytes,
-      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max, repairs: stats.repairs};
+      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max, repairs: stats.repairs, standby: stats.standby};
+    isStandby = Boolean(stats.standby);
     byId('where').textContent = location.host;
     if (!isMetricsOnly && byId('login').hidden) {
       try {

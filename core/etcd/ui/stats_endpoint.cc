@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/etcd/standby/status.h"
 #include "core/etcd/ui/json_endpoint.h"
 #include "core/node/request/quota.h"
 #include "core/node/state/store_size.h"
@@ -58,6 +59,7 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
       if (is_recent(repair, context_.world.clock.wall_now())) page["repairs"].push_back(to_text(repair.cause));
     }
   }
+  if (context_.is_standby()) page["standby"] = standby_json(context_);
   page["descriptors"] = history_.process().descriptors;
   page["descriptors_max"] = history_.process().descriptors_max;
   nlohmann::json& reached = page["reached_members"] = nlohmann::json::array();

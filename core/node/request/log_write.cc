@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/node/request/authenticator.h"
+#include "core/node/request/running_application.h"
 
 namespace node {
 
@@ -24,6 +25,9 @@ void LogWrite::propose(rpc::UnaryCall& call, std::string_view command, std::uint
   // A command must not reach the log until every member supports it.
   if (context_.machine.level_of_command(static_cast<std::uint8_t>(command.front())) > context_.machine.members().level())
     return refuse(ErrorId::not_capable);
+  if (context_.application != nullptr) {
+    if (const auto refused = context_.application->refused_command(static_cast<std::uint8_t>(command.front()))) return refuse(*refused);
+  }
   if (quota_cost > 0 && !context_.machine.backend().has_room_for(context_.growing_bytes + command.size())) return refuse(ErrorId::no_space);
   if (context_.quota != nullptr && !context_.quota->has_room_for(quota_cost)) {
     return context_.quota->raise_alarm(*this) ? wait(call) : refuse(ErrorId::no_space);

@@ -35,6 +35,10 @@ class RunningApplication {
   // error stops the member.
   virtual bool begin_initial_check(io::Completion& /*done*/) { return false; }
 
+  // The member has caught up, and its client port listens. An error stops it.
+  virtual base::Status on_serving() { return {}; }
+  // Why no client may propose a command of this kind now.
+  virtual std::optional<ErrorId> refused_command(std::uint8_t /*kind*/) const { return std::nullopt; }
   // As BackgroundTask::on_leader(), after all tasks.
   virtual void on_leader(base::MemberId /*leader*/) {}
   // This member leads, and has found that the members' states differ. `member` is the one in the minority, or none.

@@ -21,6 +21,8 @@ namespace node {
 
 namespace {
 
+rpc::Traffic client_traffic(const Config& config) { return config.listen_http.empty() ? rpc::Traffic::all : rpc::Traffic::calls; }
+
 base::Status listen_on(rpc::Server& server, const std::vector<io::Address>& addresses, rpc::Traffic traffic,
                        std::vector<io::Address>& bound) {
   for (const io::Address& address : addresses) {
@@ -91,9 +93,15 @@ base::Status ClientPort::listen_for_metrics() {
 
 base::Status ClientPort::listen() {
   const Config& config = context_.config;
-  const rpc::Traffic traffic = config.listen_http.empty() ? rpc::Traffic::all : rpc::Traffic::calls;
-  if (base::Status listening = listen_on(*server_, config.listen_client, traffic, addresses_); !listening) return listening;
+  if (base::Status listening = listen_on(*server_, first_client_addresses(config), client_traffic(config), addresses_); !listening)
+    return listening;
   return listen_on(*server_, config.listen_http, rpc::Traffic::pages, http_addresses_);
+}
+
+base::Status ClientPort::listen_on_deferred() {
+  const Config& config = context_.config;
+  const auto bound = static_cast<std::ptrdiff_t>(addresses_.size() - config.listen_interim.size());
+  return listen_on(*server_, {config.listen_client.begin() + bound, config.listen_client.end()}, client_traffic(config), addresses_);
 }
 
 std::string ClientPort::metrics() const { return all_families(context_, *server_, nullptr).take(); }

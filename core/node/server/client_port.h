@@ -18,6 +18,11 @@
 
 namespace node {
 
+// The gRPC addresses that a member binds at its start.
+inline const std::vector<io::Address>& first_client_addresses(const Config& config) {
+  return config.listen_interim.empty() ? config.listen_client : config.listen_interim;
+}
+
 class ClientPort {
  public:
   // All arguments must outlive it. `early_listener` is already bound to the configured addresses.
@@ -30,6 +35,8 @@ class ClientPort {
   base::Status listen_for_metrics();
   // Listens on all other addresses.
   base::Status listen();
+  // Then listens on those that Config::listen_interim has kept closed. May be called again, also after an error.
+  base::Status listen_on_deferred();
   // The gRPC addresses, with the ports that were actually bound.
   const std::vector<io::Address>& addresses() const { return addresses_; }
   // The HTTP-only addresses, with the ports that were actually bound.

@@ -106,7 +106,7 @@ void EarlyClientListener::close() { places_.clear(); }
 base::Result<std::unique_ptr<io::Listener>> EarlyClientListener::listen(const io::Address& address, io::ListenHandler& handler) {
   const auto is_free = [&address](const auto& place) { return place.first == address && !place.second->is_taken(); };
   const auto found = std::find_if(places_.begin(), places_.end(), is_free);
-  ASSERT(found != places_.end());
+  if (found == places_.end()) return world_.network.listen(address, handler);
   return std::unique_ptr<io::Listener>(std::make_unique<TakenPlace>(found->second, handler));
 }
 

@@ -29,7 +29,7 @@ class EarlyClientListener final : public io::Network {
   void close();
 
   // Takes over the listener of an address that open() was given; `handler` gets the waiting clients on a turn of its own. When the
-  // result is destroyed, clients wait again, unless close() was called.
+  // result is destroyed, clients wait again, unless close() was called. Any other address is bound now.
   base::Result<std::unique_ptr<io::Listener>> listen(const io::Address& address, io::ListenHandler& handler) override;
   std::unique_ptr<io::Stream> connect(const io::Address& address, io::StreamHandler& handler) override {
     return world_.network.connect(address, handler);

@@ -193,7 +193,8 @@ void Server::Impl::on_repairs_loaded() {
 void Server::Impl::serve_repair_probes() {
   std::vector<io::Address> addresses = config_.listen_metrics;
   addresses.insert(addresses.end(), config_.listen_http.begin(), config_.listen_http.end());
-  std::copy_if(config_.listen_client.begin(), config_.listen_client.end(), std::back_inserter(addresses),
+  const std::vector<io::Address>& for_clients = first_client_addresses(config_);
+  std::copy_if(for_clients.begin(), for_clients.end(), std::back_inserter(addresses),
                [](const io::Address& one) { return one.security == io::Security::none; });
   probes_.reset();
   probes_ = std::make_unique<StartingProbes>(world_, early_listener_, std::move(addresses), &repair_);
@@ -201,8 +202,8 @@ void Server::Impl::serve_repair_probes() {
 
 // Binds the ports before the member boots, so that peers and clients can connect, and a busy port is detected before anything is written.
 base::Status Server::Impl::on_flags_checked() {
-  for (const std::vector<io::Address>* const addresses : {&config_.listen_client, &config_.listen_http, &config_.listen_metrics}) {
-    if (base::Status opened = early_listener_.open(*addresses); !opened) return opened;
+  for (const std::vector<io::Address>& addresses : {first_client_addresses(config_), config_.listen_http, config_.listen_metrics}) {
+    if (base::Status opened = early_listener_.open(addresses); !opened) return opened;
   }
   if (config_.listen_peer.empty()) return {};
   rpc::Server& peers = member_.server();
@@ -336,6 +337,7 @@ void Server::Impl::on_published() {
                        {"local-member-name", std::string_view(config_.name)},
                        {"cluster-id", std::string_view(cluster)}});
   if (base::Status listening = clients_->listen(); !listening) return fail(listening.error());
+  if (base::Status serving = running_->application().on_serving(); !serving) return fail(serving.error());
   stage_ = Stage::serving;
   running_->context().is_serving = true;
   log_ready();

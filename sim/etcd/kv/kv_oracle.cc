@@ -122,6 +122,8 @@ void KvOracle::replay(const ::etcd::CommandView& command) {
     case ::etcd::CommandKind::role_grant_permission:
     case ::etcd::CommandKind::role_revoke_permission:
     case ::etcd::CommandKind::login:
+    case ::etcd::CommandKind::standby_step:  // only the scenario `standby` has a standby, and its own oracle
+    case ::etcd::CommandKind::standby_control:
     case ::etcd::CommandKind::downgrade: return;
     case ::etcd::CommandKind::lease_grant:
     case ::etcd::CommandKind::lease_revoke:

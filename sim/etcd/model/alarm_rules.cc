@@ -20,7 +20,7 @@ bool adds_pairs(const etcdserverpb::TxnRequest& txn) {
 }
 
 // Whether the command changes keys or leases.
-bool changes_data(CommandKind kind) {
+bool changes_keys_or_leases(CommandKind kind) {
   return kind == CommandKind::put || kind == CommandKind::delete_range || kind == CommandKind::txn || kind == CommandKind::compact ||
          kind == CommandKind::lease_grant || kind == CommandKind::lease_revoke;
 }
@@ -28,7 +28,7 @@ bool changes_data(CommandKind kind) {
 }  // namespace
 
 ModelNo refused_by(const AlarmLog& alarms, const ::etcd::CommandView& command, bool& is_read) {
-  if (alarms.is_active(etcdserverpb::CORRUPT) && changes_data(command.kind)) return ErrorId::corrupt;
+  if (alarms.is_active(etcdserverpb::CORRUPT) && changes_keys_or_leases(command.kind)) return ErrorId::corrupt;
   if (!alarms.is_active(etcdserverpb::NOSPACE)) return {};
   if (command.kind == CommandKind::put || command.kind == CommandKind::lease_grant) return ErrorId::no_space;
   if (command.kind != CommandKind::txn) return {};

@@ -54,6 +54,8 @@ std::string command_words(const ::etcd::CommandView& command, const std::vector<
     case CommandKind::raise_level: return "raise the cluster's feature level";
     case CommandKind::alarm: return "raise or clear an alarm";
     case CommandKind::downgrade: return "enable or cancel a downgrade";
+    case CommandKind::standby_step: return "follow the source of a standby";
+    case CommandKind::standby_control: return "read or change the phase of a standby";
     case CommandKind::auth_enable: return "enable authentication";
     case CommandKind::auth_disable: return "disable authentication";
     case CommandKind::user_add:

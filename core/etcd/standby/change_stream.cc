@@ -1,0 +1,106 @@
+#include "core/etcd/standby/change_stream.h"
+
+#include <utility>
+
+#include "core/api/watch.pb.h"
+#include "core/base/proto_wire.h"
+
+namespace etcd {
+namespace {
+constexpr const char* kMalformedWatch = "the source sent a malformed watch response";
+}
+
+ChangeStream::ChangeStream(Session& session, Connection& source, bool wants_fragments, Then on_gap, Connection::OnStatus on_error)
+    : session_(session), source_(source), on_gap_(std::move(on_gap)), main_(session.state().revision()) {
+  etcdserverpb::WatchRequest request;
+  etcdserverpb::WatchCreateRequest& create = *request.mutable_create_request();
+  create.set_key(std::string(1, '\0'));
+  create.set_range_end(create.key());
+  create.set_start_revision(main_ + 1);
+  create.set_fragment(wants_fragments);
+  watch_.on_data = [this](std::string_view response) { on_response(response); };
+  watch_.on_end = std::move(on_error);
+  source_.open(watch_, kWatchPath, request);
+}
+
+void ChangeStream::wait_for(std::int64_t revision, Then then) {
+  if (session_.state().revision() >= revision) return then();
+  awaited_ = revision;
+  on_reached_ = std::move(then);
+}
+
+void ChangeStream::on_response(std::string_view response) {
+  session_.context.loop.budget().pay(io::Work::kilobyte, response.size() / 1024);
+  responses_.emplace_back(response);
+  buffered_bytes_ += response.size();
+  if (buffered_bytes_ > session_.limits().buffered_bytes) source_.pause(watch_, true);
+  if (!std::exchange(is_proposing_, true)) session_.after({}, [this] { propose_next(); });
+}
+
+void ChangeStream::propose_next() {
+  if (on_reached_) wait_for(awaited_, std::exchange(on_reached_, nullptr));
+  is_proposing_ = !responses_.empty();
+  if (!is_proposing_) return;
+  const StandbyLimits& limits = session_.limits();
+  const io::Slice slice = io::Slice::beside_others(session_.context.loop.budget());
+  standby::Step step;
+  step_bytes_ = 0;
+  while (!responses_.empty() && !session_.is_over() && !slice.is_over()) {
+    session_.context.loop.budget().pay(io::Work::operation);
+    const bool is_full = std::cmp_greater_equal(step.rows_size(), limits.step_items) || step_bytes_ >= limits.step_bytes;
+    if (offset_ == responses_.front().size()) end_response(step);
+    else if (is_full) break;
+    else read_field(step);
+  }
+  if (buffered_bytes_ <= limits.buffered_bytes) source_.pause(watch_, false);
+  if (step.publish() <= session_.state().revision()) step.clear_publish();
+  if (step.rows_size() == 0 && step.publish() == 0) return session_.after({}, [this] { propose_next(); });
+  session_.propose(std::move(step), [this] { propose_next(); });
+}
+
+void ChangeStream::read_field(standby::Step& step) {
+  const std::string_view unread = std::string_view(responses_.front()).substr(offset_);
+  std::string_view rest = unread;
+  const std::optional<std::uint64_t> tag = base::take_varint(rest);
+  const std::optional<std::string_view> bytes = tag && (*tag & 7U) == base::wire::kBytes ? base::wire::take_bytes(rest) : std::nullopt;
+  if (!bytes && !(tag && (*tag & 7U) == base::wire::kVarint && base::take_varint(rest))) return session_.end(kMalformedWatch);
+  offset_ += unread.size() - rest.size();
+  if (bytes && *tag >> 3U == etcdserverpb::WatchResponse::kEventsFieldNumber) return add_event(*bytes, step);
+  other_fields_ += unread.substr(0, unread.size() - rest.size());
+}
+
+// Events come in the order of their sub revisions, which they do not name.
+void ChangeStream::add_event(std::string_view bytes, standby::Step& step) {
+  step_bytes_ += bytes.size();
+  mvccpb::Event event;
+  if (!parse(event, bytes) || event.kv().key().empty() || event.kv().mod_revision() < main_) return session_.end(kMalformedWatch);
+  const mvccpb::KeyValue& kv = event.kv();
+  if (kv.mod_revision() > main_ + 1) return on_gap_();
+  if (kv.mod_revision() == main_) {
+    ++sub_;
+  } else {
+    step.set_publish(main_++);
+    sub_ = 0;
+  }
+  // An earlier session may have staged a part of this revision.
+  if (std::pair(main_, sub_) <= std::pair(session_.state().last_main(), session_.state().last_sub())) return;
+  standby::Row& row = *step.add_rows();
+  row.set_main(main_);
+  row.set_sub(sub_);
+  row.set_record(mvcc::encode(event.type() == mvccpb::Event::DELETE
+                                  ? mvcc::Record{.key = kv.key()}
+                                  : mvcc::Record{kv.key(), kv.create_revision(), main_, kv.version(), kv.value(), kv.lease()}));
+}
+
+void ChangeStream::end_response(standby::Step& step) {
+  etcdserverpb::WatchResponse response;
+  if (!parse(response, other_fields_)) return session_.end(kMalformedWatch);
+  if (response.compact_revision() > 0) return on_gap_();
+  if (response.canceled()) return session_.end("the source cancelled the watch: " + response.cancel_reason());
+  if (!response.fragment()) step.set_publish(main_);
+  buffered_bytes_ -= std::exchange(offset_, 0);
+  responses_.pop_front();
+  other_fields_.clear();
+}
+
+}  // namespace etcd

@@ -1,0 +1,344 @@
+#include "core/etcd/standby/source_link.h"
+
+#include <algorithm>
+
+#include "core/api/auth.pb.h"
+#include "core/api/cluster.pb.h"
+#include "core/api/kv.pb.h"
+#include "core/api/watch.pb.h"
+#include "core/base/text.h"
+#include "core/etcd/maintenance/hash_run.h"
+#include "core/node/request/quota.h"
+#include "io/address.h"
+
+namespace etcd {
+namespace {
+
+constexpr std::string_view kSourceRangePath = "/etcdserverpb.KV/Range";
+constexpr std::string_view kSourceAlarmPath = "/etcdserverpb.Maintenance/Alarm";
+
+rpc::ChannelOptions source_options(const StandbyLimits& limits, const LinkMemory& memory) {
+  rpc::ChannelOptions options;
+  options.connect_timeout = std::chrono::seconds(2);
+  if (!memory.needs_fragments) options.receive_bytes_max = limits.response_bytes;
+  return options;
+}
+
+// The cheapest read that there is.
+etcdserverpb::RangeRequest empty_read() {
+  etcdserverpb::RangeRequest request;
+  request.set_key(std::string(1, '\0'));
+  request.set_count_only(true);
+  return request;
+}
+
+}  // namespace
+
+SourceLink::SourceLink(Session& session, LinkMemory& memory, const io::Address& endpoint)
+    : session_(session),
+      memory_(memory),
+      url_(io::to_url(endpoint)),
+      source_(session.connect(endpoint, source_options(session.limits(), memory), on_error_)) {
+  source_.add_metadata(kQuickHashMetadata, "true");
+  const StandbyConfig& config = session.context.config.standby;
+  source_.log_in(config.user, config.password, [this] {
+    beat();
+    check_identity();
+  });
+}
+
+void SourceLink::on_error(const rpc::Status& status) {
+  if (is_loading()) return source_.close();
+  if (status.message.starts_with("grpc: received message larger")) memory_.needs_fragments = true;
+  std::string problem = url_ + ": " + status.message;
+  if (is_error(status, ErrorId::user_empty) || is_error(status, ErrorId::permission_denied) || is_error(status, ErrorId::auth_failed)) {
+    problem += "; --standby-user and --standby-password must be those of a user with the role root";
+  }
+  if (status.code == rpc::StatusCode::unimplemented) problem += "; the source must be etcd 3.5 or later";
+  if (is_error(status, ErrorId::standby)) problem = url_ + " is a standby itself; --standby-source must name the cluster that takes writes";
+  session_.end(problem);
+}
+
+// The read is linearizable, so the member's later responses include all that the source has committed by now.
+void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
+  const standby::State& state = session_.state();
+  const std::int64_t seen = std::max({state.last_main(), state.report().source_revision(), memory_.source_revision});
+  source_.call<etcdserverpb::RangeResponse>(kSourceRangePath, empty_read(), [this, seen, then = std::move(then)](const auto& response) {
+    const std::uint64_t cluster = response.header().cluster_id();
+    const standby::Report& known = session_.state().report();
+    if (known.has_source_cluster() && known.source_cluster() != cluster) {
+      return session_.end(url_ + " belongs to cluster " + base::hex(cluster) + ", but this standby follows cluster " +
+                          base::hex(known.source_cluster()) +
+                          "; correct --standby-source, or create a new standby if the source was replaced");
+    }
+    const std::int64_t revision = response.header().revision();
+    if (revision < seen) return stop_following("its revision went back from " + std::to_string(seen) + " to " + std::to_string(revision));
+    session_.report.set_source_cluster(cluster);
+    memory_.source_revision = std::max(memory_.source_revision, revision);
+    session_.report.set_source_revision(memory_.source_revision);
+    then(revision);
+  });
+}
+
+void SourceLink::beat() {
+  read_revision([this, sent = session_.now()](std::int64_t revision) {
+    constexpr std::size_t kBeatsMax = 1000;
+    if (beats_.size() < kBeatsMax) beats_.emplace_back(sent, revision);
+    for (; !beats_.empty() && beats_.front().second <= session_.state().revision(); beats_.pop_front())
+      memory_.current_at = beats_.front().first;
+    session_.after(std::chrono::milliseconds(250), [this] { beat(); });
+  });
+}
+
+// etcd sends a watcher that lags only 1000 revisions at a time, so under load the watcher may never catch up.
+void SourceLink::watch_progress(std::int64_t earlier_source, std::int64_t earlier_lag) {
+  const std::int64_t lag = memory_.source_revision - session_.state().revision();
+  if (session_.state().revision() < earlier_source && lag >= earlier_lag) return restart_with_snapshot();
+  session_.after(std::chrono::seconds(30), [this, source = memory_.source_revision, lag] { watch_progress(source, lag); });
+}
+
+void SourceLink::restart_with_snapshot() {
+  memory_.needs_snapshot = true;
+  session_.end({});
+}
+
+void SourceLink::copy(SnapshotCopy::Scope scope, Then then) {
+  copy_.emplace(session_, source_, scope, on_error_, [this, then = std::move(then)] {
+    copy_.reset();
+    memory_.needs_snapshot = false;
+    source_.is_closed() ? session_.end({}) : then();
+  });
+}
+
+void SourceLink::stop_following(const std::string& evidence) {
+  source_.close();
+  const std::string reason = "the source was restored or replaced: " + evidence;
+  session_.report.set_stopped(reason);
+  session_.propose({}, [this] { session_.end({}); });
+}
+
+void SourceLink::abort_promotion(const std::string& reason) { leave_phase(standby::FOLLOWING, reason); }
+
+// What a round has found holds only for the promotion during which it began.
+void SourceLink::leave_phase(standby::Phase to, const std::string& abort_reason) {
+  standby::Step step = session_.transition(to, abort_reason);
+  step.mutable_transition()->set_fence(fence_);
+  session_.propose(std::move(step), [this] { check_identity(); });
+}
+
+// --- a round ----------------------------------------------------------------------------------------
+
+// A restored cluster may have the same ID and a higher revision. But each revision takes a log entry, and a restore starts a new log.
+void SourceLink::check_identity() {
+  ++round_;
+  is_resting_ = false;
+  phase_ = session_.state().phase();
+  fence_ = session_.state().fence();
+  read_revision([this](std::int64_t before) {
+    source_.call<etcdserverpb::StatusResponse>(
+        "/etcdserverpb.Maintenance/Status", etcdserverpb::StatusRequest(), [this, before](const auto& status) {
+          const auto index = static_cast<std::int64_t>(std::max(status.raftindex(), status.raftappliedindex()) & INT64_MAX);
+          const standby::Report& known = session_.state().report();
+          if (known.has_index_lead() && index - before < known.index_lead()) {
+            return stop_following("its Raft index " + std::to_string(index) + " is too low for its revision " + std::to_string(before));
+          }
+          read_revision([this, index, has_alarms = status.errors_size() > 0](std::int64_t after) {
+            session_.report.set_index_lead(index - after);
+            revision_ = after;
+            has_alarms ? check_fences() : on_alarms({});
+          });
+        });
+  });
+}
+
+void SourceLink::check_fences() {
+  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, etcdserverpb::AlarmRequest(), [this](const auto& response) {
+    // Only a revision that is read after the fence was seen is the last one.
+    read_revision([this, response](std::int64_t revision) {
+      revision_ = revision;
+      on_alarms(response);
+    });
+  });
+}
+
+// Every round lifts the fences of aborted promotions, because a delayed request may raise one at any time.
+void SourceLink::on_alarms(const etcdserverpb::AlarmResponse& response) {
+  is_fenced_ = false;
+  for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
+    const std::uint64_t id = alarm.memberid();
+    if (alarm.alarm() != etcdserverpb::CORRUPT) continue;
+    if (id >= session_.state().first_fence() && id < fence_) return set_alarm(etcdserverpb::AlarmRequest::DEACTIVATE, id);
+    if (id != fence_ && is_promoting()) {
+      return abort_promotion("the source has a CORRUPT alarm for " + base::hex(id) +
+                             ": that member is corrupt, or another standby is being promoted");
+    }
+    is_fenced_ = is_fenced_ || (id == fence_ && is_promoting());
+  }
+  session_.report.set_lifted_below(fence_);
+  if (phase_ != standby::FENCED && phase_ != standby::WAITING) return catch_up();
+  if (!is_fenced_ || revision_ != session_.state().revision()) return abort_promotion("the source's alarm was disarmed");
+  follow_users();
+}
+
+void SourceLink::set_alarm(etcdserverpb::AlarmRequest::AlarmAction action, std::uint64_t id) {
+  session_.context.world.observer.log(
+      io::Level::warn, action == etcdserverpb::AlarmRequest::ACTIVATE ? "standby fences its source" : "standby lifts its fence",
+      {{"alarm-member-id", base::hex(id)}});
+  etcdserverpb::AlarmRequest request;
+  request.set_action(action);
+  request.set_alarm(etcdserverpb::CORRUPT);
+  request.set_memberid(id);
+  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, request, [this](const auto& /*response*/) { check_fences(); });
+}
+
+void SourceLink::catch_up() {
+  if (memory_.needs_snapshot || phase_ == standby::COPYING || session_.state().report().is_loading()) {
+    session_.report.set_problem("");
+    return copy(SnapshotCopy::Scope::everything, [this] { check_identity(); });
+  }
+  if (!changes_) {
+    changes_.emplace(
+        session_, source_, memory_.needs_fragments, [this] { restart_with_snapshot(); }, on_error_);
+    watch_progress(0, 0);
+  }
+  changes_->wait_for(revision_, [this] {
+    if (is_fenced_) return follow_leases();
+    phase_ == standby::FENCING ? fence() : follow_compaction();
+  });
+}
+
+void SourceLink::fence() {
+  if (!session_.context.machine.alarms().all().empty()) return abort_promotion("the standby has an alarm; see `etcdctl alarm list`");
+  if (!session_.context.quota->has_room_for(1)) return abort_promotion("the standby's data exceeds its quota; raise --quota-backend-bytes");
+  if (session_.state().fence() != fence_) return check_identity();
+  set_alarm(etcdserverpb::AlarmRequest::ACTIVATE, fence_);
+}
+
+// No row has a revision below 2, so compactions below it make no difference.
+std::int64_t SourceLink::own_compacted() const {
+  return std::max<std::int64_t>(1, to_signed(session_.context.machine.store().compacted().value_or(mvcc::Revision())));
+}
+
+// A read shows whether the source has compacted further, and a watch that starts too early shows how far.
+void SourceLink::follow_compaction() {
+  etcdserverpb::RangeRequest read = empty_read();
+  read.set_serializable(true);
+  read.set_revision(own_compacted());
+  source_.call_raw(kSourceRangePath, read, [this, read](const rpc::Status& status, std::string& /*response*/) {
+    if (!is_error(status, ErrorId::compacted)) return status.code == rpc::StatusCode::ok ? follow_leases() : on_error(status);
+    etcdserverpb::WatchRequest watch;
+    watch.mutable_create_request()->set_key(read.key());
+    watch.mutable_create_request()->set_start_revision(read.revision());
+    compaction_probe_.on_end = on_error_;
+    compaction_probe_.on_data = [this](std::string_view message) {
+      etcdserverpb::WatchResponse response;
+      if (parse(response, message) && !response.canceled()) return;
+      source_.cancel(compaction_probe_);
+      compact(response.compact_revision(), [this] { follow_leases(); });
+    };
+    source_.open(compaction_probe_, kWatchPath, watch);
+  });
+}
+
+void SourceLink::compact(std::int64_t revision, Then then) {
+  if (revision <= own_compacted()) return then();
+  changes_->wait_for(revision, [this, revision, then = std::move(then)] {
+    standby::Step step;
+    step.set_compact(revision);
+    session_.propose(std::move(step), then);
+  });
+}
+
+void SourceLink::follow_leases() {
+  leases_.run(is_fenced_, [this] { is_fenced_ || session_.now() >= memory_.next_hash_at ? request_hash() : follow_users(); });
+}
+
+void SourceLink::request_hash() {
+  const auto on_hash = [this](const etcdserverpb::HashKVResponse& response) {
+    const std::int64_t revision = response.hash_revision() > 0 ? response.hash_revision() : response.header().revision();  // etcd 3.5
+    const std::int64_t compacted = std::max<std::int64_t>(1, response.compact_revision());
+    if (compacted < own_compacted() || revision < std::max(compacted, revision_))
+      return session_.end(url_ + " sent the hash of an old state");
+    changes_->wait_for(revision, [this, revision, compacted, wanted = response.hash()] {
+      compact(compacted, [this, revision, wanted] {
+        hash_.emplace(session_.context.machine.store(), mvcc::revision_from(revision),
+                      mvcc::revision_from(session_.state().report().bump_marker()));
+        compare_hash(wanted);
+      });
+    });
+  };
+  source_.call<etcdserverpb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV", etcdserverpb::HashKVRequest(), on_hash,
+                                             std::chrono::minutes(30));
+}
+
+void SourceLink::compare_hash(std::uint32_t wanted) {
+  if (hash_->is_overtaken()) return request_hash();
+  const std::optional<mvcc::KvHash> own =
+      hash_->run_slice(io::Slice::beside_others(session_.context.loop.budget(), session_.context.config.tuning.walk_step_items));
+  if (!own) return session_.after({}, [this, wanted] { compare_hash(wanted); });
+  const bool differs = own->hash != wanted;
+  // etcd's hash may include a part of a concurrent compaction, so only a second difference counts.
+  if (!std::exchange(has_seen_difference_, differs) && differs) return request_hash();
+  memory_.next_hash_at = session_.now() + session_.context.config.standby.check_interval;
+  if (differs) {
+    const std::string difference = "at revision " + std::to_string(own->revision) + " the standby's hash is " + std::to_string(own->hash) +
+                                   ", but that of " + url_ + " is " + std::to_string(wanted);
+    session_.context.world.observer.log(io::Level::error, "standby differs from its source", {{"error", difference}});
+    session_.report.set_difference(difference);
+    if (is_fenced_) return abort_promotion(difference);
+  } else {
+    session_.report.set_difference("");
+    session_.report.set_verified_revision(own->revision);
+    session_.report.set_verified_at(session_.context.world.clock.wall_now().nanoseconds / 1'000'000'000);
+  }
+  read_members();
+}
+
+void SourceLink::read_members() {
+  source_.call<etcdserverpb::MemberListResponse>("/etcdserverpb.Cluster/MemberList", etcdserverpb::MemberListRequest(),
+                                                 [this](const auto& response) {
+                                                   std::string urls;
+                                                   for (const etcdserverpb::Member& member : response.members()) {
+                                                     for (const std::string& url : member.clienturls())
+                                                       urls += (urls.empty() ? "" : ",") + url;
+                                                   }
+                                                   session_.report.set_source_urls(urls);
+                                                   session_.propose({}, [this] { follow_users(); });
+                                                 });
+}
+
+// The fence does not stop changes of users, so this is a promotion's last comparison, and is repeated while the source responds.
+void SourceLink::follow_users() {
+  source_.call<etcdserverpb::AuthStatusResponse>(
+      "/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest(), [this](const auto& response) {
+        const Users& users = session_.context.machine.users();
+        if (response.enabled() != users.is_enabled() || std::max<std::uint64_t>(response.authrevision(), 1) != users.revision()) {
+          if (is_fenced_) return abort_promotion("the source's users or roles have changed; try again when the standby has copied them");
+          return copy(SnapshotCopy::Scope::users, [this] { rest(); });
+        }
+        is_fenced_&& phase_ == standby::FENCING ? leave_phase(standby::FENCED, {}) : rest();
+      });
+}
+
+void SourceLink::rest() {
+  memory_.failures = 0;
+  const standby::Report& known = session_.state().report();
+  if (!known.problem().empty() || known.lifted_below() < fence_) {
+    session_.report.set_problem("");
+    session_.propose({}, [] {});
+  }
+  // Listing the leases is the one part of a round whose cost grows.
+  const auto leases = static_cast<std::int64_t>(session_.context.machine.leases().all().size());
+  const base::Duration time = is_fenced_ ? std::chrono::milliseconds(50) : std::chrono::seconds(1) + leases * std::chrono::microseconds(20);
+  session_.after(time, [this, round = round_] {
+    if (round == round_) check_identity();
+  });
+  is_resting_ = true;
+  wake();
+}
+
+void SourceLink::wake() {
+  if (is_resting_ && (session_.state().phase() != phase_ || session_.state().fence() != fence_)) check_identity();
+}
+
+}  // namespace etcd

@@ -1,0 +1,12 @@
+// sim/etcd/standby/standby_scenario.h: two clusters under faults, of which one follows the other and is promoted.
+#pragma once
+
+#include <memory>
+
+#include "sim/tenant.h"
+
+namespace sim::etcd {
+
+std::unique_ptr<Scenario> make_standby();
+
+}  // namespace sim::etcd
