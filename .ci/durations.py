@@ -63,6 +63,8 @@ TAKES: dict[str, Takes] = {
     'checks_long': Takes(66, CLOCK),
     'sim_discovery_long': Takes(6, CLOCK),
     'sim_import_long': Takes(30, TWO_CORES),
+    'sim_standby_long': Takes(110, TWO_CORES),
+    'standby_etcd_3_7': Takes(45, CLOCK),
     'import_etcd_3_7': Takes(40, CLOCK),
     'swaps_etcd': Takes(55, CLOCK),
     'swaps_etcd_3_7': Takes(55, CLOCK),

@@ -175,6 +175,9 @@ test('import_etcd', needs, args: with_etcd_3_4 + import_test + [etcd_3_4], suite
 test('import_etcd_3_7', needs, args: with_etcd_3_7 + import_test + [etcd_3_7], suite: 'long', timeout: 600)
 test('swaps_etcd', needs, args: with_etcd_3_4 + swap_test + [etcd_3_4, '15'], suite: 'long', timeout: 1200)
 test('swaps_etcd_3_7', needs, args: with_etcd_3_7 + swap_test + [etcd_3_7, '15'], suite: 'long', timeout: 1200)
+standby_test = [files('interop/standby_test.py'), lockstepd_exe, lockstep_exe]
+test('standby', python, args: standby_test + [lockstepd_exe], suite: 'process', timeout: 600)
+test('standby_etcd_3_7', needs, args: with_etcd_3_7 + standby_test + [etcd_3_7], suite: 'long', timeout: 600)
 test('kubernetes', needs, suite: 'long', timeout: 900,
   args: with_etcd_3_7 + [files('interop/kubernetes_test.py'), lockstepd_exe, lockstep_exe, etcd_3_7])
 test('hashkv', python, args: [files('interop/hashkv_test.py'), lockstepd_exe] + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 300)

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """The steps of docs/operating/kubernetes.md under a real API server: three etcd members are swapped, upgraded, swapped back and restored.
+They are also replaced by a standby, as in docs/operating/standby.md.
 
-usage: kubernetes_test.py LOCKSTEPD LOCKSTEP ETCD [MEGABYTES [SIGNAL]]
+usage: kubernetes_test.py LOCKSTEPD LOCKSTEP ETCD [MEGABYTES [SIGNAL [TEST...]]]
 
 kubeadm writes the certificates and manifests, and the test runs their commands without a kubelet, in a network namespace of its own.
 It is skipped unless kubeadm and kube-apiserver are in PATH. SIGNAL (KILL by default, or TERM) stops the members.
@@ -24,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import environment  # noqa: E402
+from member import environment, metric  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDCTL, ETCDUTL = (os.path.join(os.path.dirname(ETCD), name) for name in ('etcdctl', 'etcdutl'))
@@ -47,6 +48,17 @@ kubernetesVersion: {version}
 encryptionAlgorithm: ECDSA-P256
 etcd: {etcd}
 """
+
+PROXY = """listen etcd
+  bind 10.0.0.1:3379
+  timeout connect 1s
+  timeout client 1h
+  timeout server 1h
+  retries 5
+  option redispatch 1
+  option allbackups
+  default-server check observe layer4 error-limit 1 on-error mark-down
+""" + ''.join(f'  server old{address} {address}:2379\n  server new{address} {address}:2479 backup\n' for address in ADDRESSES)
 
 
 def run(*command: str | Path) -> str:
@@ -102,7 +114,7 @@ class KubernetesTest(unittest.TestCase):
         self.addCleanup(lambda: self.stop(signal.SIGKILL, *self.processes))
         run('ip', 'link', 'set', 'lo', 'up')
         for address in ADDRESSES:
-            run('ip', 'address', 'add', address, 'dev', 'lo')
+            run('ip', 'address', 'replace', address, 'dev', 'lo')
         self.pki = self.folder / 'etc/kubernetes/pki'
         self.tls = (f'--cacert={self.pki}/etcd/ca.crt', f'--cert={self.pki}/apiserver-etcd-client.crt',
                     f'--key={self.pki}/apiserver-etcd-client.key')
@@ -123,6 +135,7 @@ class KubernetesTest(unittest.TestCase):
         self.commands['api'] = [*self.manifest_flags('kube-apiserver'), '--etcd-compaction-interval=0']
         self.commands['api'][self.commands['api'].index('--authorization-mode=Node,RBAC')] = '--authorization-mode=AlwaysAllow'
         self.api = ApiClient(self.pki)
+        self.metrics_port = 2381
 
     def kubeadm(self, address: str, etcd: Any, *phase: str) -> None:
         version = run('kubeadm', 'version', '-o', 'short').strip()
@@ -155,7 +168,7 @@ class KubernetesTest(unittest.TestCase):
 
     def wait_for_members(self) -> None:
         def is_ready(number: int) -> bool:
-            connection = http.client.HTTPConnection(f'127.0.0.{number}', 2381, timeout=TIMEOUT_SECONDS)
+            connection = http.client.HTTPConnection(f'127.0.0.{number}', self.metrics_port, timeout=TIMEOUT_SECONDS)
             try:
                 connection.request('GET', '/readyz')
                 return connection.getresponse().status == 200
@@ -203,7 +216,7 @@ class KubernetesTest(unittest.TestCase):
         self.restore(self.folder / f'{max(ends, key=lambda address: tuple(map(int, ends[address])))}.db')
         self.start(ETCD, *ADDRESSES)
 
-    def test_swap_upgrade_swap_back_and_restore(self) -> None:
+    def start_on_etcd(self) -> None:
         self.start(ETCD, *ADDRESSES)
         self.wait_for_members()
         count = str(MEGABYTES * 1_000_000 // VALUE_BYTES)
@@ -215,6 +228,55 @@ class KubernetesTest(unittest.TestCase):
         self.wait_for_writes()
         threading.Thread(target=self.api.watch, daemon=True).start()
 
+    def longest_pause(self, first: int) -> float:
+        times = self.api.times[first:]
+        return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+    def check_nothing_is_lost(self) -> None:
+        created = dict(self.api.created).items()
+        self.assertLessEqual(created, self.api.listed().items())
+        self.wait_until(lambda: created <= dict(self.api.watched).items(), 'events on the same watch')
+        versions = [int(version) for _, version in created]
+        self.assertEqual(versions, sorted(set(versions)))
+
+    def move_to_standby(self, takes_ports: bool) -> None:
+        self.commands['api'].append('--etcd-compaction-interval=10s')
+        self.start_on_etcd()
+        size = json.loads(self.ctl('endpoint', 'status', '-w', 'json'))[0]['Status']['dbSize']
+        began = time.monotonic()
+        for address in ADDRESSES:
+            flags = [re.sub(r':23(8.)' if takes_ports else r':23(..)', r':24\1', flag) for flag in self.commands[address]]
+            flags += [f'--data-dir={self.folder}/new{address}', '--standby-source=' + ','.join(f'{one}:2379' for one in ADDRESSES),
+                      *(flag.replace('--', '--standby-') for flag in self.tls)]
+            self.commands['new' + address] = flags + [f'--standby-listen-urls=https://{address}:2479'] * takes_ports
+            self.start(LOCKSTEPD, 'new' + address)
+        self.metrics_port = 2481
+        self.wait_until(lambda: metric('http://127.0.0.1:2481', 'lockstep_standby_verified_revision') > 0, 'verified copy')
+        copied = time.monotonic() - began
+        self.wait_until(lambda: metric('http://127.0.0.1:2481', 'etcd_debugging_mvcc_compact_revision') > 1, 'compaction')
+        self.wait_for_writes()
+        first = len(self.api.times) - 1
+        stop = f'kill -{STOP_SIGNAL.value} ' + ' '.join(str(self.processes[address].pid) for address in ADDRESSES)
+        run(LOCKSTEP, 'promote', *(f'{address}:2479' for address in ADDRESSES), *self.tls, '--exec', stop)
+        self.stop(signal.SIGKILL, *ADDRESSES)
+        self.wait_for_writes()
+        print(f'{self.id()}: {size / 1e6:.0f} MB, copied in {copied:.1f} s, writes paused for {self.longest_pause(first):.2f} s',
+              file=sys.stderr)
+        self.check_nothing_is_lost()
+
+    @unittest.skipUnless(shutil.which('haproxy'), 'needs haproxy')
+    def test_standby_behind_a_proxy(self) -> None:
+        (self.folder / 'proxy.cfg').write_text(PROXY, encoding='utf-8')
+        self.commands['proxy'] = ['-f', str(self.folder / 'proxy.cfg'), '-n', '2000']
+        self.start('haproxy', 'proxy')
+        self.commands['api'] = [re.sub('^(--etcd-servers=).*', r'\1https://10.0.0.1:3379', flag) for flag in self.commands['api']]
+        self.move_to_standby(takes_ports=False)
+
+    def test_standby_on_the_same_ports(self) -> None:
+        self.move_to_standby(takes_ports=True)
+
+    def test_swap_upgrade_swap_back_and_restore(self) -> None:
+        self.start_on_etcd()
         for step in (self.swap_to_lockstepd, self.restart_one_by_one, self.swap_to_etcd):
             revision = list(self.api.created.values())[-1]
             self.wait_for_writes()
@@ -228,14 +290,11 @@ class KubernetesTest(unittest.TestCase):
             self.wait_for_members()
             took = time.monotonic() - began
             self.wait_for_writes()
-            times = self.api.times[first:]
-            pause = max(later - earlier for earlier, later in zip(times, times[1:]))
+            pause = self.longest_pause(first)
             print(f'{step.__name__}: {size / 1e6:.0f} MB, all members ready after {took:.1f} s, writes paused for {pause:.1f} s',
                   file=sys.stderr)
             self.assertEqual(self.hashes(revision), hashes)
-            created = dict(self.api.created).items()
-            self.assertLessEqual(created, self.api.listed().items())
-            self.wait_until(lambda wanted=created: wanted <= dict(self.api.watched).items(), 'events on the same watch')
+            self.check_nothing_is_lost()
 
         saved = dict(self.api.created).items()
         self.ctl('snapshot', 'save', self.folder / 'backup.db', addresses=ADDRESSES[:1])
@@ -255,4 +314,4 @@ if __name__ == '__main__':
         sys.exit(77)
     if 'LOCKSTEP_IN_NAMESPACE' not in os.environ:
         os.execvpe('unshare', ['unshare', '-rn', sys.executable, *sys.argv], {**os.environ, 'LOCKSTEP_IN_NAMESPACE': '1'})
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=[sys.argv[0], *sys.argv[6:]])

@@ -51,6 +51,7 @@ def other_values(folder: str) -> dict[str, list[str]]:
     with open(os.path.join(folder, 'settings.yaml'), 'w', encoding='utf-8') as settings:
         settings.write(f'name: another\ndata-dir: {NO_DIRECTORY}\n')
     own, log = 'http://127.0.0.1:1', LOG + os.path.join(folder, 'log')
+    source = '--standby-source=127.0.0.1:2'
     values: dict[str, list[str]] = {
         'name': ['another'], 'data-dir': [os.path.join(folder, NO_DIRECTORY)], 'wal-dir': [os.path.join(folder, 'wal')],
         'listen-peer-urls': [own], 'listen-client-urls': [own, '--advertise-client-urls=' + own], 'advertise-client-urls': [own],
@@ -74,6 +75,9 @@ def other_values(folder: str) -> dict[str, list[str]]:
         'peer-cert-allowed-hostname': ['a.invalid'], 'peer-cert-allowed-cn': ['a'],
         'memory-limit': ['2000000000'],  # the default means no number
         'self-repair': ['all'],
+        'standby-source': [own], 'standby-listen-urls': [own, source], 'standby-cacert': [authority.path('crt'), source],
+        'standby-cert': [certificate, f'--standby-key={key}', source], 'standby-key': [key, f'--standby-cert={certificate}', source],
+        'standby-user': ['a', '--standby-password=a', source], 'standby-password': ['a', '--standby-user=a', source],
         'flight-recorder-bytes': ['2000000000'], 'flight-recorder-dir': [os.path.join(folder, 'flight')],
         'logger': [], 'discovery-fallback': [],  # they have one value
         'discovery': ['a'], 'discovery-proxy': ['a'],  # etcd's help names them, and etcd refuses them

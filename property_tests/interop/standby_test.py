@@ -1,0 +1,268 @@
+#!/usr/bin/python3
+"""The steps of docs/operating/standby.md, with real processes.
+
+usage: standby_test.py LOCKSTEPD LOCKSTEP SOURCE [TEST...]
+
+SOURCE is lockstepd, or etcd 3.5 or later with etcdutl beside it.
+"""
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from typing import Any
+
+import etcd3.etcdrpc as rpc
+import grpc
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from certificates import Authority  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from etcdctl import Lines, etcdctl, leader_of, start_watch  # noqa: E402
+from member import READY, environment, free_port, metric, wait_until  # noqa: E402
+
+LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
+ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOURCE), 'etcdutl')
+
+
+def run(*command: str) -> 'subprocess.CompletedProcess[str]':
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200, check=False, env=environment())
+
+
+def succeeds(endpoints: str, *arguments: str) -> bool:
+    return run('etcdctl', '--endpoints', endpoints, *arguments).returncode == 0
+
+
+def contents(endpoints: str, *flags: str) -> tuple[int, Any]:
+    response = json.loads(etcdctl(endpoints, 'get', '', '--prefix', '--consistency=s', '-w', 'json', *flags))
+    return response['header']['revision'], response.get('kvs')
+
+
+class StandbyTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+
+    def start(self, program: str, size: int, *flags: str, **more: Any) -> Cluster:
+        cluster = Cluster(program, tempfile.mkdtemp(dir=self.folder), size, flags=flags, **more)
+        self.enterContext(cluster)
+        wait_until(lambda: all(READY in cluster.last_words(name, lines=0) for name in cluster.names), 'all members to be ready')
+        return cluster
+
+    def start_standby(self, *flags: str, size: int = 1) -> None:
+        self.standby = self.start(LOCKSTEPD, size, '--standby-source', self.source.endpoints, '--standby-check-interval=1s', *flags)
+        self.url = self.standby.client_url('m0')
+
+    def start_both(self, size: int = 1) -> None:
+        self.source = self.start(SOURCE, 1)
+        for key in 'abca':
+            self.at_source('put', key, 'old')
+        self.at_source('del', 'c')
+        self.start_standby(size=size)
+        self.wait_until_verified()
+
+    def at_source(self, *arguments: str) -> str:
+        return str(etcdctl(self.source.endpoints, *arguments))
+
+    def wait_until_verified(self, *flags: str) -> int:
+        revision = int(json.loads(self.at_source('get', 'none', '-w', 'json', *flags))['header']['revision'])
+        try:
+            wait_until(lambda: metric(self.url, 'lockstep_standby_verified_revision') == revision, 'equal hashes')
+        except AssertionError as error:
+            raise AssertionError(self.standby.last_words('m0')) from error
+        return revision
+
+    def kill_source(self) -> str:
+        return 'kill -9 ' + ' '.join(map(str, self.source.pids().values()))
+
+    def promote(self, code: int, text: str, *flags: str) -> None:
+        done = run(LOCKSTEP, 'promote', self.url, *flags)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertIn(text, done.stdout)
+
+    def wait_for_finding(self, cause: str, text: str = '') -> None:
+        def is_found() -> bool:
+            findings = json.loads(run(LOCKSTEP, 'doctor', self.url, '--json').stdout)['findings']
+            return any(one['cause'] == cause and text in one['seen'] for one in findings)
+        wait_until(is_found, f'{cause}: {text}')
+
+    def restore_source(self, backup: str, *flags: str) -> None:
+        """It keeps its cluster ID."""
+        self.source.kill('m0')
+        directory, peer = os.path.join(self.source.directory, 'm0'), self.source.peer_url('m0')
+        shutil.rmtree(directory)
+        done = run(ETCDUTL, 'snapshot', 'restore', backup, '--data-dir', directory, '--name=m0', f'--initial-cluster=m0={peer}',
+                   '--initial-cluster-token=test', '--initial-advertise-peer-urls', peer, *flags)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.source.start('m0')
+        wait_until(lambda: succeeds(self.source.endpoints, 'get', 'a'), 'the restored source')
+
+    def test_it_follows_through_a_leader_change_and_is_promoted(self) -> None:
+        self.start_both(size=3)
+        for refused in (('put', 'a', 'b'), ('get', 'a'), ('lease', 'grant', '5'), ('compact', '2'), ('role', 'add', 'r'), ('lock', 'l')):
+            self.assertRaisesRegex(AssertionError, 'this cluster is a standby', etcdctl, self.url, *refused)
+        leader = leader_of(self.standby)
+        self.standby.kill(leader)
+        self.url = self.standby.client_url(next(name for name in self.standby.names if name != leader))
+        with start_watch(self.url, 'b', '--rev=1') as events:
+            self.assertEqual(events.take(3), ['PUT', 'b', 'old'])
+            lease = self.at_source('lease', 'grant', '777').split()[1]
+            self.at_source('put', 'b', 'leased', '--lease', lease)
+            self.assertEqual(events.take(3), ['PUT', 'b', 'leased'])
+            self.at_source('compact', '5')
+            wait_until(lambda: metric(self.url, 'etcd_debugging_mvcc_compact_revision') == 5, 'the compaction')
+            self.wait_for_finding('standby', 'the hashes were equal at revision 7')
+            before = contents(self.source.endpoints)
+            self.promote(0, 'Promoted at revision 7', '--exec', self.kill_source())
+            self.assertEqual(contents(self.url), before)
+            self.assertIn('granted with TTL(777s)', etcdctl(self.url, 'lease', 'timetolive', lease))
+            etcdctl(self.url, 'lease', 'revoke', lease)
+            self.assertEqual(events.take(2), ['DELETE', 'b'])
+        self.promote(0, 'Promoted at revision 7')
+        self.promote(1, 'already promoted', '--abort')
+        self.source.kill('m0')
+        self.source.start('m0')
+        wait_until(lambda: succeeds(self.source.endpoints, 'get', 'a'), 'the source')
+        self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
+
+    def test_a_lock_survives_while_the_standby_takes_over_the_port(self) -> None:
+        self.source = self.start(SOURCE, 1)
+        old, own = self.source.client_url('m0'), f'http://127.0.0.1:{free_port()}'
+        self.start_standby('--listen-client-urls', old, '--advertise-client-urls', old, '--standby-listen-urls', own)
+        self.url = own
+        with Lines('etcdctl', '--endpoints', old, 'lock', 'mutex', '--ttl=10') as holder:
+            key = holder.take(1)[0]
+            self.wait_until_verified()
+            self.assertNotIn('two-clusters', run(LOCKSTEP, 'doctor', own, '--json').stdout)
+            self.promote(0, 'Promoted', '--exec', self.kill_source())
+            wait_until(lambda: metric(old, 'etcd_debugging_lease_renewed_total') > 0, "the holder's renewal")
+            with Lines('etcdctl', '--endpoints', old, 'lock', 'mutex') as waiter:
+                wait_until(lambda: len(contents(old)[1]) == 2, 'the second client to queue')
+                self.assertIn(key, etcdctl(old, 'get', key))
+                self.assertTrue(waiter.is_silent())
+                self.assertEqual(holder.interrupt(), 0)
+                self.assertRegex(waiter.take(1)[0], '^mutex/')
+
+    def test_it_takes_a_new_snapshot_after_the_source_has_compacted(self) -> None:
+        self.start_both()
+        self.standby.kill('m0')
+        for change in (('del', 'b'), ('put', 'a', 'new'), ('put', 'a', 'newer'), ('put', 'c', 'new'), ('compact', '10', '--physical')):
+            self.at_source(*change)
+        self.standby.start('m0')
+        self.wait_until_verified()
+        self.assertEqual(contents(self.url), contents(self.source.endpoints))
+
+    def test_a_revision_may_be_larger_than_a_response_or_an_entry(self) -> None:
+        self.start_both()
+        with grpc.insecure_channel(self.source.endpoints) as channel:
+            for batch in range(10):
+                puts = [rpc.RequestOp(request_put=rpc.PutRequest(key=b'%010000d' % (100 * batch + number))) for number in range(100)]
+                rpc.KVStub(channel).Txn(rpc.TxnRequest(success=puts), timeout=60)
+        self.assertEqual(self.at_source('del', '0', '--prefix'), '1000\n')
+        self.wait_until_verified()
+        self.assertEqual(self.standby.count_logged('downloads a snapshot'), 1)
+
+    def test_a_failed_promotion_lifts_the_fence_and_a_killed_one_keeps_it(self) -> None:
+        self.start_both()
+        self.promote(1, 'the command of --exec failed', '--exec', 'false')
+        self.at_source('put', 'a', 'after an abort')
+        self.promote(-9, 'The source is fenced', '--exec', 'kill -9 $PPID')
+        self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
+        self.wait_for_finding('promotion-unfinished')
+        self.promote(0, 'the source is not fenced', '--abort')
+        self.at_source('put', 'a', 'after --abort')
+        self.promote(1, 'the promotion was aborted', '--exec', f'etcdctl --endpoints {self.source.endpoints} role add late')
+        self.promote(1, 'alarm was disarmed', '--exec', f'etcdctl --endpoints {self.source.endpoints} alarm disarm')
+        self.promote(-9, 'The source is fenced', '--exec', 'kill -9 $PPID')
+        self.source.kill('m0')
+        self.promote(0, 'Promoted at revision 8')
+        self.assertEqual(etcdctl(self.url, 'role', 'list'), 'late\n')
+
+    def test_only_one_of_two_standbys_is_promoted(self) -> None:
+        self.start_both()
+        self.promote(0, 'Promoted', '--no-wait')
+        self.start_standby()
+        self.wait_until_verified()
+        self.promote(1, 'another standby', '--no-wait')
+        self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
+
+    def test_a_forced_promotion_restarts_the_watchers(self) -> None:
+        self.start_both()
+        before = contents(self.source.endpoints)[1]
+        self.source.kill('m0')
+        self.wait_for_finding('standby-lagging', 'refused')
+        self.promote(1, 'if the source is gone, use --force')
+        with start_watch(self.url, 'b', '--rev=1') as events:
+            events.take(3)
+            self.promote(0, "the source's data up to revision 6", '--force')
+            self.assertIn('compacted', events.take(1)[0])
+        self.standby.kill('m0')
+        self.standby.start('m0')
+        wait_until(lambda: succeeds(self.url, 'get', 'a'), 'the restart')
+        self.assertEqual(contents(self.url), (1_000_000_006, before))
+
+    def test_it_stops_when_the_source_is_restored(self) -> None:
+        self.start_both()
+        backup = os.path.join(self.folder, 'backup.db')
+        self.at_source('snapshot', 'save', backup)
+        for flags, evidence in ((('--bump-revision=1000', '--mark-compacted'), 'Raft index'), ((), 'revision went back')):
+            self.at_source('put', 'a', 'after the backup')
+            self.wait_until_verified()
+            before = contents(self.url)
+            self.restore_source(backup, *flags)
+            self.wait_for_finding('standby-stopped', evidence)
+            self.promote(1, 'the source was restored or replaced')
+            self.assertEqual(contents(self.url), before)
+            self.start_standby()  # a new one follows the restored source
+            self.wait_until_verified()
+
+    def test_it_does_not_follow_another_cluster(self) -> None:
+        self.start_both()
+        self.standby.kill('m0')
+        self.standby.flags += ['--standby-source', self.start(SOURCE, 1).endpoints]
+        self.standby.start('m0')
+        self.wait_for_finding('standby-lagging', 'but this standby follows cluster')
+
+    def test_a_cluster_with_data_does_not_become_a_standby(self) -> None:
+        cluster = self.start(LOCKSTEPD, 1)
+        self.url = cluster.client_url('m0')
+        etcdctl(self.url, 'put', 'a', 'b')
+        self.promote(1, 'this cluster is not a standby')
+        cluster.kill('m0')
+        done = run(*cluster.command('m0'), '--standby-source', f'127.0.0.1:{free_port()}')
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('cannot become a standby', done.stdout)
+
+    def test_tls_and_users(self) -> None:
+        authority = Authority(self.folder)
+        ca, (certificate, key) = authority.path('crt'), authority.issue('member')
+        self.source = self.start(SOURCE, 1, '--cert-file', certificate, '--key-file', key, '--trusted-ca-file', ca, '--bcrypt-cost=4',
+                                 schemes=('https', 'http'))
+        tls = ('--cacert', ca, '--cert', certificate, '--key', key)
+        for change in (('user', 'add', 'root:secret'), ('user', 'grant-role', 'root', 'root'), ('put', 'a', 'b'), ('auth', 'enable')):
+            self.at_source(*tls, *change)
+        own = f'http://127.0.0.1:{free_port()}'
+        self.start_standby(*(flag.replace('--', '--standby-') for flag in tls), '--standby-listen-urls', own)
+        self.url = own
+        self.wait_for_finding('standby-lagging', '--standby-user')
+        self.assertRaisesRegex(AssertionError, 'has not copied its source', contents, own)
+        self.standby.kill('m0')
+        self.standby.flags += ['--standby-user=root', '--standby-password=secret']
+        self.standby.start('m0')
+        self.wait_until_verified(*tls, '--user=root:secret')
+        self.assertRaisesRegex(AssertionError, 'user name is empty', contents, own)
+        for change in (('role', 'add', 'r'), ('role', 'grant-permission', 'r', 'readwrite', 'a'), ('user', 'add', 'app:word'),
+                       ('user', 'grant-role', 'app', 'r')):
+            self.at_source(*tls, '--user=root:secret', *change)
+        wait_until(lambda: succeeds(own, '--user=app:word', 'get', 'a', '--consistency=s'), 'the new user')
+        self.assertRaises(ConnectionRefusedError, socket.create_connection, ('127.0.0.1', self.standby.client_ports['m0']))
+        self.promote(1, 'permission denied', '--user=app:word')
+        self.promote(0, 'Promoted', '--user=root:secret', '--exec', self.kill_source())
+        etcdctl(self.standby.endpoints, '--user=app:word', 'put', 'a', 'c')
+        self.assertRaisesRegex(AssertionError, 'permission denied', etcdctl, self.standby.endpoints, '--user=app:word', 'put', 'b', 'c')
+
+
+if __name__ == '__main__':
+    unittest.main(argv=[sys.argv[0], *sys.argv[4:]])
