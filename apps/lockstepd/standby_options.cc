@@ -35,8 +35,11 @@ Parsed<bool> read_standby(const Settings& settings, Options& options) {
     if (address.security != io::Security::none) address.security = io::Security::upstream;
   }
   etcd::StandbyConfig& config = options.config.standby;
-  config = {std::move(*source), std::string(settings.get("standby-user")), std::string(settings.get("standby-password")),
-            duration_of(settings, "standby-check-interval")};
+  config = {std::move(*source),
+            std::string(settings.get("standby-user")),
+            std::string(settings.get("standby-password")),
+            duration_of(settings, "standby-check-interval"),
+            {}};
   if (!base::is_utf8(config.user) || !base::is_utf8(config.password))
     return refuse(ExitCode::failed, "--standby-user and --standby-password must be valid UTF-8");
   if (config.check_interval < std::chrono::seconds(1) || config.check_interval > std::chrono::hours(24)) {

@@ -240,7 +240,7 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(versions, sorted(set(versions)))
 
     def move_to_standby(self, takes_ports: bool) -> None:
-        self.commands['api'].append('--etcd-compaction-interval=10s')
+        self.commands['api'].append(f'--etcd-compaction-interval={10 + MEGABYTES // 40}s')  # longer than a snapshot takes
         self.start_on_etcd()
         size = json.loads(self.ctl('endpoint', 'status', '-w', 'json'))[0]['Status']['dbSize']
         began = time.monotonic()

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::string_view kSourceRangePath = "/etcdserverpb.KV/Range";
 constexpr std::string_view kSourceAlarmPath = "/etcdserverpb.Maintenance/Alarm";
+constexpr std::string_view kSourceMembersPath = "/etcdserverpb.Cluster/MemberList";
 
 rpc::ChannelOptions source_options(const StandbyLimits& limits, const LinkMemory& memory) {
   rpc::ChannelOptions options;
@@ -81,12 +82,18 @@ void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
 }
 
 void SourceLink::beat() {
-  read_revision([this, sent = session_.now()](std::int64_t revision) {
+  const auto again = [this] { session_.after(std::chrono::milliseconds(250), [this] { beat(); }); };
+  // An etcd member serves no read while it hashes its database, so a read would time out.
+  if (awaits_hash_) {
+    return source_.call<etcdserverpb::MemberListResponse>(kSourceMembersPath, etcdserverpb::MemberListRequest(),
+                                                          [again](const auto& /*response*/) { again(); });
+  }
+  read_revision([this, again, sent = session_.now()](std::int64_t revision) {
     constexpr std::size_t kBeatsMax = 1000;
     if (beats_.size() < kBeatsMax) beats_.emplace_back(sent, revision);
     for (; !beats_.empty() && beats_.front().second <= session_.state().revision(); beats_.pop_front())
       memory_.current_at = beats_.front().first;
-    session_.after(std::chrono::milliseconds(250), [this] { beat(); });
+    again();
   });
 }
 
@@ -253,8 +260,14 @@ void SourceLink::follow_leases() {
   leases_.run(is_fenced_, [this] { is_fenced_ || session_.now() >= memory_.next_hash_at ? request_hash() : follow_users(); });
 }
 
+// HashKV stalls an etcd member. So a failed request is not repeated at once at the next member, and slow ones become rarer.
 void SourceLink::request_hash() {
-  const auto on_hash = [this](const etcdserverpb::HashKVResponse& response) {
+  static constexpr int kRestPerHash = 100;
+  awaits_hash_ = true;
+  memory_.next_hash_at = session_.now() + session_.context.config.standby.check_interval;
+  const auto on_hash = [this, sent = session_.now()](const etcdserverpb::HashKVResponse& response) {
+    awaits_hash_ = false;
+    memory_.next_hash_at = std::max(memory_.next_hash_at, sent + (session_.now() - sent) * kRestPerHash);
     const std::int64_t revision = response.hash_revision() > 0 ? response.hash_revision() : response.header().revision();  // etcd 3.5
     const std::int64_t compacted = std::max<std::int64_t>(1, response.compact_revision());
     if (compacted < own_compacted() || revision < std::max(compacted, revision_))
@@ -279,7 +292,6 @@ void SourceLink::compare_hash(std::uint32_t wanted) {
   const bool differs = own->hash != wanted;
   // etcd's hash may include a part of a concurrent compaction, so only a second difference counts.
   if (!std::exchange(has_seen_difference_, differs) && differs) return request_hash();
-  memory_.next_hash_at = session_.now() + session_.context.config.standby.check_interval;
   if (differs) {
     const std::string difference = "at revision " + std::to_string(own->revision) + " the standby's hash is " + std::to_string(own->hash) +
                                    ", but that of " + url_ + " is " + std::to_string(wanted);
@@ -295,16 +307,14 @@ void SourceLink::compare_hash(std::uint32_t wanted) {
 }
 
 void SourceLink::read_members() {
-  source_.call<etcdserverpb::MemberListResponse>("/etcdserverpb.Cluster/MemberList", etcdserverpb::MemberListRequest(),
-                                                 [this](const auto& response) {
-                                                   std::string urls;
-                                                   for (const etcdserverpb::Member& member : response.members()) {
-                                                     for (const std::string& url : member.clienturls())
-                                                       urls += (urls.empty() ? "" : ",") + url;
-                                                   }
-                                                   session_.report.set_source_urls(urls);
-                                                   session_.propose({}, [this] { follow_users(); });
-                                                 });
+  source_.call<etcdserverpb::MemberListResponse>(kSourceMembersPath, etcdserverpb::MemberListRequest(), [this](const auto& response) {
+    std::string urls;
+    for (const etcdserverpb::Member& member : response.members()) {
+      for (const std::string& url : member.clienturls()) urls += (urls.empty() ? "" : ",") + url;
+    }
+    session_.report.set_source_urls(urls);
+    session_.propose({}, [this] { follow_users(); });
+  });
 }
 
 // The fence does not stop changes of users, so this is a promotion's last comparison, and is repeated while the source responds.

@@ -80,6 +80,7 @@ class SourceLink {
   std::optional<ChangeStream> changes_;
   std::optional<SnapshotCopy> copy_;
   std::optional<mvcc::QuickHash> hash_;
+  bool awaits_hash_ = false;  // of the source
   Connection::Stream compaction_probe_;
   std::deque<std::pair<base::Instant, std::int64_t>> beats_;  // the source's revisions that the standby has not reached
   bool has_seen_difference_ = false;
