@@ -88,6 +88,7 @@ void HeaderRedactor::walk(std::span<char> bytes) {
     } else {
       const std::span<char> part = take_front(bytes, number_);
       if (is_secret) placeholder_.fill(Fill::plain, part);
+      if (!is_at_name_ && field_.name == Name::path) redact_path(part);
       if ((is_at_name_ || field_.name == Name::path) && part.size() <= text_.size() - text_size_) {
         std::ranges::copy(part, text_.data() + text_size_);
         text_size_ += part.size();
@@ -95,6 +96,13 @@ void HeaderRedactor::walk(std::span<char> bytes) {
       if (number_ == 0) on_string();
     }
   }
+}
+
+void HeaderRedactor::redact_path(std::span<char> part) {
+  const bool is_huffman = (static_cast<std::uint8_t>(text_[0]) & 0x80U) != 0;
+  is_huffman ? query_.feed_huffman(part, number_, placeholder_) : query_.feed(part, placeholder_);
+  is_repeatable_ = is_repeatable_ && !query_.has_query();
+  if (number_ == 0) query_ = {};
 }
 
 // RFC 7541 §6.

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/etcd/redaction/headers.h"
+#include "core/etcd/redaction/query.h"
 
 namespace etcd::redaction {
 
@@ -42,6 +43,7 @@ class HeaderRedactor final : public io::Redactor {
   void begin_number(Number what, std::uint8_t byte, unsigned mask);
   void on_number();
   void on_string();
+  void redact_path(std::span<char> part);
   Field meaning_of_text();
 
   Placeholder& placeholder_;
@@ -63,6 +65,7 @@ class HeaderRedactor final : public io::Redactor {
   std::uint64_t number_ = 0;  // of a string, what is left of it
   unsigned shift_ = 0;
   Field field_;
+  QueryRedactor query_;
   bool is_to_add_ = false;
   bool is_at_name_ = false;
   // Of a name or a path: its length with the flag of Huffman's code, and its coded bytes. None that matters is longer.

@@ -83,6 +83,7 @@ void Http1Redactor::on_letter(char& letter) {
     name_ = base::lower(line_.substr(0, line_.find(' ')));
     return line_.clear();
   }
+  if (stage_ == Stage::request_line) query_.feed({&letter, 1}, placeholder_);
   if (is_secret_header(name_) && !is_kept(letter)) placeholder_.fill(Fill::plain, letter);
   if (letter == ';' && name_ == "cookie") line_.clear();
   else if (line_.size() < kLineKeptMax) line_.push_back(letter);
@@ -100,6 +101,7 @@ void Http1Redactor::on_line() {
   if (stage_ == Stage::request_line && !is_empty) {
     stage_ = Stage::headers;
     is_chunked_ = wants_upgrade_ = false;
+    query_ = {};
     body_.emplace(placeholder_);
   } else if (stage_ == Stage::headers) {
     if (is_empty) stage_ = is_chunked_ ? Stage::chunk_size : Stage::body;

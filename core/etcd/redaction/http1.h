@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/etcd/redaction/json.h"
+#include "core/etcd/redaction/query.h"
 
 namespace etcd::redaction {
 
@@ -45,6 +46,7 @@ class Http1Redactor final : public io::Redactor {
   std::uint64_t left_ = 0;
   bool is_chunked_ = false;
   bool wants_upgrade_ = false;
+  QueryRedactor query_;
   std::optional<JsonRedactor> body_;
   WebSocketRedactor socket_{placeholder_};
 };

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 #include <google/protobuf/descriptor.h>
+#include <nghttp2/nghttp2.h>
 
 #include <set>
 #include <string>
@@ -210,6 +211,41 @@ TEST_CASE("headers, chunks and WebSockets of HTTP/1.1 lose their secrets") {
            secret + "\r\n\r\n\x89\x80mask\x81\x95mask" + message;
   };
   CHECK_EQ(redacted(connection("secret")), connection("AAAAAA"));
+}
+
+TEST_CASE("a query string keeps only the values that the server reads") {
+  const auto target = [](const std::string& secret) { return "/health?password=" + secret + "&exclude=NOSPACE&pw=" + secret; };
+  const auto twice = [&](const std::string& secret) {
+    const std::string request = "GET " + target(secret) + " HTTP/1.1\r\n\r\nGET /a=b HTTP/1.1\r\n\r\n";
+    return request + request;
+  };
+  CHECK_EQ(redacted(twice("s=c?%21")), twice("AAAAAAA"));
+  CHECK_EQ(redacted(h2_call(target("secret"), "")), h2_call(target("AAAAAA"), ""));
+}
+
+TEST_CASE("a Huffman-coded query string is redacted at every bit offset, also when it is repeated") {
+  const auto coded = [](std::string path) {
+    nghttp2_hd_deflater* deflater = nullptr;
+    REQUIRE(nghttp2_hd_deflate_new(&deflater, 4096) == 0);
+    std::string name = ":path";
+    std::string block(256, '\0');
+    const auto bytes = [](std::string& text) { return reinterpret_cast<std::uint8_t*>(text.data()); };
+    const nghttp2_nv field{bytes(name), bytes(path), name.size(), path.size(), NGHTTP2_NV_FLAG_NONE};
+    block.resize(static_cast<std::size_t>(nghttp2_hd_deflate_hd(deflater, bytes(block), block.size(), &field, 1)));
+    nghttp2_hd_deflate_del(deflater);
+    REQUIRE(block.size() < path.size());
+    return "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + h2_frame(1, 5, 1, block) + h2_frame(1, 5, 3, block);
+  };
+  for (int letter = 0x40; letter < 0x100; ++letter) {
+    const std::string kept = "/v3/auth/authenticate" + std::string(static_cast<std::size_t>(letter % 8), 'a') + static_cast<char>(letter) +
+                             "?serializable=true&password=";
+    const std::string request = coded(kept + "Secret%21");
+    CHECK_EQ(redacted(request), coded(kept + std::string((request.size() - coded(kept).size()) / 2, 'X')));
+  }
+  Redaction redaction(Scope::secrets);
+  std::string request = coded("/health?password=secret&serializable=true");
+  redaction.open(Origin::accepted)->feed(request);
+  CHECK_FALSE(redaction.obstacle().empty());
 }
 
 }  // namespace etcd::redaction
