@@ -34,7 +34,7 @@ std::string cluster_text(const node::Config& config) {
 }
 
 base::Status look_at_certificates(const TlsOptions& tls) {
-  for (const auto* const side : {&tls.clients, &tls.members}) {
+  for (const auto* const side : {&tls.clients, &tls.members, &tls.upstream}) {
     // Self-signed certificates are only generated at startup.
     if (!*side || (!(*side)->verifies_dialled && !tls.self_signed.empty())) continue;
     if (base::Status checked = io::real::tls::Credentials(**side).check(); !checked) return checked;
@@ -43,6 +43,13 @@ base::Status look_at_certificates(const TlsOptions& tls) {
 }
 
 }  // namespace
+
+base::Status check_restart(const Settings& settings, const Host& host) {
+  const Parsed<Member> member = settings.program->make_member(settings, host, false);
+  if (!member) return base::fail(base::Code::invalid, member.error().text);
+  if (base::Status looked = look_at_certificates(member->options.tls); !looked) return looked;
+  return look_at_log(member->options.log);
+}
 
 Parsed<std::string> check(const Settings& settings, const Member& member, const std::string& import_text) {
   const ProcessOptions& options = member.options;

@@ -13,4 +13,7 @@ namespace shell {
 // real start would fail. If the start would import another server's directory, `import_text` describes that directory instead.
 Parsed<std::string> check(const Settings& settings, const Member& member, const std::string& import_text);
 
+// Checks the files that a running member's restart would read again: keys, certificates and the log's.
+base::Status check_restart(const Settings& settings, const Host& host);
+
 }  // namespace shell

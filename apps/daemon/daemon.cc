@@ -3,7 +3,9 @@
 #include <csignal>
 
 #include "apps/daemon/allocator_messages.h"
+#include "apps/daemon/check.h"
 #include "apps/daemon/machine.h"
+#include "apps/daemon/recorded_flags.h"
 #include "core/node/server/application.h"
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"
@@ -43,10 +45,15 @@ std::string to_text(const io::real::tls::Settings& tls) {
 
 }  // namespace
 
-Daemon::Daemon(const Program& program, const io::real::DataDirectory& directory, const Member& member, const flight::Head& head)
-    : options_(member.options),
+Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataDirectory& directory, const Member& member,
+               Handover& handover)
+    : settings_(settings),
+      host_(host),
+      handover_(handover),
+      renews_(member.config.planned_restarts != node::PlannedRestarts::off),
+      options_(member.options),
       world_(directory, {.level = options_.log_level,
-                         .caller = program.name(),
+                         .caller = settings.program->name(),
                          .descriptor = 2,
                          .format = options_.log.format,
                          .writer = options_.log.writer}),
@@ -56,11 +63,14 @@ Daemon::Daemon(const Program& program, const io::real::DataDirectory& directory,
       host_names_(world_.loop()),
       discovery_(options_.discovery, world_),
       supervisor_(world_.world().clock),
-      redaction_(program.make_redaction()),
+      redaction_(settings.program->make_redaction()),
       recorder_({world_on(world_.world(), disk_, network_), with_tools(member.config, tools_), &host_names_, discovery_.finder()},
-                {options_.flight_bytes, options_.data_directory, options_.flight_directory, head, redaction_.get()}),
+                {options_.flight_bytes, options_.data_directory, options_.flight_directory, head_of(settings, host), redaction_.get(),
+                 renews_, handover.renewals}),
       server_(recorder_.surroundings().world, member.make_application(recorder_.surroundings().world, recorder_.surroundings().config),
               *this, recorder_.surroundings().names, recorder_.surroundings().finder) {
+  handover_.sockets.is_collecting = false;
+  world_.network().use_kept_sockets(handover_.sockets);
   if (options_.shares_ports) world_.network().share_ports();
   if (options_.skips_syncs) world_.disk().skip_syncs();
   for (const std::string& warning : options_.warnings) world_.world().observer.log(io::Level::warn, warning);
@@ -104,17 +114,20 @@ base::Result<int> Daemon::run() {
     // Behind the loop a signal ends the process at once again, whatever the helper threads are doing.
     // Without files in the log SIGHUP ends the process, as it does etcd.
     const int reopening = has_log_files(options_.log) ? SIGHUP : SIGUSR1;
-    const io::real::StopSignals signals(world_.loop(), *this, {SIGUSR1, SIGUSR2, reopening});
-    supervisor_.on_starting();
+    io::real::StopSignals signals(world_.loop(), *this, {SIGUSR1, SIGUSR2, reopening});
+    if (handover_.renewals == 0) supervisor_.on_starting();
     recorder_.mark(flight::Mark::start);
     server_.start();
     world_.run([this](base::Duration length) {
       recorder_.on_turn_over(length);
+      if (renews_ && was_ready_ && !renewal_ && recorder_.needs_renewal()) begin_renewal();
       const std::string text = allocator_messages.take();
       if (!text.empty()) world_.world().observer.log(io::Level::warn, "the memory allocator reports a problem", {{"error", text}});
     });
+    if (is_renewal()) signals.keep_blocked();
   }
   if (failure_) recorder_.end({was_ready_ ? flight::EndKind::failed : flight::EndKind::refused, failure_->detail});
+  else if (is_renewal()) recorder_.end({flight::EndKind::renewed, ""});
   else if (needs_restart_ && was_ready_) recorder_.end({flight::EndKind::failed, "the member was damaged, and began to repair itself"});
   else recorder_.end({flight::EndKind::stopped, ""});
   const io::real::TurnLengths& turns = world_.loop().lengths();
@@ -128,9 +141,21 @@ base::Result<int> Daemon::run() {
   return signal_;
 }
 
+void Daemon::begin_renewal() {
+  const auto check = [this] {
+    const base::Status disk = recorder_.check_disk();
+    return disk ? check_restart(settings_, host_) : disk;
+  };
+  renewal_.emplace(world_.world(), options_.flight_renew_interval, check, [this] {
+    world_.world().observer.log(io::Level::info, "asking for a restart to renew the flight recording");
+    recorder_.mark(flight::Mark::renewal);
+    server_.plan_restart();
+  });
+}
+
 void Daemon::on_ready() {
   was_ready_ = true;
-  supervisor_.on_ready();
+  if (handover_.renewals == 0) supervisor_.on_ready();
 }
 
 void Daemon::on_failed(const base::Error& error) {
@@ -156,6 +181,7 @@ void Daemon::on_stop_signal(int signal) {
     end_by_signal(signal);
   }
   signal_ = signal;
+  handover_.sockets = {};
   supervisor_.on_stopping();
   world_.world().observer.log(io::Level::info, "received signal; shutting down",
                               {{"signal", std::string_view(signal == SIGINT ? "interrupt" : "terminated")}});

@@ -5,9 +5,11 @@
 #include <optional>
 
 #include "apps/daemon/discovery.h"
+#include "apps/daemon/handover.h"
 #include "apps/daemon/host_names.h"
 #include "apps/daemon/options.h"
 #include "apps/daemon/process_tools.h"
+#include "apps/daemon/renewal_trigger.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/daemon/volume_names.h"
 #include "apps/flight/recorder.h"
@@ -26,27 +28,34 @@ base::Status secure_network(const TlsOptions& tls, io::Observer& observer, io::t
 
 class Daemon final : private node::ServerListener, private io::real::SignalHandler, private io::Completion {
  public:
-  // The first three outlive the daemon; `head` is for its flight recording.
-  Daemon(const Program& program, const io::real::DataDirectory& directory, const Member& member, const flight::Head& head);
+  // All arguments outlive the daemon. It takes its listening sockets from `handover`, and leaves them there for a renewal.
+  Daemon(const Settings& settings, const Host& host, const io::real::DataDirectory& directory, const Member& member, Handover& handover);
 
   // Serves until a signal, a failure or its removal from the cluster. The signal, 0 after a removal, or why the member could not go on.
   base::Result<int> run();
   bool was_ready() const { return was_ready_; }
-  // run() has returned because self-repair continues with a new daemon.
+  // run() has returned because self-repair or a renewal continues with a new daemon.
   bool needs_restart() const { return needs_restart_; }
+  bool is_renewal() const { return needs_restart_ && handover_.sockets.is_collecting; }
 
  private:
   void on_ready() override;
   void on_failed(const base::Error& error) override;
   void on_removed(const base::Error& why) override;
   void on_restart_needed() override;
+  void on_restart_permitted() override { handover_.sockets.is_collecting = true; }
   // The first stops gracefully. A further one ends the process at once: what was acknowledged is durable, and the next start recovers.
   void on_stop_signal(int signal) override;
   void on_other_signal(int signal) override;
   void complete(base::Status status) override;  // the member has stopped
 
   base::Status secure();
+  void begin_renewal();
 
+  const Settings& settings_;
+  const Host& host_;
+  Handover& handover_;
+  const bool renews_;
   const ProcessOptions& options_;
   io::real::RealWorld world_;
   std::shared_ptr<ProcessTools> tools_;
@@ -58,6 +67,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   const std::shared_ptr<io::Redaction> redaction_;
   flight::Recorder recorder_;
   node::Server server_;
+  std::optional<RenewalTrigger> renewal_;
   int signal_ = 0;  // the first that came; 0: none
   bool was_ready_ = false;
   bool is_removed_ = false;

@@ -160,6 +160,12 @@ constexpr Flag kFlags[] = {
      "record the member's input for the `replay` command until the recording reaches this size, in bytes or with a unit (1G, 512MiB); "
      "at least 1MiB; 0: disabled"},
     {"flight-recorder-dir", Kind::text, Support::used, "", "directory for flight recordings; default: flight/ in the data directory"},
+    {"flight-recorder-renew", Kind::boolean, Support::used, "false",
+     "when the recording is nearly full, restart the member with the cluster's permission and begin a new one; "
+     "--flight-recorder-bytes then limits all recordings together"},
+    {"flight-recorder-renew-interval", Kind::duration, Support::used, "30m", "minimum time from a start of the member to its renewal"},
+    {"flight-recorder-renew-without-quorum", Kind::boolean, Support::used, "false",
+     "also renew in a cluster of one or two voters, whose clients must wait for the restart"},
     {"check", Kind::boolean, Support::used, "false",
      "validate the configuration, print what the member would do, and exit without changing anything"},
     {"version", Kind::boolean, Support::used, "false", "print the version and exit"},

@@ -15,7 +15,7 @@ settings_dep = declare_dependency(link_with: settings_lib, include_directories: 
 shell_deps = [settings_dep, flight_dep]
 shell_lib = static_library('lockstep_shell',
   'check.cc', 'daemon.cc', 'data_directory_check.cc', 'discovery.cc', 'machine.cc', 'memory_lock.cc', 'process_tools.cc', 'run.cc',
-  'supervisor.cc',
+  'handover.cc', 'renewal_trigger.cc', 'supervisor.cc',
   kwargs: library_settings, dependencies: shell_deps)
 shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_inc, dependencies: shell_deps)
 

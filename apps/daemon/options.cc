@@ -262,6 +262,21 @@ void fill_machine(const Settings& settings, ProcessOptions& options) {
     options.warnings.push_back("--unsafe-no-fsync: a crash of this machine can lose acknowledged writes or corrupt the data");
 }
 
+Parsed<bool> fill_renewal(const Settings& settings, ProcessOptions& options, node::Config& config) {
+  const bool needs_quorum = !boolean_of(settings, "flight-recorder-renew-without-quorum");
+  options.flight_renew_interval = duration_of(settings, "flight-recorder-renew-interval");
+  if (options.flight_renew_interval < base::Duration()) return failed("--flight-recorder-renew-interval must not be negative");
+  if (!boolean_of(settings, "flight-recorder-renew")) {
+    if (!needs_quorum)
+      options.warnings.emplace_back("--flight-recorder-renew-without-quorum has no effect without --flight-recorder-renew");
+  } else if (options.flight_bytes == 0) {
+    options.warnings.emplace_back("--flight-recorder-renew: nothing is recorded without --flight-recorder-bytes");
+  } else {
+    config.planned_restarts = needs_quorum ? node::PlannedRestarts::with_quorum : node::PlannedRestarts::even_without_quorum;
+  }
+  return true;
+}
+
 Parsed<bool> fill_flight(const Settings& settings, ProcessOptions& options) {
   constexpr std::uint64_t kFlightBytesMin = 1U << 20U;
   options.flight_bytes = count_of(settings, "flight-recorder-bytes");
@@ -331,6 +346,7 @@ Parsed<bool> read_member(const Settings& settings, const std::string& default_ho
 
 Parsed<bool> read_process(const Settings& settings, ProcessOptions& options, node::Config& config) {
   if (const auto filled = fill_flight(settings, options); !filled) return tl::unexpected(filled.error());
+  if (const auto filled = fill_renewal(settings, options, config); !filled) return tl::unexpected(filled.error());
   fill_access(settings, config);
   fill_machine(settings, options);
   return true;

@@ -32,6 +32,7 @@ struct ProcessOptions {
   bool skips_syncs = false;        // --unsafe-no-fsync
   std::uint64_t flight_bytes = 0;  // --flight-recorder-bytes
   std::string flight_directory;
+  base::Duration flight_renew_interval{};
   TlsOptions tls;
   DiscoveryOptions discovery;
   io::Level log_level = io::Level::info;

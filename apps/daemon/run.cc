@@ -16,6 +16,7 @@
 #include "apps/daemon/config_file.h"
 #include "apps/daemon/daemon.h"
 #include "apps/daemon/data_directory_check.h"
+#include "apps/daemon/handover.h"
 #include "apps/daemon/importer.h"
 #include "apps/daemon/log_directory.h"
 #include "apps/daemon/machine.h"
@@ -24,7 +25,6 @@
 #include "apps/daemon/memory_lock.h"
 #include "apps/daemon/options.h"
 #include "apps/daemon/process_files.h"
-#include "apps/daemon/recorded_flags.h"
 #include "apps/daemon/usage.h"
 #include "apps/daemon/values.h"
 #include "io/real/log_fatal.h"
@@ -95,7 +95,8 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   Parsed<Settings> extended = add_environment(*settings, environment());
   if (!extended) return refused_settings(extended.error(), *settings, parse_boolean(settings->get("check")) == true);
   const bool is_check = parse_boolean(extended->get("check")) == true;
-  settings = with_config_file(*extended);
+  Handover handover = take_handover(*settings).value_or(Handover());
+  if (handover.renewals == 0) settings = with_config_file(*extended);
   if (!settings) return refused_settings(settings.error(), *extended, is_check);
   const Host host{default_host(), machine_memory_bytes()};
   Parsed<Member> member = program.make_member(*settings, host, false);
@@ -152,10 +153,18 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   base::Result<int> signal = 0;
   bool was_ready = false;
   for (bool needs_start = true; needs_start;) {
-    Daemon daemon(program, *directory, *member, head_of(*settings, host));
-    signal = daemon.run();
-    was_ready = daemon.was_ready();
-    needs_start = daemon.needs_restart();
+    auto daemon = std::make_unique<Daemon>(*settings, host, *directory, *member, handover);
+    signal = daemon->run();
+    was_ready = daemon->was_ready();
+    needs_start = daemon->needs_restart();
+    if (!daemon->is_renewal()) continue;
+    daemon.reset();
+    ++handover.renewals;
+    // The cluster may have grown since.
+    settings->values.erase("force-new-cluster");
+    member->config.force_new_cluster = false;
+    static_cast<void>(options.log.writer->flush(std::chrono::milliseconds(200)));
+    options.warnings = {"restarting within the process: " + execute_again(arguments, *settings, handover).detail};
   }
   if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
   close_log();

@@ -5,10 +5,6 @@
 
 namespace flight {
 
-namespace {
-constexpr std::size_t kBlockHeadBytes = 16;  // the length, its complement, the checksum
-}  // namespace
-
 bool BlockWriter::write(std::string_view bytes) {
   while (!bytes.empty()) {
     const std::string_view block = bytes.substr(0, kBlockBytesMax);

@@ -16,10 +16,11 @@
 namespace flight {
 
 inline constexpr std::size_t kBlockBytesMax = 256U << 10U;
+inline constexpr std::size_t kBlockHeadBytes = 16;  // the length, its complement, the checksum
 
 class BlockWriter {
  public:
-  explicit BlockWriter(Descriptor file) : file_(std::move(file)) {}
+  explicit BlockWriter(Descriptor file, std::uint64_t size = 0) : file_(std::move(file)), size_(size) {}
   // Writes one block, or several if `bytes` exceeds kBlockBytesMax. Returns false and sets errno on failure. Async-signal-safe.
   bool write(std::string_view bytes);
   int descriptor() const { return file_.get(); }
@@ -33,11 +34,12 @@ class BlockWriter {
 class BlockReader {
  public:
   // Reads no further than `size`.
-  BlockReader(Descriptor file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
+  BlockReader(Descriptor file, std::uint64_t size, std::uint64_t offset = 0) : file_(std::move(file)), size_(size), offset_(offset) {}
   // Returns the next block, which is valid until the next call. Returns an empty view if no complete block is left.
   std::string_view next();
   // Why reading stopped before the end of the file. Empty if it did not, or if only the last block is truncated, as after `kill -9`.
   const std::string& damage() const { return damage_; }
+  std::uint64_t offset() const { return offset_; }  // of the next block
 
  private:
   Descriptor file_;

@@ -18,7 +18,7 @@
 namespace flight {
 
 // The daemon's calls into its member (io::recording::Recording::mark). The numbers are part of the recording format.
-enum class Mark : std::uint8_t { start, stop, log_level, addresses, cluster };
+enum class Mark : std::uint8_t { start, stop, log_level, addresses, cluster, renewal };
 
 // Wraps `config.process` and `config.tools` so that their results pass through the replay hook. In a replay, both are null on input.
 node::Config with_recorded_process(node::Config config, io::ReplayHook& replay_hook, io::recording::Observer& observer);

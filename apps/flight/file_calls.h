@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/base/result.h"
 #include "io/real/descriptor.h"
@@ -26,6 +28,14 @@ base::Status read_at(int file, std::uint64_t offset, std::size_t size, std::stri
 base::Status copy_bytes(int from, int to, std::uint64_t size);
 
 std::uint64_t size_of(int file);
+
+using FileId = std::pair<std::uint64_t, std::uint64_t>;  // device and inode
+struct FileStatus {
+  FileId id;
+  std::uint64_t size = 0;
+};
+std::optional<FileStatus> status_of(const std::string& path);
+
 // The free space of the file system that contains `path`, or UINT64_MAX if it is unknown.
 std::uint64_t free_bytes_at(const std::string& path);
 void remove_tree(const std::string& path);

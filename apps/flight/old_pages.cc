@@ -7,92 +7,91 @@
 
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "core/base/hash.h"
 
 namespace flight {
 
 namespace {
 constexpr std::uint64_t kOldPageBytes = 8192;
+constexpr std::uint64_t kOldPageBlockBytes = kBlockHeadBytes + 12 + kOldPageBytes;
+constexpr std::uint64_t kKeptPagesMax = std::uint64_t{1} << 30U;
+constexpr const char* kIndexSuffix = ".index";
 }  // namespace
 
-class CopyOnWriteDisk::File final : public io::PageFile {
- public:
-  File(CopyOnWriteDisk& disk, std::shared_ptr<Linked> linked, std::unique_ptr<io::PageFile> file)
-      : disk_(disk), linked_(std::move(linked)), file_(std::move(file)) {}
-
-  base::Status write(std::uint64_t offset, std::span<const std::byte> data) override {
-    disk_.save(*linked_, *file_, offset, offset + data.size());
-    return file_->write(offset, data);
+base::Result<std::unique_ptr<OldPages>> OldPages::open(const Recording& recording, const std::set<FileId>& member_files) {
+  auto self = std::make_unique<OldPages>();
+  self->path_ = recording.path + kOldPagesFile;
+  std::vector<Linked> all;
+  for (const KeptFile& file : recording.head.files) {
+    const std::optional<FileStatus> status = status_of(recording.path + kFilesDirectory + file.path);
+    const std::uint64_t pages = self->is_saved_.size() + file.size / kOldPageBytes + 1;
+    if (!status || pages > kKeptPagesMax) return base::fail(base::Code::damaged, recording.path + " does not have " + file.path);
+    all.push_back({static_cast<std::uint32_t>(all.size()), file.size, self->is_saved_.size()});
+    self->is_saved_.resize(pages);
+    if (member_files.contains(status->id)) self->linked_[status->id] = all.back();
+    else self->initial_bytes_ += status->size;
   }
-  base::Status truncate(std::uint64_t size) override {
-    disk_.save(*linked_, *file_, size, UINT64_MAX);
-    return file_->truncate(size);
+  base::Result<Descriptor> written = open_file(self->path_, O_WRONLY | O_CREAT);
+  if (!written) return base::fail(written.error());
+  base::Result<Descriptor> read = open_file(self->path_, O_RDONLY);
+  if (!read) return base::fail(read.error());
+  const std::uint64_t size = size_of(read->get());
+  BlockReader blocks(std::move(*read), size, std::min(size, self->read_index()));
+  for (std::string_view block = blocks.next(); !block.empty(); block = blocks.next()) {
+    base::ByteReader in(block);
+    const std::uint32_t number = in.u32();
+    const std::uint64_t offset = in.u64();
+    if (number < all.size() && offset < all[number].size) self->is_saved_[all[number].first_page + offset / kOldPageBytes] = 1;
   }
-  // Syncing the old pages first lets the recording survive a power loss, except during a checkpoint.
-  base::Status sync() override {
-    disk_.sync();
-    return file_->sync();
-  }
-
-  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return file_->read(offset, into); }
-  base::Result<std::size_t> read_at_once(std::uint64_t offset, std::span<std::byte> into) override {
-    return file_->read_at_once(offset, into);
-  }
-  bool has_waited() const override { return file_->has_waited(); }
-  base::Result<std::uint64_t> size() override { return file_->size(); }
-
- private:
-  CopyOnWriteDisk& disk_;
-  const std::shared_ptr<Linked> linked_;
-  const std::unique_ptr<io::PageFile> file_;
-};
-
-base::Result<std::vector<KeptFile>> CopyOnWriteDisk::keep(const std::string& data_directory, const std::string& recording) {
-  base::Result<Descriptor> pages = open_file(recording + kOldPagesFile, O_WRONLY | O_CREAT | O_EXCL);
-  if (!pages) return base::fail(pages.error());
-  pages_.emplace(std::move(*pages));
-  const std::string files = recording + kFilesDirectory;
-  if (const base::Status made = make_directory(files); !made) return base::fail(made.error());
-  const base::Result<std::vector<std::string>> folders = list("");
-  if (!folders) return base::fail(folders.error());
-  std::vector<KeptFile> kept;
-  for (const std::string& folder : *folders) {
-    if (folder != "wal" && !folder.starts_with("store-")) continue;
-    if (const base::Status made = make_directory(files + folder); !made) return base::fail(made.error());
-    const base::Result<std::vector<std::string>> names = list(folder);
-    if (!names) return base::fail(names.error());
-    for (const std::string& name : *names) {
-      KeptFile file{std::string(folder).append("/").append(name)};
-      const base::Status done =
-          keep_file(data_directory + "/" + file.path, files + file.path, file, static_cast<std::uint32_t>(kept.size()));
-      if (!done) return base::fail(done.error());
-      kept.push_back(std::move(file));
-    }
-  }
-  return kept;
+  // A crash may have left an incomplete block. The member had not yet overwritten its page.
+  if (::ftruncate(written->get(), static_cast<off_t>(blocks.offset())) != 0) return system_failure("truncate " + self->path_);
+  self->initial_bytes_ += blocks.offset() + self->is_saved_.size();
+  self->pages_.emplace(std::move(*written), blocks.offset());
+  return self;
 }
 
-base::Status CopyOnWriteDisk::keep_file(const std::string& from, const std::string& to, KeptFile& file, std::uint32_t number) {
-  const base::Result<Descriptor> original = open_file(from, O_RDONLY);
-  if (!original) return base::fail(original.error());
-  file.size = size_of(original->get());
-  if (::linkat(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), AT_SYMLINK_FOLLOW) == 0) {
-    linked_[file.path] = std::make_shared<Linked>(Linked{number, file.size, std::vector<bool>(file.size / kOldPageBytes + 1)});
-    return {};
+// Returns how many bytes of old pages the index covers.
+std::uint64_t OldPages::read_index() {
+  const std::string bytes = read_file(path_ + kIndexSuffix).value_or("");
+  base::ByteReader in(bytes);
+  const std::uint64_t covered = in.u64();
+  const std::uint64_t checksum = in.u64();
+  const std::string_view is_saved = in.raw(is_saved_.size());
+  if (!in.ok() || base::hash64(is_saved, covered) != checksum) return 0;
+  is_saved_ = is_saved;
+  return synced_ = covered;
+}
+
+void OldPages::write_index() {
+  sync();
+  const std::lock_guard lock(mutex_);
+  if (!pages_) return;
+  std::string head;
+  base::ByteWriter out(head);
+  out.u64(pages_->size());
+  out.u64(base::hash64(is_saved_, pages_->size()));
+  static_cast<void>(write_file(path_ + kIndexSuffix, head + is_saved_));  // it only saves time
+}
+
+std::vector<std::uint64_t> OldPages::unsaved_pages(const FileChange& change) const {
+  std::vector<std::uint64_t> pages;
+  if (!pages_ || !shares(change.file)) return pages;
+  const Linked& linked = linked_.at(change.file);
+  for (std::uint64_t page = change.begin / kOldPageBytes; page * kOldPageBytes < std::min(change.end, linked.size); ++page) {
+    if (is_saved_[linked.first_page + page] == 0) pages.push_back(page);
   }
-  const base::Result<Descriptor> copy = open_file(to, O_WRONLY | O_CREAT | O_EXCL);
-  return copy ? copy_bytes(original->get(), copy->get(), file.size) : base::fail(copy.error());
+  return pages;
 }
 
-void CopyOnWriteDisk::discard() {
-  const std::lock_guard lock(pages_mutex_);
-  pages_.reset();
+std::uint64_t OldPages::unsaved_bytes(const FileChange& change) {
+  const std::lock_guard lock(mutex_);
+  return unsaved_pages(change).size() * kOldPageBlockBytes;
 }
 
-void CopyOnWriteDisk::save(Linked& linked, io::PageFile& file, std::uint64_t begin, std::uint64_t end) {
-  const std::lock_guard lock(pages_mutex_);
-  for (std::uint64_t page = begin / kOldPageBytes; pages_ && page * kOldPageBytes < std::min(end, linked.size); ++page) {
-    if (linked.is_saved[page]) continue;
-    linked.is_saved[page] = true;
+base::Status OldPages::save(const FileChange& change, io::PageFile& file) {
+  const std::lock_guard lock(mutex_);
+  for (const std::uint64_t page : unsaved_pages(change)) {
+    const Linked& linked = linked_.at(change.file);
     const std::uint64_t offset = page * kOldPageBytes;
     std::string block;
     base::ByteWriter out(block);
@@ -100,57 +99,22 @@ void CopyOnWriteDisk::save(Linked& linked, io::PageFile& file, std::uint64_t beg
     out.u64(offset);
     const std::size_t size = std::min(kOldPageBytes, linked.size - offset);
     block.resize(block.size() + size);
-    const base::Result<std::size_t> read = file.read(offset, base::as_writable_bytes(block).last(size));
-    if (read && pages_->write(block)) continue;
-    on_lost_((read ? system_failure("write an old page").value() : read.error()).detail);
-    pages_.reset();
+    if (const auto read = file.read(offset, base::as_writable_bytes(block).last(size)); !read) return base::fail(read.error());
+    if (!pages_->write(block)) return system_failure("write an old page");
+    is_saved_[linked.first_page + page] = 1;
   }
+  return {};
 }
 
-void CopyOnWriteDisk::sync() {
-  const std::lock_guard lock(pages_mutex_);
+void OldPages::sync() {
+  const std::lock_guard lock(mutex_);
   if (!pages_ || std::exchange(synced_, pages_->size()) == pages_->size()) return;
   static_cast<void>(::fdatasync(pages_->descriptor()));  // a replay detects a failure by the checksums
 }
 
-std::shared_ptr<CopyOnWriteDisk::Linked> CopyOnWriteDisk::find(std::string_view path) {
-  const std::lock_guard lock(names_mutex_);
-  const auto found = linked_.find(path);
-  return found == linked_.end() ? nullptr : found->second;
-}
-
-// Writes to a WAL file are not intercepted and can go to any offset, so save the whole file now.
-base::Result<std::unique_ptr<io::LogFile>> CopyOnWriteDisk::open_log_file(std::string_view path) {
-  if (const std::shared_ptr<Linked> linked = find(path)) {
-    const base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, io::Open::existing);
-    if (!file) return base::fail(file.error());
-    save(*linked, **file, 0, UINT64_MAX);
-    sync();
-  }
-  return ForwardingDisk::open_log_file(path);
-}
-
-base::Result<std::unique_ptr<io::PageFile>> CopyOnWriteDisk::open_page_file(std::string_view path, io::Open mode) {
-  base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, mode);
-  std::shared_ptr<Linked> linked = find(path);
-  if (!file || linked == nullptr) return file;
-  return std::make_unique<File>(*this, std::move(linked), std::move(*file));
-}
-
-base::Status CopyOnWriteDisk::rename(std::string_view from, std::string_view to) {
-  if (base::Status renamed = ForwardingDisk::rename(from, to); !renamed) return renamed;
-  const std::lock_guard lock(names_mutex_);
-  const auto moved = linked_.extract(std::string(from));
-  if (moved) linked_[std::string(to)] = moved.mapped();
-  else linked_.erase(std::string(to));
-  return {};
-}
-
-base::Status CopyOnWriteDisk::remove(std::string_view path) {
-  if (base::Status removed = ForwardingDisk::remove(path); !removed) return removed;
-  const std::lock_guard lock(names_mutex_);
-  linked_.erase(std::string(path));
-  return {};
+void OldPages::close() {
+  const std::lock_guard lock(mutex_);
+  pages_.reset();
 }
 
 base::Status put_back_old_pages(const std::string& path, const std::vector<Descriptor>& copies) {

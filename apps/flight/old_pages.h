@@ -1,57 +1,64 @@
-// apps/flight/old_pages.h: preserves a member's files as they were when the recording began, without copying them.
+// apps/flight/old_pages.h: preserves a member's files as they were when a recording began, without copying them.
 //
 // A hard link preserves a file that the member renames or removes. When the member writes to a file, each page is saved before its first
-// change. Only jobs write pages, truncate files and open WAL files, so the event loop never waits for this.
+// change. This continues in later processes for as long as the recording is kept.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "apps/flight/blocks.h"
 #include "apps/flight/recording.h"
-#include "io/forwarding_disk.h"
+#include "io/disk.h"
 
 namespace flight {
 
-class CopyOnWriteDisk final : public io::ForwardingDisk {
+// A range of bytes that the member is about to change.
+struct FileChange {
+  FileId file;
+  std::uint64_t begin = 0;
+  std::uint64_t end = UINT64_MAX;
+};
+
+// Of one recording. Thread-safe.
+class OldPages {
  public:
-  // `disk` must outlive this object. A job calls `on_lost` if it cannot save an old page; the member's write still proceeds.
-  CopyOnWriteDisk(io::Disk& disk, std::function<void(const std::string& why)> on_lost)
-      : ForwardingDisk(disk), on_lost_(std::move(on_lost)) {}
+  // Protects those of the recording's files that are among `member_files`.
+  static base::Result<std::unique_ptr<OldPages>> open(const Recording& recording, const std::set<FileId>& member_files);
 
-  // Links the WAL and the stores into the recording, or copies them across file systems. Call it before the member opens any file.
-  base::Result<std::vector<KeptFile>> keep(const std::string& data_directory, const std::string& recording);
-  // Stops saving pages and releases the file of old pages. Thread-safe.
-  void discard();
-
-  base::Result<std::unique_ptr<io::LogFile>> open_log_file(std::string_view path) override;
-  base::Result<std::unique_ptr<io::PageFile>> open_page_file(std::string_view path, io::Open mode) override;
-  base::Status rename(std::string_view from, std::string_view to) override;
-  base::Status remove(std::string_view path) override;
+  // The disk space that the recording's files took when they were opened: old pages, and files that the member does not share.
+  std::uint64_t initial_bytes() const { return initial_bytes_; }
+  bool shares(FileId file) const { return linked_.contains(file); }  // never waits
+  // What save() would write.
+  std::uint64_t unsaved_bytes(const FileChange& change);
+  base::Status save(const FileChange& change, io::PageFile& file);
+  void sync();
+  // Writes down which pages are saved, so that the next process need not read them.
+  void write_index();
+  // Stops saving pages.
+  void close();
 
  private:
   struct Linked {
-    std::uint32_t number = 0;    // index into Head::files
-    std::uint64_t size = 0;      // when the recording began
-    std::vector<bool> is_saved;  // by page
+    std::uint32_t number = 0;      // index into Head::files
+    std::uint64_t size = 0;        // when the recording began
+    std::uint64_t first_page = 0;  // index into is_saved_
   };
-  class File;
 
-  base::Status keep_file(const std::string& from, const std::string& to, KeptFile& file, std::uint32_t number);
-  std::shared_ptr<Linked> find(std::string_view path);
-  void save(Linked& linked, io::PageFile& file, std::uint64_t begin, std::uint64_t end);
-  void sync();
+  std::uint64_t read_index();
+  std::vector<std::uint64_t> unsaved_pages(const FileChange& change) const;
 
-  const std::function<void(const std::string&)> on_lost_;
-  std::mutex names_mutex_;  // the event loop takes it, so never hold it during disk I/O
-  std::map<std::string, std::shared_ptr<Linked>, std::less<>> linked_;
-  std::mutex pages_mutex_;
+  std::string path_;
+  std::map<FileId, Linked> linked_;
+  std::uint64_t initial_bytes_ = 0;
+  std::mutex mutex_;
+  std::string is_saved_;  // one byte for each page of each file
   std::optional<BlockWriter> pages_;
   std::uint64_t synced_ = 0;
 };

@@ -9,9 +9,9 @@
 #include <string>
 #include <thread>
 
+#include "apps/flight/copy_on_write_disk.h"
 #include "apps/flight/external_inputs.h"
 #include "apps/flight/fatal_signals.h"
-#include "apps/flight/old_pages.h"
 #include "apps/flight/recording_writer.h"
 #include "io/recording/world.h"
 #include "io/redaction.h"
@@ -19,11 +19,13 @@
 namespace flight {
 
 struct RecorderOptions {
-  std::uint64_t bytes_max = 0;  // limit of the input log; 0: recording is disabled
+  std::uint64_t bytes_max = 0;  // of the input log, or with `renews` of all recordings; 0: recording is disabled
   std::string data_directory;
   std::string shelf;
   Head head;                           // the recorder fills in the start time and the files
   io::Redaction* redaction = nullptr;  // outlives the recorder; null: secrets are recorded too
+  bool renews = false;
+  std::uint64_t renewals = 0;  // so far
 };
 
 // The dependencies of a node::Server.
@@ -45,27 +47,39 @@ class Recorder final : private CrashListener {
   // The dependencies to give to the server: the recording wrappers, or the real ones if recording is off.
   const RecordedEnvironment& surroundings() const { return recorded_ ? *recorded_ : real_; }
 
-  // Call it just before the server starts or stops, and just after the log level changes.
+  // A quarter of the input log's space is left for the time that a renewal may have to wait.
+  bool needs_renewal() const { return writer_ ? writer_->free_bytes() < tape_bytes_max_ / 4 : lacks_disk_space_; }
+  // Whether a new recording would have enough of the disk. Thread-safe.
+  base::Status check_disk(std::uint64_t free_bytes_min = 2 * kFreeBytesMin) const;
+
+  // Call it just before the server starts, stops or plans a restart, and just after the log level changes.
   void mark(Mark mark);
   void on_turn_over(base::Duration length);
   void end(End how);
 
  private:
-  base::Status begin(const RecorderOptions& options);
+  class Stats;
+
+  base::Status open_archives(const base::Result<MemberFiles>& files);
+  base::Status begin(const MemberFiles& files);
   void discard();
   void on_crash(std::string_view text, bool is_from_outside) override;
 
-  RecordedEnvironment real_;
+  const RecorderOptions options_;
   const std::string path_;
   const std::thread::id loop_thread_ = std::this_thread::get_id();
+  KeptRecordings kept_;
   CopyOnWriteDisk disk_;
-  const io::World below_;
+  RecordedEnvironment real_;  // on disk_, because archives need it even if recording is off
+  std::uint64_t tape_bytes_max_ = 0;
   std::optional<RecordingWriter> writer_;
   std::optional<io::recording::Recording> recording_;
   std::optional<RecordedLookups> lookups_;
   std::optional<RecordedEnvironment> recorded_;
   std::optional<FatalSignals> signals_;
   bool has_logged_end_ = false;
+  bool has_logged_excess_ = false;
+  bool lacks_disk_space_ = false;
 };
 
 }  // namespace flight

@@ -18,8 +18,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::array<std::string_view, 10> kEndNames = {"none",   "running", "saved",   "stopped", "refused",
-                                                        "failed", "crashed", "aborted", "cut",     "discarded"};
+constexpr std::array<std::string_view, 11> kEndNames = {"none",    "running", "saved", "stopped",   "refused", "failed",
+                                                        "crashed", "aborted", "cut",   "discarded", "renewed"};
 
 template <typename T>
 bool read_field(const json& object, const char* name, json::value_t type, T& into) {
@@ -82,6 +82,7 @@ std::string to_words(const End& end) {
     case EndKind::running: return "the member is running";
     case EndKind::saved: return "the recording was saved while the member was running";
     case EndKind::stopped: return "the member stopped on request";
+    case EndKind::renewed: return "the member restarted to begin a new recording";
     case EndKind::refused: return "the member refused to start: " + end.text;
     case EndKind::failed: return "the member stopped itself: " + end.text;
     case EndKind::crashed: return "the member crashed: " + end.text;

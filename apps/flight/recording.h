@@ -53,6 +53,7 @@ enum class EndKind : std::uint8_t {
   aborted,    // another process sent a fatal signal
   cut,        // the recorder stopped, and the member continued
   discarded,  // like `cut`, but nothing is left to replay
+  renewed,    // the member restarted to begin a new recording
 };
 std::string_view to_text(EndKind kind);
 

@@ -45,6 +45,7 @@ bool RecordingWriter::append(const io::recording::Chunk& chunk) {
   if (taken_bytes_ > options_.bytes_max) end_locked({EndKind::cut, "the recording reached the limit set by --flight-recorder-bytes"});
   if (waiting_.size() * kBlockBytesMax > options_.unwritten_bytes_max) end_locked({EndKind::cut, "the recording's disk is too slow"});
   if (has_ended()) return false;
+  free_bytes_.store(options_.bytes_max - taken_bytes_, std::memory_order_relaxed);
   add(head.bytes());
   add(chunk.records);
   if (std::exchange(is_asleep_, false)) wake_.notify_one();
@@ -57,6 +58,7 @@ inline void RecordingWriter::add(std::string_view bytes) {
       if (spare_.empty()) spare_.emplace_back().reserve(kBlockBytesMax);
       waiting_.push_back(std::move(spare_.back()));
       spare_.pop_back();
+      taken_bytes_ += kBlockHeadBytes;
     }
     const std::string_view part = bytes.substr(0, kBlockBytesMax - waiting_.back().size());
     waiting_.back() += part;
@@ -80,15 +82,16 @@ End RecordingWriter::ending() {
   return end_;
 }
 
-std::uint64_t RecordingWriter::free_bytes() {
-  const std::lock_guard lock(mutex_);
-  return has_ended() ? 0 : options_.bytes_max - taken_bytes_;
-}
+std::uint64_t RecordingWriter::free_bytes() const { return has_ended() ? 0 : free_bytes_.load(std::memory_order_relaxed); }
 
 void RecordingWriter::run() {
   auto looked_at = std::chrono::steady_clock::time_point();
+  std::uint64_t announced_free = options_.bytes_max;
   for (bool is_running = true; is_running;) {
     is_running = wait_for_work();
+    // Outside the file's lock, which a crashing thread needs.
+    const std::uint64_t free_before = std::exchange(announced_free, free_bytes_.load(std::memory_order_relaxed));
+    options_.before_write(free_before - announced_free);
     if (const auto now = std::chrono::steady_clock::now(); now - looked_at >= kSpaceCheckInterval) {
       looked_at = now;
       if (free_bytes_at(options_.directory) < options_.free_bytes_min) end({EndKind::discarded, "its disk is nearly full"});

@@ -31,6 +31,7 @@ class RecordingWriter final : public io::recording::Sink {
     std::function<void()> on_discarded;  // called on the writer's thread to delete the rest of the recording
     std::uint64_t unwritten_bytes_max = 64U << 20U;
     std::uint64_t free_bytes_min = kFreeBytesMin;
+    std::function<void(std::uint64_t bytes)> before_write = [](std::uint64_t /*bytes*/) {};  // on the writer's thread, also when idle
   };
   RecordingWriter(Descriptor tape, Descriptor end, Options options);
   // Waits until everything is written.
@@ -45,7 +46,7 @@ class RecordingWriter final : public io::recording::Sink {
   void end(End how);
   bool has_ended() const { return has_ended_.load(std::memory_order_relaxed); }
   End ending();
-  std::uint64_t free_bytes();  // bytes left until the limit; 0 after the recording has ended
+  std::uint64_t free_bytes() const;  // bytes left until the limit; 0 after the recording has ended
 
   // For the handler of a fatal signal: writes all pending blocks, then `last`. Nothing can be appended afterwards.
   void write_after_crash(const io::recording::Chunk& last, EndKind kind, std::string_view text);
@@ -71,6 +72,7 @@ class RecordingWriter final : public io::recording::Sink {
   std::vector<std::string> waiting_;  // blocks
   std::vector<std::string> spare_;
   std::uint64_t taken_bytes_ = 0;
+  std::atomic<std::uint64_t> free_bytes_ = options_.bytes_max;
   bool is_asleep_ = false;  // the thread sleeps until a chunk arrives
   bool is_closing_ = false;
   End end_;

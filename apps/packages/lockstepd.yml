@@ -42,4 +42,11 @@ initial-advertise-peer-urls: http://localhost:2380
 #auto-compaction-mode: periodic
 #auto-compaction-retention: "1h"
 
+# Record all inputs, so that `lockstep replay` can reproduce a crash. With renewal, the members restart themselves, one at a time,
+# to begin a new recording. Choose at least ten times the size of the data directory.
+#flight-recorder-bytes: 32GiB
+#flight-recorder-renew: true
+# A cluster of one or two members also needs this. Its clients wait during each restart.
+#flight-recorder-renew-without-quorum: true
+
 #log-level: info

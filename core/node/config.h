@@ -35,6 +35,10 @@ struct TracingConfig {
   std::uint32_t samples_per_million = 0;  // of calls whose clients say nothing of traces
 };
 
+// Whether Server::plan_restart() may be called, and whether the other voters must then be a quorum.
+enum class PlannedRestarts : std::uint8_t { off, with_quorum, even_without_quorum };
+
+class GatewayObserver;
 class ProcessMonitor;
 class ProcessTools;
 
@@ -78,15 +82,17 @@ struct Config {
   base::Duration warning_apply_duration = std::chrono::milliseconds(100);          // of a read, or a write through the log
   base::Duration warning_unary_request_duration = std::chrono::milliseconds(300);  // of any call with one answer
   TracingConfig tracing;
-  bool has_profiles = false;                // --enable-pprof, or --log-level debug
-  bool has_json_gateway = true;             // the API in JSON, below /v3/ on the ports of clients
-  std::vector<std::string> cors_origins;    // --cors: pages from there may ask by a browser; none, or `*`: any
-  std::vector<std::string> host_whitelist;  // whose names a request by plain HTTP may have for this member; likewise
+  bool has_profiles = false;                    // --enable-pprof, or --log-level debug
+  bool has_json_gateway = true;                 // the API in JSON, below /v3/ on the ports of clients
+  GatewayObserver* gateway_observer = nullptr;  // outlives the server
+  std::vector<std::string> cors_origins;        // --cors: pages from there may ask by a browser; none, or `*`: any
+  std::vector<std::string> host_whitelist;      // whose names a request by plain HTTP may have for this member; likewise
 
   // A member that finds its files damaged has the others raise the alarm CORRUPT. No flag says so.
   bool reports_damage = true;
   // Any other mode needs a listener that restarts the server (ServerListener::on_restart_needed()). The daemon's default is `store`.
   RepairMode self_repair = RepairMode::off;
+  PlannedRestarts planned_restarts = PlannedRestarts::off;  // likewise
   std::string build;  // identifies the executable; a divergence between different builds is not repaired
 
   // No flag says so: a lower one makes this member take part as an earlier version would, for tests of upgrades.

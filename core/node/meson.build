@@ -31,6 +31,7 @@ node_lib = static_library('lockstep_node',
   'restore/checksum.cc', 'restore/restore.cc',
   'repair/files.cc', 'repair/repair_context.cc', 'repair/replacement.cc', 'repair/self_repair.cc', 'repair/store_repair.cc',
   'repair/successors.cc', 'repair/survey.cc',
+  'restart/planned_restart.cc',
   kwargs: library_settings, dependencies: node_deps)
 node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
 

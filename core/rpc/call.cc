@@ -557,6 +557,11 @@ void Call::abort(const Status& status) {
   if (told != nullptr) told->on_cancelled();
 }
 
+void Call::end_if_endless() {
+  const bool is_stream = (stage_ == Stage::open || stage_ == Stage::parked) && route_->stream != nullptr;
+  if (is_stream && !route_->stream->is_finite()) abort({StatusCode::unavailable, "the server is restarting"});
+}
+
 void Call::answer(const Status& status) {
   ASSERT(stage_ == Stage::open || stage_ == Stage::parked);
   count_end(status.code);

@@ -56,6 +56,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void mind_request() override;
   void unpark() override;
   void give_room() override;
+  void end_if_endless() override;
   ssize_t read_data(std::size_t length, std::uint32_t& flags) override;
   std::string_view front(std::size_t length) const override { return queue_.front().substr(0, length); }
   void pop(std::size_t length) override;

@@ -114,11 +114,13 @@ void Connection::receive(std::string_view bytes) {
         case Protocol::http1:
           if (traffic_ == Traffic::calls) return die();
           start_http1();
+          if (drain_) http1_->drain(true);
           return http1_->receive(std::exchange(opening_, {}));
         case Protocol::http2:
           // Pages are served over HTTP/2 only where TLS secures it.
           if (traffic_ == Traffic::pages && !stream_->is_secure()) return die();
           start_http2();
+          if (drain_) drain(*drain_);
           return feed(std::exchange(opening_, {}));
       }
       return;
@@ -392,10 +394,12 @@ bool Connection::park(Exchange& call) {
 
 // --- ending ---
 
-void Connection::drain() {
-  is_draining_ = true;
+void Connection::drain(Drain kind) {
+  drain_ = kind;
   switch (stage_) {
-    case Stage::opening: return die();
+    case Stage::opening:
+      if (kind == Drain::for_stop) die();
+      return;
     case Stage::http2: {
       // Calls that are on their way are still served: the client is warned first, and only once its
       // acknowledgement has come back are later calls refused (RFC 9113 §6.8).
@@ -406,7 +410,8 @@ void Connection::drain() {
       return wake();
     }
     case Stage::http1:
-      http1_->drain();
+      if (kind == Drain::for_restart && http1_->is_streaming()) return die();
+      http1_->drain(kind == Drain::for_restart && http1_->has_partial_request());
       return wake();
     case Stage::closing:
     case Stage::lingering:
@@ -529,10 +534,12 @@ void Connection::on_ping(const nghttp2_ping& ping) {
     if (!ping_policy_.allow_ping(core_.world.clock.now(), first_call_ != nullptr)) send_away("too_many_pings");
     return;
   }
-  if (!is_draining_ || h2_text(ping.opaque_data, sizeof ping.opaque_data) != kDrainPing) return;
+  if (!drain_ || h2_text(ping.opaque_data, sizeof ping.opaque_data) != kDrainPing) return;
   const int rv = nghttp2_submit_goaway(session_.get(), NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_.get()),
                                        NGHTTP2_NO_ERROR, nullptr, 0);
   ASSERT(rv == 0);
+  if (drain_ != Drain::for_restart) return;
+  for (Exchange* call = first_call_; call != nullptr; call = call->next) call->end_if_endless();
 }
 
 void Connection::on_reset() {

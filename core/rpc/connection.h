@@ -47,7 +47,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   void die();
   bool is_dead() const { return stage_ == Stage::dead; }
   // Graceful: new calls are turned away, open ones may end.
-  void drain();
+  void drain(Drain kind);
 
   // By the server, once for each wake() and ask_next_turn().
   void flush();
@@ -169,7 +169,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   bool is_reading_paused_ = false;
 
   bool has_settings_ = false;  // the client's first SETTINGS: its preface is complete
-  bool is_draining_ = false;
+  std::optional<Drain> drain_;
   bool is_blamed_ = false;  // for breaking the rules of HTTP/2
   bool has_pinged_ = false;  // our keepalive ping is on its way, and nothing has come since
   base::Instant last_read_;

@@ -31,6 +31,7 @@ class Exchange {
   virtual void mind_request() = 0;  // starts the timeout of an incomplete request
   virtual void unpark() = 0;        // the connection can buffer responses again
   virtual void give_room() {}       // the output queue is empty, and a handler is waiting for that
+  virtual void end_if_endless() {}  // for Drain::for_restart
 
   // The session reads from the response body.
   virtual ssize_t read_data(std::size_t length, std::uint32_t& flags) = 0;

@@ -249,9 +249,9 @@ void Http1Session::answer(const HttpResponse& response, bool stays_open) {
   is_over_ = !stays_open;
 }
 
-void Http1Session::drain() {
+void Http1Session::drain(bool awaits_request) {
   is_draining_ = true;
-  if (!is_serving_) is_over_ = true;  // whatever has come of a request has had no effect
+  if (!is_serving_ && !awaits_request) is_over_ = true;  // whatever has come of a request has had no effect
 }
 
 Http1Session::Flushed Http1Session::flush() {

@@ -38,7 +38,9 @@ class Http1Session final : private HttpCall, private UnfinishedRequest {
   void on_next_turn();
   void on_gone();  // nobody listens
   // No further requests; the one that is served may end.
-  void drain();
+  void drain(bool awaits_request);
+  bool has_partial_request() const { return !parser_.is_idle(); }
+  bool is_streaming() const { return tunnel_ != nullptr || (in_parts_ && does_end_with_client_); }
 
   // Writes what there is to say. `more`: wants on_next_turn(). `over`: all has been said.
   enum class Flushed : std::uint8_t { waiting, more, over };

@@ -86,11 +86,11 @@ class Server::Impl final : public Attention {
     return listeners_.back()->listener->address();
   }
 
-  void drain(io::Completion& done) {
+  void drain(io::Completion& done, Drain kind) {
     ASSERT(drained_ == nullptr);
     drained_ = &done;
     listeners_.clear();
-    for (const auto& [number, connection] : connections_) connection->drain();
+    for (const auto& [number, connection] : connections_) connection->drain(kind);
     if (connections_.empty()) ask_next_turn();
   }
 
@@ -217,7 +217,7 @@ StreamHandler* Server::find_stream(std::string_view path) const {
   return route == nullptr ? nullptr : route->stream;
 }
 base::Result<io::Address> Server::listen(const io::Address& address, Traffic traffic) { return impl_->listen(address, traffic); }
-void Server::drain(io::Completion& done) { impl_->drain(done); }
+void Server::drain(io::Completion& done, Drain kind) { impl_->drain(done, kind); }
 std::size_t Server::connection_count() const { return impl_->connection_count(); }
 const io::MemoryLedger& Server::memory() const { return impl_->core().memory; }
 const io::MemoryLedger& Server::http_memory() const { return impl_->core().http_memory; }

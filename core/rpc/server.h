@@ -78,6 +78,12 @@ class UnaryCall : public CallContext {
   ~UnaryCall() = default;
 };
 
+enum class Drain : std::uint8_t {
+  for_stop,
+  // Clients can reconnect at once, so streams such as watches end with UNAVAILABLE. A connection that was just accepted is still served.
+  for_restart,
+};
+
 class UnaryHandler {
  public:
   // `request` is the message without its frame; it lives until handle() returns.
@@ -125,6 +131,8 @@ class StreamHandler {
   // The receiver, owned by the service, lives until finish() or on_cancelled(). Null when open() itself
   // has already called finish().
   virtual StreamReceiver* open(StreamCall& call) = 0;
+  // Its streams end by themselves, so Drain::for_restart waits for them.
+  virtual bool is_finite() const { return false; }
 
  protected:
   ~StreamHandler() = default;
@@ -216,7 +224,7 @@ class Server {
 
   // Graceful: stops accepting, sends GOAWAY, lets open calls end. `done` is told when the last connection
   // is gone; who cannot wait destroys the server.
-  void drain(io::Completion& done);
+  void drain(io::Completion& done, Drain kind = Drain::for_stop);
 
   std::size_t connection_count() const;
   // What it holds for clients.

@@ -59,16 +59,22 @@ base::Result<std::unique_ptr<RealListener>> RealListener::open(const Devices& de
                                                                const std::vector<SocketAddress>& candidates,
                                                                ListenHandler& handler) {
   ASSERT(!candidates.empty());
+  const std::string name = to_text(address);
+  if (devices.kept != nullptr && devices.kept->by_address.contains(name)) {
+    Descriptor socket = std::move(devices.kept->by_address.extract(devices.kept->by_address.lower_bound(name)).mapped());
+    return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(candidates.front()), handler);
+  }
   int error_number = 0;
   for (const SocketAddress& candidate : candidates) {
     Descriptor socket = bound(candidate, devices.shares_ports, error_number);
-    if (socket.is_open()) return std::make_unique<RealListener>(devices, std::move(socket), SocketFile(candidate), handler);
+    if (socket.is_open()) return std::make_unique<RealListener>(devices, name, std::move(socket), SocketFile(candidate), handler);
   }
   return base::fail(error_of(error_number, "listen " + to_text(address)));
 }
 
-RealListener::RealListener(const Devices& devices, Descriptor socket, SocketFile file, ListenHandler& handler)
+RealListener::RealListener(const Devices& devices, std::string name, Descriptor socket, SocketFile file, ListenHandler& handler)
     : devices_(devices),
+      name_(std::move(name)),
       loop_(devices.loop),
       handler_(handler),
       id_(loop_.enroll(*this)),
@@ -80,6 +86,11 @@ RealListener::RealListener(const Devices& devices, Descriptor socket, SocketFile
 RealListener::~RealListener() {
   devices_.clock.disarm(*this);
   devices_.limiter.forget(*this);
+  if (devices_.kept != nullptr && devices_.kept->is_collecting) {
+    loop_.watch_other(id_, socket_.get(), 0);
+    file_.release();
+    devices_.kept->by_address.emplace(name_, std::move(socket_));
+  }
   loop_.retire(id_);
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -18,6 +20,12 @@
 
 namespace io::real {
 
+// Listening sockets that stay open between two runs of a member. The kernel queues their connections meanwhile.
+struct KeptSockets {
+  bool is_collecting = false;  // a listener that is destroyed leaves its socket here
+  std::multimap<std::string, Descriptor> by_address;
+};
+
 class RealListener final : public io::Listener, private Source, private Timer, private ConnectionSlotListener {
  public:
   // All of them outlive it.
@@ -27,13 +35,14 @@ class RealListener final : public io::Listener, private Source, private Timer, p
     io::Observer& observer;
     ConnectionLimiter& limiter;
     bool shares_ports = false;  // with other processes that do so as well: each gets some of the connections
+    KeptSockets* kept = nullptr;
   };
 
   // Binds the first of `candidates` that can be had. The error is the last one's and names `address`.
   static base::Result<std::unique_ptr<RealListener>> open(const Devices& devices, const Address& address,
                                                           const std::vector<SocketAddress>& candidates,
                                                           ListenHandler& handler);
-  RealListener(const Devices& devices, Descriptor socket, SocketFile file, ListenHandler& handler);
+  RealListener(const Devices& devices, std::string name, Descriptor socket, SocketFile file, ListenHandler& handler);
   ~RealListener() override;
   Address address() const override { return SocketAddress::of_socket(socket_.get()).address(); }
 
@@ -46,12 +55,13 @@ class RealListener final : public io::Listener, private Source, private Timer, p
   void listen_again();
 
   const Devices devices_;
+  const std::string name_;  // the address that was asked for
   RealLoop& loop_;
   ListenHandler& handler_;
   const std::shared_ptr<std::uint64_t> taken_ = std::make_shared<std::uint64_t>(0);  // seats, by its connections
   bool is_short_ = false;  // and the operator was told
   SourceId id_;
-  const SocketFile file_;  // goes after the socket
+  SocketFile file_;  // goes after the socket
   Descriptor socket_;
 };
 

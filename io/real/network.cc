@@ -24,7 +24,7 @@ base::Result<std::unique_ptr<Listener>> RealNetwork::listen(const Address& addre
     if (!found) return base::fail(base::Code::invalid, "listen " + to_text(address) + ": " + found.error().detail);
     candidates = std::move(*found);
   }
-  base::Result<std::unique_ptr<RealListener>> listener = RealListener::open({loop_, clock_, observer_, limiter_, shares_ports_}, address, candidates, handler);
+  base::Result<std::unique_ptr<RealListener>> listener = RealListener::open({loop_, clock_, observer_, limiter_, shares_ports_, kept_}, address, candidates, handler);
   if (!listener) return base::fail(std::move(listener.error()));
   return std::move(*listener);
 }

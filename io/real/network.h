@@ -12,6 +12,8 @@
 
 namespace io::real {
 
+struct KeptSockets;
+
 // Literal addresses need no lookup; names are resolved off the loop for connect(), and at once, waiting, for
 // listen(), which belongs to the start of a member.
 class RealNetwork final : public io::Network {
@@ -22,6 +24,8 @@ class RealNetwork final : public io::Network {
 
   // Before listen(): other processes may listen on the same ports (SO_REUSEPORT).
   void share_ports() { shares_ports_ = true; }
+  // Before listen(), which then prefers one of these sockets. They outlive all listeners.
+  void use_kept_sockets(KeptSockets& kept) { kept_ = &kept; }
 
   base::Result<std::unique_ptr<Listener>> listen(const Address& address, ListenHandler& handler) override;
   std::unique_ptr<Stream> connect(const Address& address, StreamHandler& handler) override;
@@ -33,6 +37,7 @@ class RealNetwork final : public io::Network {
   ConnectionLimiter limiter_;
   Resolver resolver_;
   bool shares_ports_ = false;
+  KeptSockets* kept_ = nullptr;
 };
 
 }  // namespace io::real

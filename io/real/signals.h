@@ -33,12 +33,15 @@ class StopSignals final : private Source {
   StopSignals(const StopSignals&) = delete;
   StopSignals& operator=(const StopSignals&) = delete;
 
+  // The signals stay blocked after destruction, even across an exec, and wait for the next StopSignals.
+  void keep_blocked() { sigemptyset(&set_); }
+
  private:
   void on_ready(std::uint32_t events) override;
 
   RealLoop& loop_;
   SignalHandler& handler_;
-  const sigset_t set_;
+  sigset_t set_;
   SourceId id_;
   Descriptor descriptor_;
 };

@@ -19,6 +19,7 @@ class SocketFile {
   SocketFile& operator=(SocketFile&& other) = delete;
   // Removes the file, unless another process has replaced it.
   ~SocketFile();
+  void release() { path_.clear(); }  // the file stays
 
  private:
   std::string path_;  // empty: none

@@ -101,6 +101,12 @@ void ReplayObserver::on_gone(std::uint64_t stream) {
   if (const base::MemberId other = connections_.extract(stream).mapped()->other(); other != base::MemberId::none) on_peer_lost(other);
 }
 
+// The server numbers its connections differently than the recording numbers its streams.
+ReplayObserver::Call ReplayObserver::on_gateway_call(std::uint64_t connection, std::string_view path) {
+  constexpr std::uint64_t kFirstJsonConnection = 1'000'000'000;
+  return {kFirstJsonConnection + connection, ++gateway_calls_, path};
+}
+
 std::string ReplayObserver::request_words(const Call& call, std::string_view message) const {
   return or_method(wording_.request != nullptr ? wording_.request(call.path, message) : "", call.path, message);
 }

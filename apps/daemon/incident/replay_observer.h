@@ -1,4 +1,4 @@
-// apps/daemon/incident/replay_observer.h: decodes the traffic of a replayed member into gRPC calls and raft messages.
+// apps/daemon/incident/replay_observer.h: decodes the traffic of a replayed member into gRPC and JSON calls, and raft messages.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct Wording {
   std::string (*command)(std::string_view bytes) = nullptr;
 };
 
-class ReplayObserver : public shell::ReplayListener {
+class ReplayObserver : public shell::ReplayListener, protected node::GatewayObserver {
  public:
   explicit ReplayObserver(const Wording& wording);
   ~ReplayObserver() override;
@@ -37,23 +37,16 @@ class ReplayObserver : public shell::ReplayListener {
   void on_read(std::uint64_t stream, std::string_view bytes) final;
   void on_written(std::uint64_t stream, std::string_view bytes) final;
   void on_gone(std::uint64_t stream) final;
+  node::GatewayObserver* gateway_observer() final { return this; }
 
  protected:
-  // A client's gRPC call.
-  struct Call {
-    std::uint64_t connection = 0;
-    std::uint32_t stream = 0;
-    std::string_view path;
-  };
   // Identifies a raft message.
   struct Passage {
     bool is_sent = false;
     base::MemberId other;
     std::uint64_t ordinal = 0;  // position on its connection; the same on both sides
   };
-  virtual void on_request(const Call& call, std::string_view message) = 0;
-  virtual void on_answer(const Call& call, std::string_view message) = 0;
-  virtual void on_status(const Call& call, const rpc::Status& status) = 0;
+  // Subclasses get gRPC calls through the methods of GatewayObserver too.
   virtual void on_raft(const Passage& /*passage*/, const raft::Message& /*message*/) {}
   virtual void on_peer_lost(base::MemberId /*other*/) {}
 
@@ -65,8 +58,11 @@ class ReplayObserver : public shell::ReplayListener {
 
  private:
   class Connection;
+
+  Call on_gateway_call(std::uint64_t connection, std::string_view path) final;
   const Wording wording_;
   sim::StoryMoment now_;
+  std::uint32_t gateway_calls_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
 };
 

@@ -46,7 +46,9 @@ void stage_faults(const IncidentLog& one, const std::vector<std::uint64_t>& memb
     } else if (note.is(sim::StoryKind::rare_branch) && note.text == to_text(base::Mark::store_without_space)) {
       action.kind = sim::ActionKind::disk_full;
     } else if (note.is(sim::StoryKind::crashed) && one.recording.end.kind != flight::EndKind::crashed) {  // the run must crash unaided
-      action.kind = one.recording.end.kind == flight::EndKind::stopped ? sim::ActionKind::process_stop : sim::ActionKind::process_kill;
+      const flight::EndKind end = one.recording.end.kind;
+      action.kind = end == flight::EndKind::stopped || end == flight::EndKind::renewed ? sim::ActionKind::process_stop
+                                                                                       : sim::ActionKind::process_kill;
     } else {
       continue;
     }

@@ -59,7 +59,8 @@ class Player final : public flight::CrashListener,
     input_log_.emplace(std::move(*tape), recording_.tape_bytes);
     io::recording::Playback playback(*input_log_, *this, {&files_, &threads_, this, options_.replay_observer});
     playback_ = &playback;
-    const node::Config config = flight::with_recorded_process(member->config, playback.world().random.replay_hook(), playback.observer());
+    node::Config config = flight::with_recorded_process(member->config, playback.world().random.replay_hook(), playback.observer());
+    if (options_.replay_observer != nullptr) config.gateway_observer = options_.replay_observer->gateway_observer();
     node::Server server(playback.world(), member->make_application(playback.world(), config), *this, &lookups_,
                         recording_.head.has_finder ? &lookups_ : nullptr);
     server_ = &server;
@@ -108,7 +109,8 @@ class Player final : public flight::CrashListener,
     using flight::EndKind;
     if (!difference.empty()) finish(Played::End::differs, "the replay differs in " + difference);
     const EndKind kind = recording_.end.kind;
-    const bool has_last_record = kind == EndKind::stopped || kind == EndKind::failed || kind == EndKind::refused;
+    const bool has_last_record =
+        kind == EndKind::stopped || kind == EndKind::renewed || kind == EndKind::failed || kind == EndKind::refused;
     if (!input_log_->damage().empty())
       finish(Played::End::damaged, "the recording is damaged after " + turn_text() + ": " + input_log_->damage());
     if (has_last_record && input_log_->is_exhausted())
@@ -125,6 +127,7 @@ class Player final : public flight::CrashListener,
     switch (const auto mark = static_cast<flight::Mark>(number)) {
       case flight::Mark::start: tell(Step::started, "1"); return server_->start();
       case flight::Mark::stop: return server_->stop(*this);
+      case flight::Mark::renewal: return server_->plan_restart();
       case flight::Mark::log_level: return playback_->observer().follow_level();
       case flight::Mark::addresses:
       case flight::Mark::cluster: return lookups_.deliver(mark, bytes);

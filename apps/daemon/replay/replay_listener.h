@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "core/node/gateway/gateway_observer.h"
 #include "io/observer.h"
 #include "io/recording/context.h"
 
@@ -23,6 +24,7 @@ class ReplayListener : public io::recording::TrafficObserver {
   virtual void on_step(Step step, std::string_view text) = 0;
   virtual void on_event(const io::Event& /*event*/) {}
   virtual std::string findings() { return {}; }
+  virtual node::GatewayObserver* gateway_observer() { return nullptr; }
 };
 
 }  // namespace shell

@@ -80,6 +80,7 @@ class RangeStreamHandler final : public rpc::StreamHandler {
   RangeStreamHandler(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}
 
  private:
+  bool is_finite() const override { return true; }
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
 
   ServiceContext& context_;

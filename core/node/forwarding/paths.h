@@ -14,5 +14,6 @@ inline constexpr std::string_view kPeerStatePath = "/lockstep.etcd.Peers/State";
 inline constexpr std::string_view kPeerReportPath = "/lockstep.etcd.Peers/RepairReport";
 inline constexpr std::string_view kPeerRepairPath = "/lockstep.etcd.Peers/Repair";
 inline constexpr std::string_view kPeerFencePath = "/lockstep.etcd.Peers/Fence";
+inline constexpr std::string_view kPeerRestartPath = "/lockstep.etcd.Peers/Restart";
 
 }  // namespace node

@@ -34,6 +34,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
   response_type_ = method.descriptor->output_type();
   handler_ = &handler;
   counts_ = &counts;
+  rpc_path_ = method.rpc_path;
   call.on_cancel(*this);
   // Otherwise a client that has timed out could still acquire the lock later.
   if (method.waits_for_others) call.ends_with_client();
@@ -55,8 +56,8 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
 void JsonCall::on_request(base::Result<std::string> request) {
   input_.stop();  // what follows the first value is ignored
   if (!request) return refuse({rpc::StatusCode::invalid_argument, request.error().detail});
-  counted_.begin(*counts_);
-  counted_.receive(request->size());
+  counted_.begin(*counts_, connection(), rpc_path_);
+  counted_.receive(*request);
   handler_->handle(*this, *request);
 }
 
@@ -68,8 +69,9 @@ bool JsonCall::may_build(std::size_t bytes, io::MemoryWaiter& builder) {
 }
 
 void JsonCall::respond(std::vector<std::string> parts) {
+  counted_.send(parts);
   if (context_.style.is_standard) return respond_in_standard_json(parts);
-  counted_.send(output_.push(std::move(parts)));
+  output_.push(std::move(parts));
   end_serving(rpc::StatusCode::ok);
   output_.close({});
 }
@@ -77,7 +79,6 @@ void JsonCall::respond(std::vector<std::string> parts) {
 void JsonCall::respond_in_standard_json(const std::vector<std::string>& parts) {
   std::string message;
   for (const std::string& part : parts) message += part;
-  counted_.send(message.size());
   end_serving(rpc::StatusCode::ok);
   if (message.size() <= kStandardJsonOnLoopBytes) {
     context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + message.size() / 64);
@@ -94,6 +95,7 @@ void JsonCall::on_standard_json(base::Result<std::string> json) {
 }
 
 void JsonCall::fail(const rpc::Status& status) {
+  counted_.end(status.code, status.message);
   end_serving(status.code);
   output_.close(status);
 }

@@ -64,6 +64,7 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   StandardWriter* writer_ = nullptr;  // while a worker converts the response
   rpc::UnaryHandler* handler_ = nullptr;
   rpc::CallCounts* counts_ = nullptr;
+  std::string_view rpc_path_;
   rpc::CallCancelled* service_ = nullptr;  // that keeps the call
   io::MemoryWaiter* builder_ = nullptr;    // of a large response
 };

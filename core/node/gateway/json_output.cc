@@ -26,7 +26,7 @@ void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescri
   has_begun_ = waits_for_client_ = wants_drained_ = false;
 }
 
-std::size_t JsonOutput::push(std::vector<std::string> parts) {
+void JsonOutput::push(std::vector<std::string> parts) {
   ASSERT(!status_);
   std::size_t size = 0;
   for (const std::string& part : parts) size += part.size();
@@ -35,7 +35,6 @@ std::size_t JsonOutput::push(std::vector<std::string> parts) {
   backlog_.bytes += size;
   call_->set_backlog(backlog_);
   schedule();
-  return size;
 }
 
 void JsonOutput::close(rpc::Status status) {

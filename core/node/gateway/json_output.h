@@ -37,8 +37,8 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
 
   // `call` and `method` outlive the output, or stop() comes first.
   void start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method);
-  // One response: the concatenation of the parts. Returns its size.
-  std::size_t push(std::vector<std::string> parts);
+  // One response: the concatenation of the parts.
+  void push(std::vector<std::string> parts);
   // Ends the call after what is queued.
   void close(rpc::Status status);
   void want_drained();

@@ -23,7 +23,7 @@ void JsonStream::open(rpc::HttpCall& call, const GatewayMethod& method, rpc::Str
   call.on_cancel(*this);
   call.ends_with_client();
   begin(call, std::nullopt, context_.style);
-  counted_.begin(counts);
+  counted_.begin(counts, connection(), method.rpc_path);
   input_.start(call, *method.descriptor->input_type());
   output_.start(call, *method.descriptor);
   service_ = handler.open(*this);
@@ -47,7 +47,7 @@ void JsonStream::on_request(base::Result<std::string> request) {
   }
   if (!request) return;
   if (takes_one_request_) input_.stop();
-  counted_.receive(request->size());
+  counted_.receive(*request);
   service_->on_message(*request);
   if (takes_one_request_ && service_ != nullptr) service_->on_half_close();
 }
@@ -63,7 +63,8 @@ void JsonStream::send(std::initializer_list<std::string_view> parts) {
   std::vector<std::string> message(1);
   message.front().reserve(size);
   for (const std::string_view part : parts) message.front().append(part);
-  counted_.send(output_.push(std::move(message)));
+  counted_.send(message);
+  output_.push(std::move(message));
 }
 
 bool JsonStream::has_room(std::size_t queued_bytes_max) const {
@@ -81,6 +82,7 @@ void JsonStream::on_drained() {
 }
 
 void JsonStream::finish(const rpc::Status& status) {
+  counted_.end(status.code, status.message);
   end_serving(status.code);
   output_.close(status);
 }

@@ -25,6 +25,9 @@ void add_process_families(MetricsText& text, const ProcessStats& process) {
     text.gauge("lockstep_flight_recorder_size_bytes", "Size limit of the flight recording.", process.tape_bytes_max);
     text.gauge("lockstep_flight_recorder_free_bytes", "Space left for the flight recording. 0 if the member is not recording.",
                process.tape_free_bytes);
+    text.gauge("lockstep_flight_recorder_used_bytes", "Disk space of all flight recordings, without files shared with the member.",
+               process.recordings_bytes);
+    text.counter("lockstep_flight_recorder_renewals_total", "Restarts that began a new flight recording.", process.renewals);
   }
   if (process.disk_bytes == 0) return;
   text.gauge("lockstep_disk_size_bytes", "Size of the data directory's disk, or of the WAL's disk if that has less free space.",

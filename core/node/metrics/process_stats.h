@@ -19,8 +19,10 @@ struct ProcessStats {
   double began = 0;              // seconds since 1970
   std::uint64_t disk_bytes = 0;  // of the data or WAL disk, whichever has less free space; 0: unknown
   std::uint64_t disk_free_bytes = 0;
-  std::uint64_t tape_bytes_max = 0;   // the flight recording's size limit; 0: the recorder is off
-  std::uint64_t tape_free_bytes = 0;  // 0: it has stopped
+  std::uint64_t tape_bytes_max = 0;    // the flight recording's size limit; 0: the recorder is off
+  std::uint64_t tape_free_bytes = 0;   // 0: it has stopped
+  std::uint64_t recordings_bytes = 0;  // of the disk, for all flight recordings
+  std::uint64_t renewals = 0;          // of the flight recording, under this process ID
 };
 
 class ProcessMonitor {

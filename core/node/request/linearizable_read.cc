@@ -29,6 +29,9 @@ void ReadIndexWait::on_readable() {
 }
 
 void ReadIndexWait::on_refused(const base::Error& error) {
+  // Clients must not notice the leader changes of planned restarts, and etcd's client does not retry a read-only transaction.
+  if (error.code == base::Code::not_leader && context_.config.planned_restarts != PlannedRestarts::off && !context_.is_stopped)
+    return context_.replica.read_index(*this);
   context_.world.observer.measures().add(io::Count::failed_read_indexes);
   stop_waiting();
   on_read_refused(refusal_of(error));

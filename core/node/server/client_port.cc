@@ -110,10 +110,10 @@ void ClientPort::set_learner(bool is_learner) {
   health_.set_refusal(is_learner ? std::optional(to_status(ErrorId::not_supported_for_learner)) : std::nullopt);
 }
 
-void ClientPort::drain(io::Completion& done) {
+void ClientPort::drain(io::Completion& done, rpc::Drain kind) {
   health_.set_serving(false);
   context_.application->request_observer().flush();
-  server_->drain(done);
+  server_->drain(done, kind);
 }
 
 }  // namespace node

@@ -50,7 +50,7 @@ class ClientPort {
 
   // Refuses new requests, except for metrics and health. Completes `done` when none is left, unless close() comes first. Requires:
   // is_open().
-  void drain(io::Completion& done);
+  void drain(io::Completion& done, rpc::Drain kind);
   // Ends all open calls. May be called twice.
   void close();
   bool is_open() const { return server_ != nullptr; }

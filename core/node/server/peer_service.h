@@ -9,6 +9,7 @@
 //   /lockstep.etcd.Peers/RepairReport   () -> lockstep.records.RepairReport, also from a damaged member
 //   /lockstep.etcd.Peers/Repair         lockstep.records.RepairRequest -> (); only the leader acts
 //   /lockstep.etcd.Peers/Fence          lockstep.records.FenceRequest -> () when that store is durably fenced, or replaced
+//   /lockstep.etcd.Peers/Restart        lockstep.records.RestartRequest -> RestartResponse, from a member that serves clients
 //
 // Requests that have a message, and all responses, are sealed (core/peer/sealed.h). The methods are unavailable until the member has opened
 // its files, except for Level. So is GET /members (cluster/members_page.h). The application adds its own methods.

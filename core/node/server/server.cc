@@ -13,6 +13,7 @@
 #include "core/node/group.h"
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
+#include "core/node/restart/planned_restart.h"
 #include "core/node/server/application.h"
 #include "core/node/server/client_port.h"
 #include "core/node/server/early_client_listener.h"
@@ -40,6 +41,7 @@ class Server::Impl final : private io::EndOfTurn,
                            private io::Completion,
                            private FoundingListener,
                            private RepairHost,
+                           private PlannedRestart::Listener,
                            private RunningMember::Listener {
  public:
   Impl(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names, ClusterFinder* finder);
@@ -49,6 +51,7 @@ class Server::Impl final : private io::EndOfTurn,
 
   void start();
   void stop(io::Completion& done);
+  void plan_restart();
   const std::vector<io::Address>& client_addresses() const;
   std::string metrics() const { return clients_ != nullptr && clients_->is_open() ? clients_->metrics() : std::string(); }
 
@@ -60,7 +63,7 @@ class Server::Impl final : private io::EndOfTurn,
    public:
     explicit Stopping(Impl& impl) : impl_(impl) {}
     // Without `done`, the listener is asked for a restart at the end. A later call with `done` cancels that.
-    void begin(io::Completion* done);
+    void begin(io::Completion* done, rpc::Drain drain = rpc::Drain::for_stop);
     void complete(base::Status status) override;  // the current step has finished
     void on_timer() override;                     // the grace period for requests has ended
     bool is_asked() const { return is_asked_; }
@@ -75,6 +78,7 @@ class Server::Impl final : private io::EndOfTurn,
     Impl& impl_;
     io::Completion* done_ = nullptr;
     bool is_asked_ = false;
+    base::Instant requests_until_;
     Step step_ = Step::none;
   };
 
@@ -98,6 +102,9 @@ class Server::Impl final : private io::EndOfTurn,
   void on_fenced() override;
   void restart() override;
   void on_repair_failed(const base::Error& error) override { fail(error); }
+  bool is_busy() override { return clients_->store_readers().readers > 0; }
+  void on_restart_asked() override { listener_.on_restart_asked(); }
+  void on_restart_permitted() override;
 
   void on_repairs_loaded();
   void serve_repair_probes();
@@ -143,6 +150,7 @@ class Server::Impl final : private io::EndOfTurn,
   EarlyClientListener early_listener_;                // open from the start
   std::unique_ptr<StartingProbes> probes_;            // while a member without a WAL boots
   std::unique_ptr<ClientPort> clients_;               // from publishing on; only for metrics until the member serves
+  std::optional<PlannedRestart> planned_restart_;     // from serving on
   DamageNotice damage_notice_;
   Stopping stopping_;
 };
@@ -212,6 +220,11 @@ base::Status Server::Impl::on_flags_checked() {
     peer_service_.add_ungated(kPeerReportPath, [this](std::string_view /*request*/) { return repair_.report(); });
     peer_service_.add_ungated(kPeerRepairPath, [this](std::string_view request) { return repair_.on_repair_request(request); });
     peer_service_.add_ungated(kPeerFencePath, [this](std::string_view request) { return repair_.on_fence_request(request); });
+  }
+  if (config_.understood_level >= Level::planned_restarts) {
+    peer_service_.add_ungated(kPeerRestartPath, [this](std::string_view request) {
+      return planned_restart_ ? planned_restart_->respond(request) : std::nullopt;
+    });
   }
   application_->add_to(peer_service_);
   for (const io::Address& address : config_.listen_peer) {
@@ -340,6 +353,8 @@ void Server::Impl::on_published() {
   if (base::Status serving = running_->application().on_serving(); !serving) return fail(serving.error());
   stage_ = Stage::serving;
   running_->context().is_serving = true;
+  PlannedRestart::Listener& restart_listener = *this;
+  planned_restart_.emplace(running_->context(), restart_listener);
   log_ready();
   is_notification_due_ = true;
   world_.loop.on_next_turn(*this);
@@ -436,6 +451,7 @@ void Server::Impl::stop_serving_work() {
   probes_.reset();
   if (!foundings_.empty()) foundings_.back()->stop();
   if (publisher_ != nullptr) publisher_->stop();
+  if (planned_restart_) planned_restart_->stop();
   if (running_ != nullptr) running_->stop();
 }
 
@@ -480,7 +496,18 @@ void Server::Impl::stop(io::Completion& done) {
   stopping_.begin(&done);
 }
 
-void Server::Impl::Stopping::begin(io::Completion* done) {
+void Server::Impl::plan_restart() {
+  ASSERT(planned_restart_ && config_.planned_restarts != PlannedRestarts::off);
+  planned_restart_->begin();
+}
+
+void Server::Impl::on_restart_permitted() {
+  world_.observer.log(io::Level::info, "restarting the member with the cluster's permission");
+  listener_.on_restart_permitted();
+  stopping_.begin(nullptr, rpc::Drain::for_restart);
+}
+
+void Server::Impl::Stopping::begin(io::Completion* done, rpc::Drain drain) {
   ASSERT(done_ == nullptr);
   done_ = done;
   if (std::exchange(is_asked_, true)) return;
@@ -490,12 +517,18 @@ void Server::Impl::Stopping::begin(io::Completion* done) {
   impl_.stage_ = Stage::stopping;
   if (impl_.clients_ == nullptr || !impl_.clients_->is_open()) return leave_group();
   step_ = Step::requests;
-  impl_.world_.clock.arm(*this, impl_.world_.clock.now() + impl_.config_.request_timeout());
-  impl_.clients_->drain(*this);
+  const base::Instant now = impl_.world_.clock.now();
+  requests_until_ = now + impl_.config_.request_timeout();
+  // New clients wait during a restart, so only unfinished writes may delay it for long.
+  impl_.world_.clock.arm(*this, drain == rpc::Drain::for_restart ? now + impl_.config_.election_timeout : requests_until_);
+  impl_.clients_->drain(*this, drain);
 }
 
 void Server::Impl::Stopping::on_timer() {
   ASSERT(step_ == Step::requests);
+  const base::Instant now = impl_.world_.clock.now();
+  if (now < requests_until_ && impl_.member_.replica().waiting_count() > 0)
+    return impl_.world_.clock.arm(*this, now + impl_.config_.heartbeat_interval);
   leave_group();
 }
 
@@ -547,6 +580,7 @@ Server::Server(const io::World& world, std::unique_ptr<Application> application,
 Server::~Server() = default;
 void Server::start() { impl_->start(); }
 void Server::stop(io::Completion& done) { impl_->stop(done); }
+void Server::plan_restart() { impl_->plan_restart(); }
 const std::vector<io::Address>& Server::client_addresses() const { return impl_->client_addresses(); }
 std::string Server::metrics() const { return impl_->metrics(); }
 

@@ -33,8 +33,12 @@ class ServerListener {
   virtual void on_failed(const base::Error& error) = 0;
   // The member no longer serves, because it was removed from the cluster. This is not a failure.
   virtual void on_removed(const base::Error& why) { on_failed(why); }
-  // Self-repair continues with a new server. This one has stopped and closed its files: destroy it, and start another one.
+  // Self-repair or a planned restart continues with a new server. This one has stopped and closed its files: destroy it, and start another one.
   virtual void on_restart_needed() { on_failed({base::Code::unavailable, "the member must be restarted to continue its repair"}); }
+  // The steps of plan_restart(): the member asks the voters, perhaps many times, and then begins to stop. Its ports are still open.
+  // Nothing of the server may be called from them.
+  virtual void on_restart_asked() {}
+  virtual void on_restart_permitted() {}
   // Called in the middle of a turn. Nothing of the server may be called from it.
   virtual void on_repair_step(RepairStep step) { static_cast<void>(step); }
 
@@ -46,7 +50,8 @@ class Server {
  public:
   // `names` and `finder` outlive the server. Without names URLs are compared by their text alone; with a finder a member without a log asks it
   // who is in the cluster, and not the configuration.
-  Server(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names = nullptr, ClusterFinder* finder = nullptr);
+  Server(const io::World& world, std::unique_ptr<Application> application, ServerListener& listener, HostNames* names = nullptr,
+         ClusterFinder* finder = nullptr);
   // Requires: start() was never called, stop() has completed, or the member crashed (its I/O is dead).
   ~Server();
 
@@ -57,6 +62,10 @@ class Server {
   // files. The server completes `done` once, on a later turn, without an error; then destroy the server. At any stage, also
   // after on_failed(); once. The listener hears nothing afterwards.
   void stop(io::Completion& done);
+
+  // Stops as soon as the cluster can spare this member (restart/planned_restart.h); on_restart_needed() follows. No effect while it stops.
+  // Requires: on_ready() was called, and Config::planned_restarts is not off.
+  void plan_restart();
 
   // The addresses bound, with the ports that were chosen. Requires: on_ready() was called.
   const std::vector<io::Address>& client_addresses() const;

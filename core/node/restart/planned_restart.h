@@ -1,0 +1,75 @@
+// core/node/restart/planned_restart.h: gets the cluster's permission for a restart that can wait, and hands over leadership.
+//
+//   idle -> waiting -> asking -> handing_over (only a leader) -> permitted
+//              ^---------'-----------'  refused, or too slow
+//
+// The member asks all other voters, and each must agree. The leader also checks the feature level, the quorum and the voters' logs.
+// A voter refuses from the moment that it asks for itself until its next process serves clients. Of two members that ask, at least one
+// therefore refuses the other. This needs no clock and no state on the leader, so it holds across elections and crashes.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/api/checks.pb.h"
+#include "core/node/forwarding/peer_round.h"
+#include "core/node/request/context.h"
+
+namespace node {
+
+class PlannedRestart final : private PeerRoundListener, private io::Timer {
+ public:
+  class Listener {
+   public:
+    // A restart would break work that cannot resume, such as a backup.
+    virtual bool is_busy() = 0;
+    virtual void on_restart_asked() = 0;
+    // Called once, on a separate turn.
+    virtual void on_restart_permitted() = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  // Construct it when the member begins to serve clients. Both references outlive it.
+  PlannedRestart(Context& context, Listener& listener);
+  PlannedRestart(const PlannedRestart&) = delete;
+  PlannedRestart& operator=(const PlannedRestart&) = delete;
+  ~PlannedRestart() { stop(); }
+
+  // Asks until the restart is permitted. Further calls have no effect.
+  void begin();
+  void stop();
+  // Returns the RestartResponse for another member's RestartRequest.
+  std::optional<std::string> respond(std::string_view message) const;
+
+ private:
+  enum class Stage : std::uint8_t { idle, waiting, asking, handing_over, permitted, stopped };
+  using Request = lockstep::records::RestartRequest;
+
+  void on_timer() override;
+  void on_round_over(std::vector<PeerResponse> responses) override;
+  void ask();
+  void check_handover();
+  void retry(const std::string& reason);
+  void wait(Stage stage, base::Duration time);
+  bool leads() const;
+  // Both return an empty string if they agree.
+  std::string voter_refusal(const Request& request) const;
+  std::string leader_refusal(const Request& request) const;
+
+  Context& context_;
+  Listener& listener_;
+  const base::Instant serves_since_;
+  Stage stage_ = Stage::idle;
+  PeerRound round_;
+  Request request_;
+  base::Instant asked_at_;
+  base::Instant next_warning_at_;
+  std::uint64_t attempts_ = 0;
+};
+
+}  // namespace node
