@@ -135,6 +135,9 @@ void Member::on_repair(RepairEvent event, std::string_view step) {
   course_.oracles.ledger().on_store_given_up(name());
 }
 
+// A member that has asked during the faults may get permission only after them.
+void Member::on_restart_permitted() { course_.oracles.calm().on_late_fault(); }
+
 void Member::on_ready() {
   if (!course_.is_inspecting) course_.oracles.fence().on_ready(name());
   is_ready_ = true;

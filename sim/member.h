@@ -109,6 +109,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   void on_removed() override { is_removed_ = true; }
   void on_ended() override { has_ended_ = true; }
   void on_restart_needed() override { needs_restart_ = true; }
+  void on_restart_permitted() override;
   void on_repair(RepairEvent event, std::string_view step) override;
 
   void begin_crash(const Action& action);
@@ -147,7 +148,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool has_ended_ = false;    // and has
   io::sim::VirtualTime stops_until_;  // then it is killed
   base::Duration stopped_for_{};
-  bool needs_restart_ = false;  // to continue its repair
+  bool needs_restart_ = false;  // for its repair, or as planned
   bool is_hindered_ = false;  // something was wrong when it was asked
   std::optional<base::Error> failed_;
   const Action* waiting_crash_ = nullptr;

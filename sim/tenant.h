@@ -34,8 +34,9 @@ class MemberHost {
   virtual void on_failed(const base::Error& error) = 0;   // it cannot go on; its process ends
   virtual void on_removed() = 0;                          // the group goes on without it; its process ends, for good
   virtual void on_ended() = 0;                            // after Tenant::stop_member(): it has given up all that it had
-  // Self-repair. The member has closed its files, and starts again at once.
+  // Self-repair or a planned restart. The member has closed its files, and starts again at once.
   virtual void on_restart_needed() {}
+  virtual void on_restart_permitted() {}
   // Called in the middle of a turn.
   virtual void on_repair(RepairEvent event, std::string_view name) { static_cast<void>(event), static_cast<void>(name); }
 

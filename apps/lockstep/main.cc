@@ -31,6 +31,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_disaster());
   program.scenarios.push_back(sim::etcd::make_repair());
+  program.scenarios.push_back(sim::etcd::make_renewal());
   program.scenarios.push_back(sim::etcd::make_standby());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/sizes.h"
 
 namespace sim {
@@ -24,7 +25,8 @@ std::unique_ptr<NamedClients> named_clients(const io::World& world, MemberSetup&
 
 MemberProgram::MemberProgram(io::sim::Node& node, std::uint32_t machine, std::unique_ptr<MemberSetup> setup, MemberContext& context,
                              MemberHost& host)
-    : world_(node.world()),
+    : node_(node),
+      world_(node.world()),
       machine_(machine),
       context_(context),
       host_(host),
@@ -43,11 +45,14 @@ MemberProgram::MemberProgram(io::sim::Node& node, std::uint32_t machine, std::un
 
 MemberProgram::~MemberProgram() {
   context_.upgrades.set_serving(machine_, false);
+  context_.renewals.on_stopping(id_);
+  world_.clock.disarm(*this);
   world_.loop.forget(*this);
   if (tape_ != nullptr) tape_->end();
 }
 
 void MemberProgram::on_end_of_turn() {
+  context_.renewals.on_stopping(id_);
   if (tape_ != nullptr) tape_->on_stop();
   server_.stop(*this);
 }
@@ -57,6 +62,22 @@ void MemberProgram::on_ready() {
   context_.upgrades.set_serving(machine_, true);
   setup_->on_ready();
   host_.on_ready();
+  context_.renewals.on_serving(id_);
+  if (const auto period = renewal_period(context_.plan)) {
+    // Members fill their recordings at about the same time.
+    world_.clock.arm(*this, world_.clock.now() + (*period - node_.host().now().since_start() % *period));
+  }
+}
+
+void MemberProgram::on_timer() {
+  if (node_.host().now().since_start() >= context_.plan.faults_until) return;
+  if (tape_ != nullptr) tape_->on_planned_restart();
+  server_.plan_restart();
+}
+
+void MemberProgram::on_restart_permitted() {
+  context_.renewals.on_permitted(id_);
+  host_.on_restart_permitted();
 }
 
 void MemberProgram::on_repair_step(node::RepairStep step) {

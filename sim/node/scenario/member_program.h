@@ -12,6 +12,7 @@
 #include "sim/node/scenario/member_setup.h"
 #include "sim/node/scenario/named_clients.h"
 #include "sim/node/scenario/recorded_process.h"
+#include "sim/node/scenario/renewals.h"
 #include "sim/node/scenario/upgrades.h"
 #include "sim/tenant.h"
 
@@ -23,10 +24,15 @@ struct MemberContext {
   Findings& findings;
   Roster& roster;
   Upgrades& upgrades;
+  Renewals& renewals;
   RecordingCounts recorded = {};
 };
 
-class MemberProgram final : public io::sim::Program, private node::ServerListener, private io::EndOfTurn, private io::Completion {
+class MemberProgram final : public io::sim::Program,
+                            private node::ServerListener,
+                            private io::EndOfTurn,
+                            private io::Completion,
+                            private io::Timer {
  public:
   MemberProgram(io::sim::Node& node, std::uint32_t machine, std::unique_ptr<MemberSetup> setup, MemberContext& context, MemberHost& host);
   ~MemberProgram() override;
@@ -37,16 +43,21 @@ class MemberProgram final : public io::sim::Program, private node::ServerListene
  private:
   void on_end_of_turn() override;
   void complete(base::Status /*status*/) override { host_.on_ended(); }
-  void on_identified(base::MemberId member) override { context_.roster.on_identified(machine_, member); }
+  void on_identified(base::MemberId member) override { context_.roster.on_identified(machine_, id_ = member); }
   void on_ready() override;
   void on_removed(const base::Error&) override { host_.on_removed(); }
   void on_failed(const base::Error& error) override;
   void on_restart_needed() override { host_.on_restart_needed(); }
+  void on_timer() override;  // its flight recording would be nearly full
+  void on_restart_asked() override { context_.renewals.on_asked(id_); }
+  void on_restart_permitted() override;
   void on_repair_step(node::RepairStep step) override;
   const io::World& server_world() const { return tape_ != nullptr ? tape_->world() : member_world_.world(); }
 
+  io::sim::Node& node_;
   const io::World& world_;
   const std::uint32_t machine_;
+  base::MemberId id_;
   MemberContext& context_;
   MemberHost& host_;
   const std::unique_ptr<MemberSetup> setup_;

@@ -51,6 +51,7 @@ std::string_view node_promise(std::string_view oracle) {
   if (oracle == RecordedProcess::kName) return "a member's behaviour depends only on its recorded inputs, so a replay reproduces it";
   if (oracle == MetricsOracle::kName) return "a member's metrics are plausible: counters never decrease, and values agree with the log";
   if (oracle == Upgrades::kName) return "a cluster adopts a new version when all its members support it, and not before";
+  if (oracle == Renewals::kName) return "a member restarts by itself only while all other voters are serving and form a quorum";
   if (oracle == StatusOracle::kName) return "a member's status matches the log at its applied index";
   return {};
 }
@@ -60,7 +61,8 @@ NodeRun::NodeRun(const Plan& plan, node::Config config, Levels levels, Findings&
       roster_(plan.members, machines_of(plan)),
       upgrades_(plan, std::move(levels), findings),
       shared_config_(std::move(config)),
-      context_{plan, findings, roster_, upgrades_} {}
+      renewals_(founded(shared_config_), shared_config_.planned_restarts == node::PlannedRestarts::with_quorum, findings),
+      context_{plan, findings, roster_, upgrades_, renewals_} {}
 
 void NodeRun::add_operators() { add_kind<Operators>(plan_, founded(shared_config_), roster_, context_.findings); }
 
@@ -155,6 +157,7 @@ std::map<std::string, std::uint64_t> NodeRun::counts() const {
   const RecordingCounts& recorded = context_.recorded;
   std::map<std::string, std::uint64_t> out = {
       {"taped_lives", recorded.lives}, {"taped_inputs", recorded.inputs}, {"taped_turns", recorded.turns}};
+  if (renewals_.count() > 0) out["renewals"] = renewals_.count();
   for (const auto& kind : kinds_) kind->add_counts(out);
   return out;
 }
@@ -164,6 +167,7 @@ void NodeRun::on_committed(const base::Entry& entry) {
   lockstep::FeatureLevel raised;
   const std::optional<std::string_view> raise = repairs_from_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
   if (raise && node::parse(raised, *raise) && node::Level{raised.level()} >= node::Level::self_repair) repairs_from_ = entry.id.index;
+  renewals_.on_committed(entry);
   upgrades_.on_committed(entry, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());
 }

@@ -81,6 +81,7 @@ class NodeRun : public Tenant, private CommittedListener {
   std::optional<Waiting> first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const;
 
   const node::Config shared_config_;
+  Renewals renewals_;
   MemberContext context_;
   std::vector<std::unique_ptr<ClientKind>> kinds_;
   std::optional<base::LogIndex> repairs_from_;

@@ -20,7 +20,7 @@ class ReplayDriver final : private io::recording::Driver, private node::ServerLi
   const io::recording::Playback& playback() const { return playback_; }
 
  private:
-  void on_mark(std::uint64_t /*number*/, std::string_view /*bytes*/) override { server_.stop(*this); }
+  void on_mark(std::uint64_t number, std::string_view /*bytes*/) override { number == 0 ? server_.stop(*this) : server_.plan_restart(); }
   void on_ready() override {}
   void on_failed(const base::Error& /*error*/) override {}
   void complete(base::Status /*status*/) override {}

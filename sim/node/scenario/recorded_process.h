@@ -31,8 +31,9 @@ class RecordedProcess {
   ~RecordedProcess();
 
   const io::World& world() const { return recording_.world(); }
-  // Call in a turn, just before stopping the server.
+  // Call in a turn, just before stopping the server or planning its restart.
   void on_stop() { recording_.mark(0); }
+  void on_planned_restart() { recording_.mark(1); }
   // Call before destroying the server.
   void end() { recording_.end(); }
 

@@ -102,6 +102,11 @@ void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
   workload(kOperations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
 }
 
+void draw_renewal(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  (decisions.happens("plan-changes-members", {}, 250'000) ? draw_membership : draw_cluster)(decisions, workload, plan);
+  draw_renewals(decisions, plan);
+}
+
 void draw_single(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
   plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
   const RunKind kind(decisions, plan);

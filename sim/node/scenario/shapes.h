@@ -22,4 +22,7 @@ void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
 // Members that repair themselves. Under all other faults, one disk after the other is corrupted or lost.
 void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 
+// `cluster`, or in one seed of four `membership`, with members that restart themselves to renew their flight recordings.
+void draw_renewal(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+
 }  // namespace sim

@@ -8,6 +8,8 @@ namespace sim {
 namespace {
 
 constexpr std::string_view kScrubBytes = "store_scrub_bytes";
+constexpr std::string_view kRenewalPeriod = "renewal_period_ms";
+constexpr std::string_view kRenewalWithoutQuorum = "renewal_without_quorum";
 constexpr std::uint64_t kScrubBytesMin = 64 << 10;
 constexpr std::uint64_t kScrubBytesMax = 512 << 10;
 
@@ -41,6 +43,12 @@ bool use_check_size(std::string_view name, std::uint64_t value, node::Config& co
     tuning.log_scrub_delay = std::chrono::milliseconds(700);
     return true;
   }
+  if (name == kRenewalPeriod || name == kRenewalWithoutQuorum) {
+    using node::PlannedRestarts;
+    config.planned_restarts =
+        std::max(config.planned_restarts, name == kRenewalPeriod ? PlannedRestarts::with_quorum : PlannedRestarts::even_without_quorum);
+    return true;
+  }
   if (name == kScrubBytes) {
     tuning.store_scrub_bytes = value;
     config.reports_damage = value > 0;
@@ -57,6 +65,17 @@ bool use_check_size(std::string_view name, std::uint64_t value, node::Config& co
 bool looks_for_rot(const Plan& plan) {
   const auto found = plan.sizes.find(std::string(kScrubBytes));
   return found != plan.sizes.end() && found->second > 0;
+}
+
+void draw_renewals(io::sim::Decisions& decisions, Plan& plan) {
+  plan.sizes[std::string(kRenewalPeriod)] = 500 + decisions.below("plan-renewal-period", {}, 8000);
+  if (decisions.happens("plan-renews-without-quorum", {}, 300'000)) plan.sizes[std::string(kRenewalWithoutQuorum)] = 1;
+}
+
+std::optional<base::Duration> renewal_period(const Plan& plan) {
+  const auto found = plan.sizes.find(std::string(kRenewalPeriod));
+  if (found == plan.sizes.end()) return std::nullopt;
+  return std::chrono::milliseconds(std::clamp<std::uint64_t>(found->second, 1, UINT32_MAX));
 }
 
 }  // namespace sim

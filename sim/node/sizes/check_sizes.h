@@ -21,4 +21,8 @@ bool use_check_size(std::string_view name, std::uint64_t value, node::Config& co
 // Whether the members scrub their whole stores repeatedly.
 bool looks_for_rot(const Plan& plan);
 
+// Makes the members of a plan renew their flight recordings, with planned restarts.
+void draw_renewals(io::sim::Decisions& decisions, Plan& plan);
+std::optional<base::Duration> renewal_period(const Plan& plan);
+
 }  // namespace sim

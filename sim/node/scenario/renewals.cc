@@ -1,0 +1,43 @@
+#include "sim/node/scenario/renewals.h"
+
+#include "core/api/level.pb.h"
+#include "core/node/command.h"
+#include "sim/node/checks/node_command.h"
+
+namespace sim {
+
+void Renewals::on_committed(const base::Entry& entry) {
+  if (entry.kind == base::EntryKind::configuration) configuration_ = raft::decode_configuration(entry.bytes()).value_or(configuration_);
+  lockstep::FeatureLevel raised;
+  const std::optional<std::string_view> raise = has_level_ ? std::nullopt : message_of(entry, node::kRaiseLevelCommand);
+  if (raise && node::parse(raised, *raise)) has_level_ = node::Level{raised.level()} >= node::Level::planned_restarts;
+}
+
+void Renewals::on_serving(base::MemberId member) {
+  serving_.insert(member);
+  restarting_.erase(member);
+  for (auto& [other, asked] : asked_) asked.have_served.insert(member);
+}
+
+void Renewals::on_permitted(base::MemberId member) {
+  const auto report = [&](const std::string& why) {
+    findings_.safety(kName, "member " + to_text(member) + " may restart although " + why);
+  };
+  const Asked& asked = asked_.at(member);
+  const auto is_voter = [&](base::MemberId one) { return configuration_.is_voter(one) && asked.configuration.is_voter(one); };
+  if (!has_level_) report("the cluster's feature level is too low");
+  std::size_t others = 0;
+  for (const base::MemberId voter : configuration_.voters()) {
+    if (voter == member || !is_voter(voter)) continue;
+    ++others;
+    if (is_voter(member) && restarting_.contains(voter)) report("the restart of " + to_text(voter) + " is not finished");
+    if (!asked.have_served.contains(voter)) report(to_text(voter) + " is not serving");
+  }
+  if (needs_quorum_ && configuration_ == asked.configuration && 2 * others <= configuration_.voter_count())
+    report("the other voters are not a quorum");
+  ++count_;
+  if (is_voter(member)) restarting_.insert(member);
+  serving_.erase(member);
+}
+
+}  // namespace sim
