@@ -22,8 +22,11 @@ bool lags_behind(base::LogIndex reached, base::LogIndex committed) { return reac
 PlannedRestart::PlannedRestart(Context& context, Listener& listener)
     : context_(context), listener_(listener), serves_since_(context.world.clock.now()), round_(context.world, *this) {}
 
+// A member that has just started refuses the others for one election timeout. It gives them as long again, or they might never get a turn.
 void PlannedRestart::begin() {
-  if (stage_ == Stage::idle) wait(Stage::waiting, {});
+  if (stage_ != Stage::idle) return;
+  const base::Duration left = serves_since_ + 2 * context_.config.election_timeout - context_.world.clock.now();
+  wait(Stage::waiting, context_.replica.configuration().members.size() > 1 ? std::max(left, base::Duration()) : base::Duration());
 }
 
 void PlannedRestart::stop() {
