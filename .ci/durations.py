@@ -30,6 +30,8 @@ TAKES: dict[str, Takes] = {
     'raft_nemesis_long': Takes(7, ONE_CORE),
     'flight_lives_90': Takes(110, CLOCK),
     'flight_page': Takes(13, CLOCK),
+    'flight_renewal_crash': Takes(40, CLOCK),
+    'flight_renewal_drive': Takes(35, CLOCK),
     'report_page': Takes(8, CLOCK),
     'serializability_search_million': Takes(18, ONE_CORE),
     'compare': Takes(149, ONE_CORE),

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """What the flight recorder costs a member: each figure without it and with it.
 
-usage: flight.py LOCKSTEPD LOCKSTEP [instructions|times]
+usage: flight.py LOCKSTEPD LOCKSTEP [instructions|times|renewal]
 
 Instructions are those of all threads in user mode, counted by valgrind. Times are medians of five pairs.
+`renewal` compares three members that record and renew with three that do neither.
 """
 import json
 import re
@@ -15,9 +16,13 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from member import Member  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from etcdctl import wait_for  # noqa: E402
+from member import Member, metric  # noqa: E402
 
 SIDES = [['--flight-recorder-bytes', size] for size in ('0', '4000000000')]
+RENEWS = ['--flight-recorder-bytes=64MiB', '--flight-recorder-renew', '--flight-recorder-renew-interval=0s']
+CLUSTER_PUTS = 50_000
 
 
 def put(member: Member, clients: int, count: int, *flags: str) -> Any:
@@ -51,6 +56,26 @@ def times(flags: list[str], clients: int, count: int, *more: str) -> dict[str, f
                 'most memory, MiB': number_in(process / 'status', 'VmHWM') / 1024}
 
 
+def cluster_times(flags: list[str]) -> dict[str, float]:
+    """The load goes to the one member that does not renew, because `lockstep bench` does not reconnect."""
+    with tempfile.TemporaryDirectory() as folder, Cluster(LOCKSTEPD, folder, 3, flags=flags) as cluster:
+        wait_for(cluster)
+        cluster.kill('m0')
+        cluster.flags += ['--flight-recorder-bytes=4G'] if flags else []
+        cluster.start('m0')
+        wait_for(cluster)
+
+        def total(name: str) -> float:
+            return float(sum(metric(cluster.client_url(member), name) for member in cluster.names))
+
+        before = total('process_cpu_seconds_total')
+        done = subprocess.run([LOCKSTEP, 'bench', 'put', '--endpoint', cluster.client_url('m0'), '--json', '--clients', '100',
+                               '--rate', '2000', '--operations', str(CLUSTER_PUTS)], capture_output=True, text=True, check=True)
+        return {'CPU per put, us': (total('process_cpu_seconds_total') - before) * 1e6 / CLUSTER_PUTS,
+                'p99, us': json.loads(done.stdout)['targets'][0]['median']['p99_us'],
+                'renewals': cluster.count_logged("cluster's permission")}
+
+
 def show(load: str, pairs: list[list[dict[str, float]]]) -> None:
     for name in pairs[0][0]:
         without, recorded = (statistics.median(pair[side][name] for pair in pairs) for side in (0, 1))
@@ -63,6 +88,9 @@ if __name__ == '__main__':
     if len(sys.argv) not in (3, 4):
         sys.exit(__doc__)
     LOCKSTEPD, LOCKSTEP = sys.argv[1:3]
+    if sys.argv[3:] == ['renewal']:
+        show('three members', [[cluster_times([]), cluster_times(RENEWS)] for _ in range(5)])
+        sys.exit()
     if sys.argv[3:] != ['times']:
         show('100 clients', [[instructions(flags, 100, 20_000) for flags in SIDES] for _ in range(3)])
         show('1 client', [[instructions(flags, 1, 2000) for flags in SIDES] for _ in range(3)])

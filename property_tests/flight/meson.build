@@ -8,3 +8,7 @@ test('flight_secrets', python, args: [files('secrets_test.py'), flight_programs]
 test('flight_lives', python, args: [files('lives_test.py'), flight_programs, '15'], suite: 'preload', timeout: 600)
 test('flight_lives_90', python, args: [files('lives_test.py'), flight_programs, '90', '2'], suite: 'long', timeout: 1800)
 test('flight_page', python, args: [files('page_test.py'), flight_programs], suite: 'long', timeout: 600)
+test('flight_renewal', python, args: [files('renewal_test.py'), flight_programs, 'OneMember', 'ThreeMembers'], suite: 'preload', timeout: 600)
+test('flight_renewal_crash', python, args: [files('renewal_test.py'), flight_programs, 'LateCrash'], suite: 'long', timeout: 900)
+test('flight_renewal_drive', python, suite: 'long', timeout: 900,
+  args: [files('renewal_drive_test.py'), flight_programs, meson.project_source_root() / 'build/etcd-3.7/source', '20'])

@@ -3,6 +3,7 @@
 
 usage: recorder_test.py LOCKSTEPD LOCKSTEP TROUBLES-LIBRARY
 """
+import base64
 import contextlib
 import json
 import re
@@ -12,20 +13,9 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import PATIENCE, FlightTest, Member, bench, etcdctl, http, listed, replayed, until
+from rig import PATIENCE, FlightTest, bench, crash, etcdctl, http, listed, replayed, until
 
 from certificates import Authority
-
-
-def crash(member: Member, key: str, value: str = 'v') -> int:
-    """Returns how the process ended."""
-    def has_ended() -> bool:
-        with contextlib.suppress(AssertionError):
-            etcdctl(member.client_url, '--command-timeout=1s', 'put', key, value)
-        return member.process.poll() is not None
-
-    until(has_ended)
-    return int(member.process.returncode)
 
 
 class Replays(FlightTest):
@@ -119,6 +109,21 @@ class Crashes(FlightTest):
         self.assert_done('replay', small, code=1, is_planted=True)
         self.assert_done('replay', small)
         self.assertIn('none of 6 runs', self.assert_done('stage', export, '-o', trace, '--seeds', '6', code=1))
+
+    def test_json_requests_are_found_drawn_and_staged(self) -> None:
+        with self.member(is_planted=True) as member:
+            http(member.client_url + '/v3/kv/range?password=hunter2', '{"key":"YQ==","revision":9}')
+            with contextlib.suppress(OSError):
+                http(member.client_url + '/v3/kv/put', json.dumps({'key': base64.b64encode(b'/planted/in-a-job').decode()}))
+            member.process.wait(PATIENCE)
+        self.assertNotIn(b'hunter2', (self.current / 'tape').read_bytes())
+        for words in ('request: put /planted/in-a-job', 'future revision'):
+            self.assertIn(words, self.assert_done('replay', self.current, '--find', words.removeprefix('request: '), is_planted=True))
+        page, trace = self.scratch / 'page.html', self.scratch / 'trace.json'
+        self.assert_done('report', self.current, '-o', page, is_planted=True)
+        self.assertIn('future revision', page.read_text())
+        self.assert_done('stage', self.current, '-o', trace, '--seeds', '3', is_planted=True)
+        self.assertIn('put /planted/in-a-job', trace.read_text())
 
     def test_a_crash_that_needs_its_value_is_exported_only_with_values(self) -> None:
         with self.member(is_planted=True) as member:

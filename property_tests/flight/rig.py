@@ -1,4 +1,5 @@
 """What the tests of the flight recorder share. Each takes LOCKSTEPD LOCKSTEP TROUBLES-LIBRARY as its first arguments."""
+import contextlib
 import json
 import os
 import subprocess
@@ -21,6 +22,7 @@ __all__ = ['Cluster', 'Member', 'etcdctl', 'leader_of', 'wait_for']
 
 LOCKSTEPD, LOCKSTEP, TROUBLES = (os.path.abspath(path) for path in sys.argv[1:4])
 RECORDS = ['--flight-recorder-bytes', '4000000000']
+RENEWS = ['--flight-recorder-renew', '--flight-recorder-renew-interval=0s']
 PATIENCE = 120
 
 
@@ -60,6 +62,21 @@ def until(holds: Callable[[], object]) -> None:
     while not holds():
         assert time.monotonic() < deadline, 'it never came to that'
         time.sleep(0.02)
+
+
+def crash(member: Member, key: str, value: str = 'v') -> int:
+    """Returns how the process ended."""
+    def has_ended() -> bool:
+        with contextlib.suppress(AssertionError):
+            etcdctl(member.client_url, '--command-timeout=1s', 'put', key, value)
+        return member.process.poll() is not None
+
+    until(has_ended)
+    return int(member.process.returncode)
+
+
+def renewals(url: str) -> int:
+    return int(http(url + '/metrics').split('\nlockstep_flight_recorder_renewals_total ')[1].split()[0])
 
 
 class FlightTest(unittest.TestCase):

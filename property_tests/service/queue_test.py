@@ -247,9 +247,11 @@ class QueueTest(unittest.TestCase):
         self.assertEqual(self.cluster.processes['m0'].wait(60), 1)
         self.assertIn('has version 2 of jobs.Queue, but this build has only version 1', self.cluster.last_words('m0'))
 
-    def test_a_crash_is_replayed_from_its_recording(self) -> None:
-        self.prepare(3, '--flight-recorder-bytes=64MiB', program=QUEUED_2)
+    def test_a_crash_is_replayed_from_a_renewed_recording(self) -> None:
+        self.prepare(3, '--flight-recorder-bytes=4MiB', '--flight-recorder-renew', '--flight-recorder-renew-interval=0s', program=QUEUED_2)
         self.start()
+        while self.metric('m0', 'lockstep_flight_recorder_renewals_total') == 0:
+            self.curl('m0', '/version', '-d', 'x' * 100_000)
         self.call('m1', 'Put', (self.open_session('m0'), 1), body='a').result()
         self.assertEqual(self.post('m0', '/jobs.Queue/Peek', {})['body'], 'a')
         self.call('m0', 'Take').result()
