@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
+#include "core/node/parse.h"
 
 namespace node {
 

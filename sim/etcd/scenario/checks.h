@@ -14,5 +14,7 @@ namespace sim::etcd {
 std::unique_ptr<Scenario> make_checks();
 // Members that repair themselves, while one disk after the other is corrupted or lost.
 std::unique_ptr<Scenario> make_repair();
+// `renewal`: members restart themselves to renew their flight recordings.
+std::unique_ptr<Scenario> make_renewal();
 
 }  // namespace sim::etcd

@@ -45,9 +45,7 @@ void draw_usual(io::sim::Decisions& decisions, Plan& plan) {
 // Of members that stay the same.
 class GroupScenario : public Scenario {
  public:
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final {
-    return make_group(plan, {}, findings);
-  }
+  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final { return make_group(plan, {}, findings); }
 };
 
 class ClusterScenario final : public GroupScenario {
@@ -79,24 +77,6 @@ class ClusterScenario final : public GroupScenario {
   Plan draw_focused_plan(std::uint64_t seed) const override { return draw_focused(name(), seed, draw_cluster); }
 };
 
-class RenewalScenario final : public GroupScenario {
- public:
-  std::string_view name() const override { return "renewal"; }
-
-  Plan draw_plan(std::uint64_t seed) const override {
-    io::sim::Decisions decisions(seed);
-    Plan plan;
-    plan.scenario = name();
-    plan.seed = seed;
-    draw_renewal(decisions, kv_workload(decisions), plan);
-    draw_watchers(decisions, plan);
-    draw_lessees(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_backups(decisions, plan.faults_until + kLastRequestsAfter, plan);
-    draw_libraries(decisions, plan);
-    return plan;
-  }
-};
-
 // What *cluster* is, with as many members, seconds and operations as make runs comparable.
 class SteadyScenario final : public GroupScenario {
  public:
@@ -114,8 +94,7 @@ class SteadyScenario final : public GroupScenario {
     plan.duration = kSteadyDuration;
     draw_usual(decisions, plan);
     draw_faults(decisions, Budget::within, plan);
-    draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)),
-                  {kSteadyAsksUntil, kSteadyLast}, plan);
+    draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)), {kSteadyAsksUntil, kSteadyLast}, plan);
     hasten_compactions(plan);
     add_first_in_calm(plan);
     return plan;
@@ -148,7 +127,6 @@ class SteadyScenario final : public GroupScenario {
 }  // namespace
 
 std::unique_ptr<Scenario> make_cluster() { return std::make_unique<ClusterScenario>(); }
-std::unique_ptr<Scenario> make_renewal() { return std::make_unique<RenewalScenario>(); }
 std::unique_ptr<Scenario> make_steady(std::uint32_t per_second) { return std::make_unique<SteadyScenario>(per_second); }
 
 }  // namespace sim::etcd
