@@ -29,6 +29,8 @@ struct Cutover {
 
   bool is_switched = false;  // clients must not read from the source
   bool is_lost = false;      // the source is down until the forced promotion
+  bool source_has_level = false;
+  bool standby_has_level = false;
   std::uint32_t running_sources = 0;
   bool is_done = false;      // the operator has reached its goal
   bool has_written = false;  // since then, and after the faults

@@ -57,9 +57,11 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
 
   void on_event(const io::Event& event) override {
     if (!std::holds_alternative<io::Applied>(event)) return;
+    if (machine_->members().level() >= node::Level::standby) (is_source_ ? cutover_.source_has_level : cutover_.standby_has_level) = true;
     if (is_source_) return cutover_.oracle.on_source(view_of(*machine_));
     cutover_.oracle.on_standby(view_of(*machine_));
-    if (cutover_.kind == CutoverKind::force) lose_source_at_times();
+    // A member may apply old entries after the promotion, when the operator would no longer start the source again.
+    if (cutover_.kind == CutoverKind::force && !cutover_.is_done) lose_source_at_times();
     if (cutover_.oracle.is_promoted() && cutover_.kind == CutoverKind::stop && !cutover_.is_switched) {
       cutover_.findings.safety(StandbyOracle::kName, "the standby was promoted while the source still served its clients");
     }
