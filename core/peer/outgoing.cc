@@ -17,6 +17,8 @@ namespace peer {
 namespace {
 
 constexpr std::size_t kComplaintKindsMax = 16;
+// Bytes that were corrupted in transit also cause a rejection, so only repeated rejections delay the next attempt for long.
+constexpr std::uint32_t kLastingRejections = 3;
 
 // Nearly what encode() makes of it, without making it.
 std::size_t bytes_of(const raft::Message& message) {
@@ -153,6 +155,7 @@ void Outgoing::on_message(std::string_view bytes) {
 void Outgoing::on_open() {
   stage_ = Stage::open;
   open_since_ = world_.clock.now();
+  rejections_ = 0;
   is_failing_ = false;
   arm();
   said_.clear();
@@ -181,7 +184,8 @@ void Outgoing::end(std::string_view what, const std::string& why, bool is_refuse
   channel_.reset();
   waiting_since_.reset();
   base::Duration wait = options_.redial_refused;
-  if (!is_refused) {
+  rejections_ = is_refused ? rejections_ + 1 : 0;
+  if (rejections_ < kLastingRejections) {
     constexpr std::uint32_t kDoublingsMax = 20;
     wait = std::min(options_.redial_first * (1 << std::min(failures_, kDoublingsMax)), options_.redial_last);
     ++failures_;

@@ -93,6 +93,7 @@ class Outgoing final : private rpc::ClientCall, private io::Timer {
   io::Address address_;  // of this connection, or of the last one
 
   Stage stage_ = Stage::resting;
+  std::uint32_t rejections_ = 0;  // in a row, without an open connection between them
   std::uint32_t failures_ = 0;  // in a row
   base::Instant redial_at_;     // resting
   base::Instant dialled_at_;

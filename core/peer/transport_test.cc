@@ -152,6 +152,22 @@ TEST_CASE("a connection that breaks is made again at once, and nothing comes twi
   CHECK_GE(group.recorder(1).lost.size(), 10);
 }
 
+TEST_CASE("a connection that is rejected for a corrupted packet is opened again at once") {
+  Group group(2);
+  for (std::uint64_t round = 1; round <= 5; ++round) {
+    CAPTURE(round);
+    group.sim.run_for(2100ms);
+    group.node(1).observation().log.clear();
+    const std::uint64_t before = group.sim.counters()[io::sim::FaultKind::network_corrupt];
+    group.link(1, 2).corrupt_per_million = 1'000'000;
+    group.send(1, 2, numbered_append(round, 10'000));
+    REQUIRE(group.until([&] { return group.sim.counters()[io::sim::FaultKind::network_corrupt] > before; }));
+    group.link(1, 2).corrupt_per_million = 0;
+    REQUIRE(group.until([&] { return group.log_count(1, "peer rejected the connection") == 1; }));
+    REQUIRE(group.until([&] { return group.log_count(1, "connected to peer peer=2 lane=appends") == 1; }, 50ms));
+  }
+}
+
 TEST_CASE("who does not answer is called less and less often, and at once again after a connection that lasted") {
   Group group(2);
   REQUIRE(group.until([&] { return group.all_active(); }));
@@ -434,15 +450,19 @@ TEST_CASE("resets, stalls, pieces and changed bytes: what arrives was said, in t
       group.sim.run_for(100ms);
     }
     CHECK(is_through);
-    std::size_t next_beat = 0, next_append = 0;
-    for (const std::string& text : group.recorder(2).texts()) {
-      if (text.starts_with("timeout-now")) continue;
-      std::size_t& next = text.starts_with("heartbeat") ? next_beat : next_append;
-      const std::vector<std::string>& said = text.starts_with("heartbeat") ? beats : appends;
-      const auto found = std::find(said.begin() + static_cast<std::ptrdiff_t>(next), said.end(), text);
-      REQUIRE(found != said.end());
-      next = static_cast<std::size_t>(found - said.begin()) + 1;
-      ++heard;
+    for (const Lane lane : {Lane::control, Lane::appends}) {
+      const std::vector<std::string>& said = lane == Lane::control ? beats : appends;
+      std::vector<std::ptrdiff_t> order;
+      for (const std::string& text : group.recorder(2).texts()) {
+        if (text.starts_with("timeout-now") || text.starts_with("heartbeat") != (lane == Lane::control)) continue;
+        const auto found = std::find(said.begin(), said.end(), text);
+        REQUIRE(found != said.end());
+        order.push_back(found - said.begin());
+      }
+      // A reverse connection and a dialled one may overtake each other.
+      if (group.log_count(1, "over a reverse connection peer=2 lane=" + std::string(to_text(lane))) > 0) std::ranges::sort(order);
+      else heard += order.size();
+      CHECK(std::ranges::adjacent_find(order, std::greater_equal()) == order.end());
     }
     changed += group.log_count(2, "checksum");
   }
