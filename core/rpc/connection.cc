@@ -288,6 +288,7 @@ void Connection::on_next_turn() {
     const std::size_t bytes = std::min(queued_bytes_, SessionOutput::kWritesPerFlush * SessionOutput::kWriteBytes);
     core_.world.loop.budget().pay(io::Work::kilobyte, kCopies * bytes / 1024);
   }
+  if (!streams_to_end_.empty()) end_endless_streams();
   unpark_calls();
   if (stage_ != Stage::http2) return wake();
   waits_to_feed_ = !unfed_.empty() && output_.is_blocked() && has_too_many_frames();
@@ -538,8 +539,20 @@ void Connection::on_ping(const nghttp2_ping& ping) {
   const int rv = nghttp2_submit_goaway(session_.get(), NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_.get()),
                                        NGHTTP2_NO_ERROR, nullptr, 0);
   ASSERT(rv == 0);
-  if (drain_ != Drain::for_restart) return;
-  for (Exchange* call = first_call_; call != nullptr; call = call->next) call->end_if_endless();
+  if (drain_ != Drain::for_restart || !streams_to_end_.empty()) return;
+  for (Exchange* call = first_call_; call != nullptr; call = call->next) streams_to_end_.push_back(call->stream_id());
+  core_.attention.call_next_turn(*this);
+}
+
+void Connection::end_endless_streams() {
+  io::Budget& budget = core_.world.loop.budget();
+  const io::Slice slice = io::Slice::beside_others(budget);
+  do {
+    budget.pay(io::Work::call_begun);  // ending a call costs about as much
+    if (Exchange* const call = find(streams_to_end_.back())) call->end_if_endless();
+    streams_to_end_.pop_back();
+  } while (!streams_to_end_.empty() && !slice.is_over());
+  if (!streams_to_end_.empty()) core_.attention.call_next_turn(*this);
 }
 
 void Connection::on_reset() {

@@ -121,6 +121,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   void begin_closing();
   void close_gently();
   void unpark_calls();
+  void end_endless_streams();
   void add(Exchange& call);
   void on_timer() override;
   void note_alive();
@@ -170,6 +171,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
 
   bool has_settings_ = false;  // the client's first SETTINGS: its preface is complete
   std::optional<Drain> drain_;
+  std::vector<std::int32_t> streams_to_end_;  // for Drain::for_restart, in slices
   bool is_blamed_ = false;  // for breaking the rules of HTTP/2
   bool has_pinged_ = false;  // our keepalive ping is on its way, and nothing has come since
   base::Instant last_read_;

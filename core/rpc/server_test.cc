@@ -394,6 +394,27 @@ TEST_CASE("after a crash both ends come apart without a word") {
   }
 }
 
+TEST_CASE("a drain for a restart ends many streams over several turns, and waits for unary calls") {
+  Cluster cluster;
+  Channel& channel = cluster.dial();
+  TestCall unary;
+  std::deque<TestCall> streams(4000);
+  channel.unary("/test.Echo/Keep", "x", {}, unary);
+  for (TestCall& stream : streams) channel.open_stream("/test.Echo/Stream", {}, stream);
+  REQUIRE(cluster.until([&] { return cluster.streams.receivers.size() == streams.size(); }));
+  io::sim::testing::Waiter drained;
+  cluster.server->drain(drained, Drain::for_restart);
+  const auto ended = [&] { return std::ranges::count(cluster.streams.receivers, false, &EchoStreams::Receiver::is_open); };
+  REQUIRE(cluster.until([&] { return ended() > 0; }));
+  CHECK_LT(ended(), 1000);
+  REQUIRE(cluster.until([&] { return std::ranges::all_of(streams, &TestCall::done); }));
+  CHECK(std::ranges::all_of(streams, [](const TestCall& stream) { return stream.status->code == StatusCode::unavailable; }));
+  CHECK_FALSE(drained.done());
+  cluster.keeper.answer_all();
+  REQUIRE(cluster.until([&] { return drained.done(); }));
+  CHECK(unary.ok());
+}
+
 TEST_CASE("a draining server lets open calls end, takes no new connection, and says when it is done") {
   Cluster cluster;
   TestListener listener;
