@@ -12,7 +12,10 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import etcd3.etcdrpc as rpc
@@ -39,6 +42,35 @@ def succeeds(endpoints: str, *arguments: str) -> bool:
 def contents(endpoints: str, *flags: str) -> tuple[int, Any]:
     response = json.loads(etcdctl(endpoints, 'get', '', '--prefix', '--consistency=s', '-w', 'json', *flags))
     return response['header']['revision'], response.get('kvs')
+
+
+class StalledHash:
+    """A gRPC proxy that notes each method, and holds HashKV requests until `fail` is set."""
+
+    def __init__(self, url: str) -> None:
+        self.methods: list[str] = []
+        self.fail = threading.Event()
+        self.channel = grpc.insecure_channel(url.removeprefix('http://'))
+        self.server = grpc.server(ThreadPoolExecutor(16), handlers=[self])
+        self.endpoint = f'127.0.0.1:{self.server.add_insecure_port("127.0.0.1:0")}'
+        self.server.start()
+
+    def service(self, details: Any) -> Any:
+        def forward(requests: Iterator[bytes], context: Any) -> Iterator[bytes]:
+            self.methods.append(details.method.rpartition('/')[2])
+            if details.method.endswith('/HashKV'):
+                self.fail.wait()
+                context.abort(grpc.StatusCode.UNAVAILABLE, 'the hash has failed')
+            try:
+                yield from self.channel.stream_stream(details.method)(requests)
+            except grpc.RpcError as error:
+                context.abort(error.code(), error.details())
+        return grpc.stream_stream_rpc_method_handler(forward)
+
+    def close(self) -> None:
+        self.fail.set()
+        self.server.stop(0).wait()
+        self.channel.close()
 
 
 class StandbyTest(unittest.TestCase):
@@ -217,6 +249,16 @@ class StandbyTest(unittest.TestCase):
             self.assertEqual(contents(self.url), before)
             self.start_standby()  # a new one follows the restored source
             self.wait_until_verified()
+
+    def test_a_slow_hash_is_not_accompanied_by_reads_and_a_failed_one_is_not_repeated(self) -> None:
+        proxy = StalledHash(self.start(SOURCE, 1).endpoints)
+        self.addCleanup(proxy.close)
+        self.start(LOCKSTEPD, 1, '--standby-source', proxy.endpoint, '--standby-check-interval=1h')
+        wait_until(lambda: 'HashKV' in proxy.methods and proxy.methods[-3:] == ['MemberList'] * 3, 'heartbeats that read no key')
+        proxy.methods.clear()
+        proxy.fail.set()
+        wait_until(lambda: 'AuthStatus' in proxy.methods or 'HashKV' in proxy.methods, 'the next comparison')
+        self.assertNotIn('HashKV', proxy.methods)
 
     def test_it_does_not_follow_another_cluster(self) -> None:
         self.start_both()
