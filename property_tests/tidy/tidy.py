@@ -7,6 +7,7 @@ Include arrows (arrows.py), banned names (names.py), the shape of files (shape.p
 that each header compiles alone (headers.py); that every mark stands somewhere (marks.py), and
 that files can be compiled together (unity.py). Prints one line per finding; the exit code says whether there were any.
 Each section of etcd's contract that is cited exists (citations.py). Text uses the standard terms (words.py).
+Recordings keep the query parameters that endpoints read (parameters.py).
 """
 import sys
 
@@ -15,6 +16,7 @@ import citations
 import headers
 import marks
 import names
+import parameters
 import shape
 import unity
 import words
@@ -29,6 +31,7 @@ def findings_of(sources, new=()):
         yield from shape.check(source, paths)
         yield from words.check(source, new)
     yield from marks.check(sources)
+    yield from parameters.check(sources)
     yield from citations.check(sources)
     yield from unity.check(sources)
 

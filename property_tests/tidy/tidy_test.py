@@ -208,6 +208,13 @@ class Marks(unittest.TestCase):
         self.assertIn('gone', found[0])
 
 
+class Parameters(unittest.TestCase):
+    def test_an_unlisted_and_an_unread_parameter_are_found(self):
+        listed = Source('core/etcd/redaction/query.cc', 'constexpr std::array kReadParameters = {"read", "unread"};\n')
+        found = findings_of_two(listed, 'bool f() { return r.parameter("read") || r.has_parameter("unlisted", "x"); }\n')
+        self.assertEqual([line.split('"')[1] for line in found], ['unlisted', 'unread'])
+
+
 class TheProgram(unittest.TestCase):
     def test_it_fails_on_a_bad_tree_and_on_an_empty_one(self):
         program = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'tidy.py')
