@@ -139,13 +139,16 @@ PROPERTY("the sorter orders keys as a stable sort does") {
   property_tests::property("sorter", [] {
     KeySorter sorter;
     std::vector<std::pair<std::string, std::uint64_t>> expected;
-    for (std::uint64_t row = draw_below(100); row > 0; --row) {
+    for (std::uint64_t row = 1, rows = draw_below(300); row < rows; ++row) {
       expected.emplace_back(draw_key() + std::string(draw_below(9), '\0'), row);
       sorter.add(expected.back().first, {Revision(2), Revision(2), 1, RowId(row)});
     }
     std::stable_sort(expected.begin(), expected.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
     std::vector<std::pair<std::string, std::uint64_t>> sorted;
-    sorter.drain([&](std::string_view key, const KeyVersion& version) { sorted.emplace_back(key, version.row.value()); });
+    sorter.drain([&](std::string_view key, const KeyHistory& history) {
+      if (!sorted.empty()) RC_ASSERT(sorted.back().first < key);
+      for (std::size_t i = 0; i < history.size(); ++i) sorted.emplace_back(key, history[i].row.value());
+    });
     RC_ASSERT(sorted == expected);
   });
 }

@@ -12,19 +12,24 @@ namespace mvcc {
 
 namespace {
 
-// The three sizes that start an entry.
+constexpr std::size_t kHeadBytesMax = 2 * base::kVarintBytesMax + 1;
+
+// Writes the three sizes that start an entry, and returns their end.
+char* put_head(char* out, std::size_t shared, std::size_t rest_size, std::size_t value_size) {
+  ASSERT(value_size <= UINT8_MAX);
+  out = base::put_varint(base::put_varint(out, shared), rest_size);
+  *out = static_cast<char>(value_size);
+  return out + 1;
+}
+
 class EntryHead {
  public:
-  EntryHead(std::size_t shared, std::size_t rest_size, std::size_t value_size) {
-    ASSERT(value_size <= UINT8_MAX);
-    char* const end = base::put_varint(base::put_varint(bytes_.data(), shared), rest_size);
-    *end = static_cast<char>(value_size);
-    size_ = static_cast<std::size_t>(end + 1 - bytes_.data());
-  }
+  EntryHead(std::size_t shared, std::size_t rest_size, std::size_t value_size)
+      : size_(static_cast<std::size_t>(put_head(bytes_.data(), shared, rest_size, value_size) - bytes_.data())) {}
   std::string_view bytes() const { return {bytes_.data(), size_}; }
 
  private:
-  std::array<char, 2 * base::kVarintBytesMax + 1> bytes_{};
+  std::array<char, kHeadBytesMax> bytes_{};
   std::size_t size_ = 0;
 };
 
@@ -114,10 +119,15 @@ void KeyBlock::insert(const Place& place, std::string_view key, std::string_view
 }
 
 void KeyBlock::append(std::string_view last, std::string_view key, std::string_view value) {
+  constexpr std::size_t kUsualBytes = 2048;
   const std::size_t shared = common_prefix_size(last, key);
-  ASSERT(last.substr(shared) < key.substr(shared));
-  const EntryHead head(shared, key.size() - shared, value.size());
-  for (const std::string_view part : {head.bytes(), key.substr(shared), value}) bytes_.insert(bytes_.end(), part.begin(), part.end());
+  ASSERT(shared < key.size() && (shared == last.size() || std::char_traits<char>::lt(last[shared], key[shared])));
+  const std::size_t offset = bytes_.size();
+  if (offset == 0) bytes_.reserve(kUsualBytes);
+  bytes_.resize(offset + kHeadBytesMax + key.size() - shared + value.size());
+  char* end = put_head(bytes_.data() + offset, shared, key.size() - shared, value.size());
+  end = std::copy(value.begin(), value.end(), std::copy(key.begin() + shared, key.end(), end));
+  bytes_.resize(static_cast<std::size_t>(end - bytes_.data()));
 }
 
 void KeyBlock::splice(std::size_t begin, std::size_t end, std::initializer_list<std::string_view> parts) {

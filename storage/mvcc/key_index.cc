@@ -138,22 +138,13 @@ bool KeyIndex::compact_leaf(KeyLeaf& leaf, Revision at, CompactionCursor& cursor
   return is_done;
 }
 
-void KeyIndex::Builder::append(std::string_view key, const KeyVersion& version) {
-  if (key != key_) {
-    end_key();
-    key_ = key;
-  }
-  history_.push(version);
-}
-
-void KeyIndex::Builder::end_key() {
-  if (history_.size() == 0) return;
-  if (!index_.fits(leaf_.leaf().key_count() + 1, leaf_.leaf().key_bytes() + key_.size())) {
-    std::string separator = leaf_.separator(key_);
+void KeyIndex::Builder::add(std::string_view key, KeyHistory history) {
+  if (!index_.fits(leaf_.leaf().key_count() + 1, leaf_.leaf().key_bytes() + key.size())) {
+    std::string separator = leaf_.separator(key);
     end_leaf();
     index_.leaves_.emplace_hint(index_.leaves_.end(), std::move(separator), KeyLeaf());
   }
-  leaf_.add(key_, std::exchange(history_, {}));
+  leaf_.add(key, std::move(history));
 }
 
 void KeyIndex::Builder::end_leaf() {
@@ -162,7 +153,6 @@ void KeyIndex::Builder::end_leaf() {
 }
 
 KeyIndex KeyIndex::Builder::finish() {
-  end_key();
   end_leaf();
   return std::move(index_);
 }

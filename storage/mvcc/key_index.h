@@ -107,18 +107,15 @@ class KeyIndex {
 class KeyIndex::Builder {
  public:
   explicit Builder(std::size_t block_size) : index_(block_size) {}
-  // In ascending order of keys, each with its versions in order.
-  void append(std::string_view key, const KeyVersion& version);
+  // In ascending order of keys. Requires: the history is not empty.
+  void add(std::string_view key, KeyHistory history);
   KeyIndex finish();
 
  private:
-  void end_key();
   void end_leaf();
 
   KeyIndex index_;
   KeyLeaf::Builder leaf_;
-  std::string key_;
-  KeyHistory history_;  // of key_, which is not in leaf_ yet
 };
 
 template <typename Visit>

@@ -1,101 +1,168 @@
 #include "storage/mvcc/key_sorter.h"
 
 #include <algorithm>
-#include <tuple>
+#include <array>
+#include <bit>
+#include <cstdint>
+#include <cstring>
+#include <span>
+#include <utility>
 
 #include "core/base/varint.h"
-#include "storage/mvcc/key_block.h"
 
 namespace mvcc {
 
 namespace {
 
+// A record is: the size of the key, the key, the size of the rest (one byte), and the version's four numbers. All numbers are varints.
+std::string_view key_of_record(const char* record) {
+  const std::size_t size = base::read_varint(record);
+  return {record, size};
+}
+
+const char* record_after(std::string_view key) { return key.data() + key.size() + 1 + key.data()[key.size()]; }
+
+KeyVersion version_after(std::string_view key) {
+  const char* at = key.data() + key.size() + 1;
+  KeyVersion version;
+  version.modified = Revision(base::read_varint(at));
+  version.created = Revision(version.modified.value() - base::read_varint(at));
+  version.version = base::read_varint(at);
+  version.row = RowId(base::read_varint(at));
+  return version;
+}
+
 constexpr std::size_t kDigitCount = 7;
-constexpr unsigned kChunkShift = 32;
-constexpr int kPrefetchDistance = 8;
 
 // The first seven bytes, padded with zeros, and then their number; or 8 if more follow. These order like the keys.
 std::uint64_t digits_of(std::string_view rest) {
   std::uint64_t digits = 0;
+  if (rest.size() > kDigitCount) {
+    std::memcpy(&digits, rest.data(), sizeof digits);
+    if constexpr (std::endian::native == std::endian::little) digits = __builtin_bswap64(digits);
+    return (digits & ~std::uint64_t{0xff}) | (kDigitCount + 1);
+  }
   for (std::size_t i = 0; i < kDigitCount; ++i) digits = digits << 8U | (i < rest.size() ? static_cast<std::uint8_t>(rest[i]) : 0U);
-  return digits << 8U | std::min(rest.size(), kDigitCount + 1);
+  return digits << 8U | rest.size();
 }
+
+class RadixSort {
+ public:
+  struct Item {
+    std::uint64_t digits = 0;
+    const char* record = nullptr;
+  };
+
+  // Requires: `items` is not empty, and has the digits of the keys' beginnings.
+  void run(std::span<Item> items, const KeySorter::Take& take) {
+    groups_.push_back({items, 0});
+    while (!groups_.empty()) {
+      const Group group = groups_.back();
+      groups_.pop_back();
+      const std::uint64_t first = group.items.front().digits;
+      std::uint64_t differing = 0;
+      for (const Item& item : group.items) differing |= item.digits ^ first;
+      if (differing != 0) {
+        group.items.size() <= kInsertionSortMax ? split_small(group) : split(group, differing);
+      } else if (group.items.size() > 1 && (first & 0xffU) > kDigitCount) {
+        advance(group);
+      } else {
+        KeyHistory history;
+        for (const Item& item : group.items) history.push(version_after(key_of_record(item.record)));
+        take(key_of_record(group.items.front().record), std::move(history));
+      }
+    }
+  }
+
+ private:
+  static constexpr std::size_t kInsertionSortMax = 32;
+
+  // Its keys share `depth` bytes, and the digits follow those.
+  struct Group {
+    std::span<Item> items;
+    std::size_t depth = 0;
+  };
+
+  // Moves on to the next digits.
+  void advance(const Group& group) {
+    constexpr std::size_t kPrefetchDistance = 16;
+    const std::size_t depth = group.depth + kDigitCount;
+    for (std::size_t i = 0; i < group.items.size(); ++i) {
+      if (i + kPrefetchDistance < group.items.size()) {
+        __builtin_prefetch(group.items[i + kPrefetchDistance].record);
+        __builtin_prefetch(group.items[i + kPrefetchDistance].record + depth);
+      }
+      group.items[i].digits = digits_of(key_of_record(group.items[i].record).substr(depth));
+    }
+    groups_.push_back({group.items, depth});
+  }
+
+  // By the first byte in which the digits differ.
+  void split(const Group& group, std::uint64_t differing) {
+    const auto shift = static_cast<unsigned>(63 - std::countl_zero(differing)) / 8 * 8;
+    std::array<std::size_t, 256> places{};
+    for (const Item& item : group.items) ++places[item.digits >> shift & 0xffU];
+    std::size_t begin = group.items.size();
+    for (auto place = places.rbegin(); place != places.rend(); ++place) {
+      begin -= *place;
+      if (*place > 0) groups_.push_back({group.items.subspan(begin, *place), group.depth});
+      *place = begin;
+    }
+    copy_.assign(group.items.begin(), group.items.end());
+    for (const Item& item : copy_) group.items[places[item.digits >> shift & 0xffU]++] = item;
+  }
+
+  // By all digits.
+  void split_small(const Group& group) {
+    const std::span<Item> items = group.items;
+    for (std::size_t i = 1; i < items.size(); ++i) {
+      const Item item = items[i];
+      std::size_t place = i;
+      for (; place > 0 && items[place - 1].digits > item.digits; --place) items[place] = items[place - 1];
+      items[place] = item;
+    }
+    for (std::size_t end = items.size(), begin = end; end > 0; end = begin) {
+      while (begin > 0 && items[begin - 1].digits == items[end - 1].digits) --begin;
+      groups_.push_back({items.subspan(begin, end - begin), group.depth});
+    }
+  }
+
+  std::vector<Group> groups_;  // that remain, the one with the lowest keys last
+  std::vector<Item> copy_;
+};
 
 }  // namespace
 
 void KeySorter::add(std::string_view key, const KeyVersion& version) {
   constexpr std::size_t kChunkBytesMax = 64U << 20U;
-  const std::size_t size_max = key.size() + 5 * base::kVarintBytesMax;
+  std::array<char, 1 + 4 * base::kVarintBytesMax> rest{};
+  char* end = base::put_varint(rest.data() + 1, version.modified.value());
+  end = base::put_varint(end, version.modified.value() - version.created.value());
+  end = base::put_varint(base::put_varint(end, version.version), version.row.value());
+  const auto rest_size = static_cast<std::size_t>(end - rest.data());
+  rest[0] = static_cast<char>(rest_size - 1);
+  const std::size_t size_max = base::kVarintBytesMax + key.size() + rest_size;
   if (chunks_.empty() || chunks_.back().capacity() - chunks_.back().size() < size_max) {
     const std::size_t doubled = chunks_.empty() ? 4096 : std::min(2 * chunks_.back().capacity(), kChunkBytesMax);
     chunks_.emplace_back().reserve(std::max(size_max, doubled));
   }
-  std::string& chunk = chunks_.back();
-  positions_.push_back(std::uint64_t{chunks_.size() - 1} << kChunkShift | chunk.size());
-  base::append_varint(chunk, key.size());
-  chunk.append(key);
-  for (const std::uint64_t number : {version.modified.value(), version.created.value(), version.version, version.row.value()}) {
-    base::append_varint(chunk, number);
-  }
+  base::append_varint(chunks_.back(), key.size());
+  chunks_.back().append(key).append(rest.data(), rest_size);
+  ++count_;
 }
 
-const char* KeySorter::record_of(const Item& item) const {
-  return chunks_[item.position >> kChunkShift].data() + static_cast<std::uint32_t>(item.position);
-}
-
-std::string_view KeySorter::key_of(const Item& item) const {
-  const char* at = record_of(item);
-  const std::size_t size = base::read_varint(at);
-  return {at, size};
-}
-
-void KeySorter::sort_group(std::vector<Item>& items, const Group& group, std::vector<Group>& unsorted) const {
-  const auto begin = items.begin() + static_cast<std::ptrdiff_t>(group.begin);
-  const auto end = items.begin() + static_cast<std::ptrdiff_t>(group.end);
-  std::string_view common = key_of(*begin).substr(group.depth);
-  for (auto item = begin + 1; item != end && !common.empty(); ++item) {
-    common = common.substr(0, common_prefix_size(common, key_of(*item).substr(group.depth)));
+void KeySorter::drain(const Take& take) {
+  const std::vector<std::string> chunks = std::exchange(chunks_, {});
+  std::vector<RadixSort::Item> items;
+  items.reserve(std::exchange(count_, 0));
+  for (const std::string& chunk : chunks) {
+    for (const char* record = chunk.data(); record != chunk.data() + chunk.size();) {
+      const std::string_view key = key_of_record(record);
+      items.push_back({digits_of(key), record});
+      record = record_after(key);
+    }
   }
-  const std::size_t depth = group.depth + common.size();
-  for (auto item = begin; item != end; ++item) {
-    if (end - item > kPrefetchDistance) __builtin_prefetch(record_of(item[kPrefetchDistance]) + depth);
-    item->digits = digits_of(key_of(*item).substr(depth));
-  }
-  std::sort(begin, end, [](const Item& a, const Item& b) { return std::tie(a.digits, a.position) < std::tie(b.digits, b.position); });
-  for (std::size_t first = group.begin, next = first; first < group.end; first = next) {
-    while (next < group.end && items[next].digits == items[first].digits) ++next;
-    if (next - first > 1 && (items[first].digits & 0xffU) > kDigitCount) unsorted.push_back({first, next, depth + kDigitCount});
-  }
-}
-
-std::vector<KeySorter::Item> KeySorter::sorted() const {
-  std::vector<Item> items;
-  items.reserve(positions_.size());
-  for (const std::uint64_t position : positions_) items.push_back({0, position});
-  std::vector<Group> unsorted;
-  if (!items.empty()) unsorted.push_back({0, items.size(), 0});
-  while (!unsorted.empty()) {
-    const Group group = unsorted.back();
-    unsorted.pop_back();
-    sort_group(items, group, unsorted);
-  }
-  return items;
-}
-
-void KeySorter::drain(const std::function<void(std::string_view key, const KeyVersion& version)>& take) {
-  const std::vector<Item> items = sorted();
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    if (i + kPrefetchDistance < items.size()) __builtin_prefetch(record_of(items[i + kPrefetchDistance]));
-    const std::string_view key = key_of(items[i]);
-    const char* at = key.data() + key.size();
-    KeyVersion version;
-    version.modified = Revision(base::read_varint(at));
-    version.created = Revision(base::read_varint(at));
-    version.version = base::read_varint(at);
-    version.row = RowId(base::read_varint(at));
-    take(key, version);
-  }
-  *this = KeySorter();
+  if (!items.empty()) RadixSort().run(items, take);
 }
 
 }  // namespace mvcc

@@ -16,7 +16,7 @@ void Loader::refuse(const sqlite::RowView& row, std::string_view what) {
 
 void Loader::on_row(const sqlite::RowView& row) {
   if (!status_) return;
-  if (row.bucket == sqlite::Bucket::key) return on_key_row(row);
+  if (row.bucket == sqlite::Bucket::key) return static_cast<void>(on_key_row(row));
   ASSERT(row.bucket == sqlite::Bucket::compaction);
   const base::Result<Revision> compacted = parse_compacted_row(row);
   if (!compacted) {
@@ -26,29 +26,31 @@ void Loader::on_row(const sqlite::RowView& row) {
   compacted_ = *compacted;
 }
 
-void Loader::on_key_row(const sqlite::RowView& row) {
+base::Result<Record> Loader::on_key_row(const sqlite::RowView& row) {
+  base::Result<Record> record = decode(row.value);
+  if (status_ && !record) status_ = base::fail(record.error());
+  if (status_) add(row, *record);
+  return record;
+}
+
+void Loader::add(const sqlite::RowView& row, const Record& record) {
   if (row.main <= 0 || row.sub < 0 || row.id <= last_row_.value()) return refuse(row, "its ID is out of order or its revision is invalid");
   const Revision main = revision_from(row.main);
   const bool later = main > current_ || (main == current_ && last_row_ != RowId() && sub_of(row) > last_sub_);
   if (!later) return refuse(row, "its revision is not above that of the previous row");
-  const base::Result<Record> record = decode(row.value);
-  if (!record) {
-    status_ = base::fail(record.error());
-    return;
-  }
   KeyVersion version{main, Revision(), 0, RowId(row.id)};
   if (kind_of(row) == RowKind::put) {
-    if (record->mod_revision != row.main || record->version <= 0 || record->create_revision <= 0 ||
-        record->create_revision > row.main) {
+    if (record.mod_revision != row.main || record.version <= 0 || record.create_revision <= 0 ||
+        record.create_revision > row.main) {
       return refuse(row, "its record does not match its revision");
     }
-    version.created = revision_from(record->create_revision);
-    version.version = static_cast<std::uint64_t>(record->version);
-  } else if (record->mod_revision != 0 || record->version != 0) {
+    version.created = revision_from(record.create_revision);
+    version.version = static_cast<std::uint64_t>(record.version);
+  } else if (record.mod_revision != 0 || record.version != 0) {
     return refuse(row, "a tombstone holds a value");
   }
-  versions_.add(record->key, version);
   checksums_.add(row);
+  versions_.add(record.key, version);
   current_ = main;
   last_sub_ = sub_of(row);
   last_row_ = RowId(row.id);
@@ -61,7 +63,7 @@ base::Result<Loaded> Loader::take() {
                                                ", but its rows end at " + base::to_text(current_));
   }
   KeyIndex::Builder index(block_size_);
-  versions_.drain([&](std::string_view key, const KeyVersion& version) { index.append(key, version); });
+  versions_.drain([&](std::string_view key, KeyHistory history) { index.add(key, std::move(history)); });
   return Loaded{index.finish(), std::move(checksums_), current_, last_row_, compacted_};
 }
 

@@ -11,6 +11,7 @@
 #include "core/base/result.h"
 #include "storage/mvcc/key_index.h"
 #include "storage/mvcc/key_sorter.h"
+#include "storage/mvcc/record.h"
 #include "storage/mvcc/row_checksums.h"
 #include "storage/sqlite/backend.h"
 
@@ -31,13 +32,15 @@ class Loader {
 
   // Requires: row.bucket is `key` or `compaction`. What is wrong with a row is remembered and told by take().
   void on_row(const sqlite::RowView& row);
+  // The same for a row of `key`. It returns the record, so that the caller need not decode it again.
+  base::Result<Record> on_key_row(const sqlite::RowView& row);
 
   // Once, after the last row. `damaged` when the rows are no history: ids or revisions that go back, a record
   // that contradicts its row, a compacted revision in the future. (A tombstone may be the first row of its key: compaction keeps such ones.)
   base::Result<Loaded> take();
 
  private:
-  void on_key_row(const sqlite::RowView& row);
+  void add(const sqlite::RowView& row, const Record& record);
   void refuse(const sqlite::RowView& row, std::string_view what);
 
   std::size_t block_size_;

@@ -65,13 +65,11 @@ std::string encode(const Record& record) {
 }
 
 [[gnu::flatten]] base::Result<Record> decode(std::string_view bytes) {
-  Record record;
-  while (!bytes.empty()) {
-    if (!take_field(bytes, record)) {
-      return base::fail(base::Code::damaged, "a row of the bucket `key` is not a valid key-value record");
-    }
-  }
-  if (record.key.empty()) return base::fail(base::Code::damaged, "a row of the bucket `key` has an empty key");
+  base::Result<Record> record = Record();  // the only object that is returned, so it is never copied
+  bool is_valid = true;
+  while (is_valid && !bytes.empty()) is_valid = take_field(bytes, *record);
+  if (!is_valid) record = base::fail(base::Code::damaged, "a row of the bucket `key` is not a valid key-value record");
+  else if (record->key.empty()) record = base::fail(base::Code::damaged, "a row of the bucket `key` has an empty key");
   return record;
 }
 

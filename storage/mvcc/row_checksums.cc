@@ -40,14 +40,19 @@ std::vector<RowChecksums::Entry> RowChecksums::Block::entries() const {
 }
 
 void RowChecksums::add(const sqlite::RowView& row) {
+  constexpr std::size_t kUsualEntryBytes = 9;
   const RowKey key(row.main, row.sub);
   base::Crc32c crc;
   crc.add(key.bytes());
   const std::uint64_t size = row.value.size() + row.omitted_bytes;
   if (row.omitted_bytes > 0) crc.add_checksum(row.whole_crc, size);
   else crc.add(row.value);
-  if (blocks_.empty() || blocks_.rbegin()->second.count >= block_size_) blocks_.emplace_hint(blocks_.end(), RowId(row.id), Block());
-  Block& block = blocks_.rbegin()->second;
+  auto last = blocks_.end();
+  if (blocks_.empty() || (--last)->second.count >= block_size_) {
+    last = blocks_.emplace_hint(blocks_.end(), RowId(row.id), Block());
+    last->second.bytes.reserve(block_size_ * kUsualEntryBytes);
+  }
+  Block& block = last->second;
   block.append({RowId(row.id), revision_from(row.main), {crc.value(), key.bytes().size() + size}});
   if (block.count == block_size_) block.bytes.shrink_to_fit();
 }

@@ -38,7 +38,7 @@ inline std::uint64_t take_sqlite_varint(Bytes bytes, std::size_t& at) {
 
 // The bytes of a column with this serial type (§2.1).
 inline std::uint64_t column_size(std::uint64_t type) {
-  constexpr std::array<std::uint64_t, 12> kWidths = {0, 1, 2, 3, 4, 6, 8, 8};
+  static constexpr std::array<std::uint64_t, 12> kWidths = {0, 1, 2, 3, 4, 6, 8, 8};
   return type < kWidths.size() ? kWidths[type] : (type - 12) / 2;
 }
 

@@ -11,16 +11,7 @@ namespace etcd {
 // --- opening ------------------------------------------------------------------------------------------
 
 void Leases::on_row(const sqlite::RowView& row) {
-  if (row.bucket == sqlite::Bucket::key) {
-    const base::Result<mvcc::Record> record = mvcc::decode(row.value);
-    if (record) follow(mvcc::kind_of(row), *record);  // otherwise the loader refuses the store
-    return;
-  }
   ASSERT(row.bucket == sqlite::Bucket::lease);
-  on_lease_row(row);
-}
-
-void Leases::on_lease_row(const sqlite::RowView& row) {
   leasepb::Lease record;
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size()));
   const LeaseId id{record.id()};

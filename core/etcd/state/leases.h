@@ -55,8 +55,8 @@ class Leases {
   // Null: nobody.
   void set_listener(LeaseListener* listener) { listener_ = listener; }
 
-  // While the store opens: rows of the buckets `key` and `lease`, each in order. What is wrong with a record of `key` is for mvcc::Loader
-  // to tell.
+  // While the store opens: the records of the bucket `key`, and the rows of the bucket `lease`, each in order.
+  void follow(mvcc::RowKind kind, const mvcc::Record& record);
   void on_row(const sqlite::RowView& row);
   // Once, after the last row. `damaged` when a row is no lease, or a key hangs on one that is not there.
   base::Status load();
@@ -82,8 +82,6 @@ class Leases {
   bool is_changing() const { return is_changing_; }
 
  private:
-  void follow(mvcc::RowKind kind, const mvcc::Record& record);
-  void on_lease_row(const sqlite::RowView& row);
   LeaseKeys& keys_of(LeaseId id);  // to change them
   void attach(std::string_view key, LeaseId id);
   void detach(std::string_view key);

@@ -32,7 +32,9 @@ OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& optio
 void OpenStore::on_row(const sqlite::RowView& row) {
   if (row.bucket == sqlite::Bucket::members && row.id == Standby::kRow) return standby_.on_row(row);
   switch (row.bucket) {
-    case sqlite::Bucket::key: leases_.on_row(row); return loader_.on_row(row);
+    case sqlite::Bucket::key:
+      if (const base::Result<mvcc::Record> record = loader_.on_key_row(row)) leases_.follow(mvcc::kind_of(row), *record);
+      return;
     case sqlite::Bucket::compaction: return loader_.on_row(row);
     case sqlite::Bucket::members: return row.id == DowngradeJob::kRow ? downgrade_.on_row(row) : Store::on_row(row);
     case sqlite::Bucket::lease: return leases_.on_row(row);
