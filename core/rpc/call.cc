@@ -278,7 +278,9 @@ void Call::refuse_for_memory() {
   abort({StatusCode::resource_exhausted, connection_->core().options.no_memory_text});
 }
 
-void Call::count_parked(std::size_t bytes) { connection_->memory().change(io::MemoryUse::requests, parked_counted_, bytes); }
+void Call::count_parked(std::size_t bytes) {
+  if (bytes != parked_counted_) connection_->memory().change(io::MemoryUse::requests, parked_counted_, bytes);
+}
 
 void Call::on_overdue(base::Duration patience) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(patience);
@@ -378,7 +380,7 @@ void Call::on_gone() {
   stage_ = Stage::gone;
   connection_->core().world.clock.disarm(*this);
   connection_->note_dequeued(use_, queue_.size());
-  connection_->core().deferred_free.take(queue_.take_parts(), free_first_part);
+  if (queue_.has_parts()) connection_->core().deferred_free.take(queue_.take_parts(), free_first_part);
   queue_.clear();
   count_parked(0);
   stop_building();

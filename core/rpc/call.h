@@ -44,7 +44,6 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void end();
 
   // Exchange
-  std::int32_t stream_id() const override { return stream_id_; }
   void on_header(std::string_view name, std::string_view value) override;
   void on_headers_end() override;
   void on_data(std::string_view bytes) override;
@@ -123,7 +122,6 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   void cancel_compression();
 
   Connection* connection_ = nullptr;
-  std::int32_t stream_id_ = 0;
   Stage stage_ = Stage::idle;
 
   // The request.

@@ -12,7 +12,7 @@ namespace rpc {
 
 class Exchange {
  public:
-  virtual std::int32_t stream_id() const = 0;
+  std::int32_t stream_id() const { return stream_id_; }
 
   // Events from the HTTP/2 session, in this order.
   virtual void on_header(std::string_view name, std::string_view value) = 0;
@@ -57,6 +57,8 @@ class Exchange {
                                 void*) -> ssize_t { return static_cast<Exchange*>(source->ptr)->read_data(length, *flags); };
     return provider;
   }
+
+  std::int32_t stream_id_ = 0;
 };
 
 }  // namespace rpc

@@ -21,7 +21,9 @@ constexpr std::size_t kPageBytes = 1U << 10U;  // the approximate memory of an e
 }  // namespace
 
 Http2Exchange::Http2Exchange(Connection& connection, std::int32_t stream_id, std::unique_ptr<Http2Request> request)
-    : connection_(connection), stream_id_(stream_id), request_(std::move(request)) {}
+    : connection_(connection), request_(std::move(request)) {
+  stream_id_ = stream_id;
+}
 
 Http2Exchange::~Http2Exchange() { ASSERT(stage_ == Stage::gone); }
 

@@ -34,7 +34,6 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   Http2Exchange& operator=(const Http2Exchange&) = delete;
 
   // Exchange
-  std::int32_t stream_id() const override { return stream_id_; }
   void on_header(std::string_view, std::string_view) override {}  // trailers are ignored
   void on_headers_end() override;
   void on_data(std::string_view bytes) override;
@@ -82,7 +81,6 @@ class Http2Exchange final : public Exchange, private HttpCall, private Unfinishe
   void on_timer() override;
 
   Connection& connection_;
-  const std::int32_t stream_id_;
   Stage stage_ = Stage::begun;
   std::unique_ptr<Http2Request> request_;  // until it is answered
   bool half_closed_ = false;

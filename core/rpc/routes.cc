@@ -14,8 +14,11 @@ void Routes::add(std::string_view path, Route route) {
 }
 
 const Route* Routes::find(std::string_view path) const {
+  if (recent_ != nullptr && recent_->first == path) return &recent_->second;
   const auto found = routes_.find(path);
-  return found == routes_.end() ? nullptr : &found->second;
+  if (found == routes_.end()) return nullptr;
+  recent_ = &*found;
+  return &found->second;
 }
 
 Status Routes::why_missing(std::string_view path) const {

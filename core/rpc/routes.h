@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/rpc/server.h"
 
@@ -30,6 +31,7 @@ class Routes {
 
  private:
   std::map<std::string, Route, std::less<>> routes_;
+  mutable const std::pair<const std::string, Route>* recent_ = nullptr;  // most calls have the path of the previous one
 };
 
 }  // namespace rpc

@@ -92,7 +92,7 @@ void SendQueue::pop(std::size_t count) {
 
 void SendQueue::clear() {
   clear_copied();
-  take_parts();
+  if (has_parts()) take_parts();
 }
 
 std::list<SendQueue::Part> SendQueue::take_parts() {

@@ -44,6 +44,7 @@ class SendQueue {
   void pop(std::size_t count);
   // Empty, keeping a buffer of ordinary size.
   void clear();
+  bool has_parts() const { return !parts_.empty(); }
   // The parts that it was given, for who frees them; they are in the queue no more.
   std::list<Part> take_parts();
 

@@ -18,6 +18,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402
 from etcdctl import wait_for  # noqa: E402
+from instructions import per_request  # noqa: E402
 from member import Member, metric  # noqa: E402
 
 SIDES = [['--flight-recorder-bytes', size] for size in ('0', '4000000000')]
@@ -36,13 +37,7 @@ def number_in(file: Path, name: str) -> int:
 
 
 def instructions(flags: list[str], clients: int, count: int) -> dict[str, float]:
-    with tempfile.TemporaryDirectory() as folder:
-        valgrind = ['valgrind', '--tool=callgrind', f'--callgrind-out-file={folder}/counts']
-        with Member(LOCKSTEPD, f'{folder}/data', flags, valgrind) as member:
-            for puts, command in ((count // 10, '--zero'), (count, '--dump')):
-                put(member, clients, puts)
-                subprocess.run(['callgrind_control', command, str(member.process.pid)], capture_output=True, check=True)
-        return {'instructions per put': number_in(Path(folder, 'counts.1'), 'summary') / count}
+    return {'instructions per put': per_request(LOCKSTEPD, LOCKSTEP, 'put', clients, count, flags)}
 
 
 def times(flags: list[str], clients: int, count: int, *more: str) -> dict[str, float]:

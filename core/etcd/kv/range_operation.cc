@@ -16,6 +16,7 @@ using etcdserverpb::RangeRequest;
 namespace {
 
 constexpr std::size_t kSmallAnswerBytes = 256;  // enough for the usual one key and header, without reallocation
+constexpr std::size_t kKeptAnswerBytes = 1024;  // a buffer up to this size stays for the next Range
 
 // A read that a compaction has restarted gets larger slices, but none longer than about a millisecond.
 ScanBudget slice_budget(const Tuning& tuning, unsigned begun_count) {
@@ -161,7 +162,7 @@ void RangeReading::finish() {
   is_large_ = false;
   context_.machine.off_loop().free(parts_);
   parts_bytes_ = 0;
-  base::release(last_);
+  last_.capacity() > kKeptAnswerBytes ? base::release(last_) : last_.clear();
   pool_.give_back(*this);
 }
 

@@ -6,6 +6,7 @@ namespace node {
 
 void OffLoop::free(std::vector<std::string>& parts) {
   constexpr std::size_t kFewParts = 8;
+  if (parts.empty()) return;
   std::vector<std::string> taken;
   taken.swap(parts);
   if (taken.size() > kFewParts) free(std::make_shared<std::vector<std::string>>(std::move(taken)));
