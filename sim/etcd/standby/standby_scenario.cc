@@ -7,11 +7,14 @@
 #include "core/etcd/server/server.h"
 #include "core/etcd/state/apply_standby.h"
 #include "core/node/server/application.h"
+#include "io/sim/tls.h"
+#include "io/tls/secure_network.h"
 #include "sim/addresses.h"
 #include "sim/etcd/history/serializability.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/standby/cutover.h"
 #include "sim/node/scenario/node_run.h"
+#include "sim/node/sizes/sizes.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::etcd {
@@ -23,12 +26,18 @@ constexpr const char* kCutoverSize = "standby_cutover";  // a CutoverKind
 constexpr const char* kStepItemsSize = "standby_step_items";
 constexpr const char* kBufferedSize = "standby_buffered_bytes";
 
+constexpr std::uint16_t kSecureClientPort = 2378;
+
+// The client protocol has no checksums of its own. So the link between the clusters uses TLS if the network corrupts messages.
+bool has_secure_link(const Plan& plan) { return members_speak_tls(plan) || plan.rates.contains("peer.corrupt"); }
+
 // The Raft oracles can follow only one log, so the events go to the standby's oracle instead.
 class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn, io::Completion, node::ServerListener {
  public:
   CutoverMember(const io::World& machine, const ::etcd::ServerConfig& config, MemberHost& host, Cutover& cutover)
       : observer_(machine.observer),
-        world_{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, *this},
+        network_(machine),
+        world_{machine.clock, machine.loop, machine.disk, network_, machine.random, machine.workers, *this},
         host_(host),
         cutover_(cutover),
         is_source_(config.standby.source.empty()) {
@@ -36,6 +45,10 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
       host.on_ready();
       return;
     }
+    constexpr std::uint32_t kFailedHandshakesPerMillion = 10'000;
+    auto trust = std::make_shared<io::sim::ModelTrust>(world_, io::sim::ModelCertificate{{"member", {config.name}, {}, "1"}, "the CA"},
+                                                       io::Admission{{"member"}, {}}, kFailedHandshakesPerMillion);
+    is_source_ ? network_.secure_clients(std::move(trust)) : network_.secure_upstream(std::move(trust));
     cutover.running_sources += is_source_ ? 1 : 0;
     std::unique_ptr<node::Application> application = ::etcd::make_application(world_, config);
     machine_ = &static_cast<::etcd::StateMachine&>(application->machine());
@@ -84,6 +97,7 @@ class CutoverMember final : public io::sim::Program, io::Observer, io::EndOfTurn
   }
 
   io::Observer& observer_;
+  io::tls::SecureNetwork network_;
   const io::World world_;
   MemberHost& host_;
   Cutover& cutover_;
@@ -106,14 +120,17 @@ class StandbyRun final : public Tenant {
   std::unique_ptr<io::sim::Program> start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) override {
     ::etcd::ServerConfig config = config_;
     config.name = member_name(member);
+    const bool is_secure = has_secure_link(cutover_.plan);
     config.listen_client = {client_address(member)};
+    if (is_secure && member < cutover_.sources) config.listen_client.push_back({config.name, kSecureClientPort, io::Security::clients});
     config.listen_peer = {peer_address(member)};
     config.advertise_client_urls = {client_url(member)};
     config.initial_advertise_peer_urls = {peer_url(member)};
     config.initial_cluster.clear();
     for (std::uint32_t one = 0; one < cutover_.plan.members; ++one) {
+      const io::Address source = is_secure ? io::Address{member_name(one), kSecureClientPort, io::Security::upstream} : client_address(one);
       if ((one < cutover_.sources) == (member < cutover_.sources)) config.initial_cluster.push_back({member_name(one), {peer_url(one)}});
-      else if (one < cutover_.sources) config.standby.source.push_back(client_address(one));
+      else if (one < cutover_.sources) config.standby.source.push_back(source);
     }
     return std::make_unique<CutoverMember>(node.world(), config, host, cutover_);
   }
@@ -164,8 +181,6 @@ void draw_cutover_faults(io::sim::Decisions& decisions, std::uint32_t sources, P
   const auto is_spare = [&](std::uint32_t member) { return (sources == 3 && member == 2) || member == sources + 2; };
   std::erase_if(plan.actions, [&](const Action& action) { return spoils_a_disk(action.kind) && !is_spare(action.member); });
   std::erase_if(plan.broken, [&](const Broken& broken) { return !is_spare(broken.member); });
-  // That rate is for the peer protocol, which has checksums. It would also hit the client protocol between the clusters.
-  plan.rates.erase("peer.corrupt");
   for (std::uint32_t id = 100'000; id < 100'002; ++id) {
     Action outage{.id = id, .kind = ActionKind::partition};
     outage.at = decisions.between("standby-outage-at", {id}, {}, plan.faults_until);
