@@ -14,6 +14,7 @@ bool BlockWriter::write(std::string_view bytes) {
     for (std::size_t i = 0; i < sizeof head; ++i) head[i] = static_cast<char>(words[i / 8] >> (8 * (i % 8)));
     if (!write_at(file_.get(), size_, {head, sizeof head}) || !write_at(file_.get(), size_ + sizeof head, block)) return false;
     size_ += sizeof head + block.size();
+    writeback_.on_write(file_.get(), sizeof head + block.size());
   }
   return true;
 }

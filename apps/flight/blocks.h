@@ -10,6 +10,7 @@
 
 #include "apps/flight/file_calls.h"
 #include "core/base/varint.h"
+#include "io/real/writeback.h"
 #include "io/recording/medium.h"
 #include "io/recording/record.h"
 
@@ -29,6 +30,7 @@ class BlockWriter {
  private:
   Descriptor file_;
   std::uint64_t size_ = 0;
+  io::real::Writeback writeback_;
 };
 
 class BlockReader {

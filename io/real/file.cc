@@ -1,6 +1,5 @@
 #include "io/real/file.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -103,6 +102,7 @@ base::Status File::write(std::uint64_t offset, std::span<const std::byte> data) 
     if (count == 0) return base::fail(base::Code::io, "write " + path_ + ": no bytes were written");
     done += static_cast<std::size_t>(count);
   }
+  if (!fate_->skips()) writeback_.on_write(descriptor_.get(), data.size());
   return {};
 }
 
@@ -119,35 +119,15 @@ base::Status File::truncate(std::uint64_t size) {
 
 base::Status File::sync() {
   if (fate_->is_sealed()) return base::fail(fate_->error("sync " + path_));
+  writeback_.on_sync();
   const int error_number = fate_->skips() || ::fdatasync(descriptor_.get()) == 0 ? 0 : errno;
   return fate_->settle(error_number, "sync " + path_);
-}
-
-// It must not wait for the writes: the kernel would then report their errors here, and no longer to the sync.
-void File::start_writeback() {
-  if (!fate_->skips()) static_cast<void>(::sync_file_range(descriptor_.get(), 0, 0, SYNC_FILE_RANGE_WRITE));
 }
 
 base::Result<std::uint64_t> File::size() {
   struct stat status {};
   if (::fstat(descriptor_.get(), &status) != 0) return failed("size of");
   return static_cast<std::uint64_t>(status.st_size);
-}
-
-base::Status RealPageFile::write(std::uint64_t offset, std::span<const std::byte> data) {
-  constexpr std::size_t kWritebackBytes = 256U << 10U;
-  base::Status written = file_.write(offset, data);
-  cached_bytes_ += data.size();
-  if (cached_bytes_ >= kWritebackBytes) {
-    cached_bytes_ = 0;
-    file_.start_writeback();
-  }
-  return written;
-}
-
-base::Status RealPageFile::sync() {
-  cached_bytes_ = 0;
-  return file_.sync();
 }
 
 }  // namespace io::real

@@ -14,6 +14,7 @@
 #include "io/disk.h"
 #include "io/real/descriptor.h"
 #include "io/real/sync_fate.h"
+#include "io/real/writeback.h"
 
 namespace io::real {
 
@@ -33,8 +34,6 @@ class File {
   base::Status write(std::uint64_t offset, std::span<const std::byte> data);
   base::Status truncate(std::uint64_t size);
   base::Status sync();
-  // Lets the device begin with what was written. It promises nothing, and the next sync reports its errors.
-  void start_writeback();
   base::Result<std::uint64_t> size();
 
  private:
@@ -49,11 +48,11 @@ class File {
   Descriptor descriptor_;
   std::string path_;
   std::shared_ptr<SyncFate> fate_;
+  Writeback writeback_;
   bool tells_waits_ = true;
   bool has_waited_ = false;
 };
 
-// A sync of the WAL waits for whatever else the device is writing. So these files go to the device in small steps, and not all at their sync.
 class RealPageFile final : public io::PageFile {
  public:
   explicit RealPageFile(File file) : file_(std::move(file)) {}
@@ -62,14 +61,13 @@ class RealPageFile final : public io::PageFile {
   base::Result<std::size_t> read_at_once(std::uint64_t offset, std::span<std::byte> into) override {
     return file_.read_at_once(offset, into);
   }
-  base::Status write(std::uint64_t offset, std::span<const std::byte> data) override;
+  base::Status write(std::uint64_t offset, std::span<const std::byte> data) override { return file_.write(offset, data); }
   base::Status truncate(std::uint64_t size) override { return file_.truncate(size); }
-  base::Status sync() override;
+  base::Status sync() override { return file_.sync(); }
   base::Result<std::uint64_t> size() override { return file_.size(); }
 
  private:
   File file_;
-  std::size_t cached_bytes_ = 0;  // written since the last sync or writeback
 };
 
 }  // namespace io::real
