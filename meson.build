@@ -120,6 +120,9 @@ if is_subproject
   # Under these names the installed package has them too (apps/packages/meson.build).
   if yaml_dep.found()
     subdir('apps/flight')
+    subdir('apps/daemon/settings')
+    subdir('apps/flight/replay')
+    subdir('apps/flight/incident')
     subdir('apps/daemon')
     # The compiler searches a system directory last, so a project's own "core/..." and "io/..." headers win.
     public_service_dep = declare_dependency(include_directories: include_directories('.', is_system: true),

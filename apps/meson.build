@@ -1,6 +1,9 @@
 # The only place where a world is chosen. Programs follow.
 subdir('runs')
 subdir('flight')
+subdir('daemon/settings')
+subdir('flight/replay')
+subdir('flight/incident')
 subdir('daemon')
 subdir('lockstepd')
 subdir('client')

@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "apps/daemon/command_line.h"
-#include "apps/daemon/options.h"
-#include "apps/daemon/refusal.h"
+#include "apps/daemon/settings/command_line.h"
+#include "apps/daemon/settings/options.h"
+#include "apps/daemon/settings/refusal.h"
 
 namespace shell {
 

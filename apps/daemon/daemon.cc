@@ -2,10 +2,10 @@
 
 #include <csignal>
 
-#include "apps/daemon/allocator_messages.h"
 #include "apps/daemon/check.h"
-#include "apps/daemon/machine.h"
-#include "apps/daemon/recorded_flags.h"
+#include "apps/daemon/process/allocator_messages.h"
+#include "apps/daemon/process/machine.h"
+#include "apps/daemon/settings/recorded_flags.h"
 #include "core/node/server/application.h"
 #include "io/real/tls/credentials.h"
 #include "io/real/tls/issue.h"

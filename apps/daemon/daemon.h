@@ -4,15 +4,15 @@
 #include <memory>
 #include <optional>
 
+#include "apps/daemon/directory/volume_names.h"
 #include "apps/daemon/discovery.h"
-#include "apps/daemon/handover.h"
-#include "apps/daemon/host_names.h"
-#include "apps/daemon/options.h"
-#include "apps/daemon/process_tools.h"
-#include "apps/daemon/renewal_trigger.h"
-#include "apps/daemon/supervisor.h"
-#include "apps/daemon/volume_names.h"
+#include "apps/daemon/dns/host_names.h"
+#include "apps/daemon/process/handover.h"
+#include "apps/daemon/process/process_tools.h"
+#include "apps/daemon/process/supervisor.h"
+#include "apps/daemon/settings/options.h"
 #include "apps/flight/recorder.h"
+#include "apps/flight/renewal_trigger.h"
 #include "core/base/result.h"
 #include "core/node/server/server.h"
 #include "io/completion.h"
@@ -67,7 +67,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   const std::shared_ptr<io::Redaction> redaction_;
   flight::Recorder recorder_;
   node::Server server_;
-  std::optional<RenewalTrigger> renewal_;
+  std::optional<flight::RenewalTrigger> renewal_;
   int signal_ = 0;  // the first that came; 0: none
   bool was_ready_ = false;
   bool is_removed_ = false;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/program.h"
+#include "apps/daemon/settings/program.h"
 
 namespace shell {
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/replay/replay_command.h"
 #include "apps/daemon/run.h"
 #include "apps/daemon/service_program.h"
+#include "apps/flight/replay/replay_command.h"
 #include "apps/runs/command_table.h"
 #include "core/service/schema.h"
 #include "io/real/log_target.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/options.h"
+#include "apps/daemon/settings/options.h"
 #include "core/base/text.h"
 #include "core/service/application.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "apps/daemon/program.h"
+#include "apps/daemon/settings/program.h"
 #include "lockstep/service.h"
 
 namespace shell {

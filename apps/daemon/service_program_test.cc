@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/config_file.h"
-#include "apps/daemon/data_directory_check.h"
-#include "apps/daemon/markers.h"
-#include "apps/daemon/options.h"
-#include "apps/daemon/usage.h"
+#include "apps/daemon/directory/data_directory_check.h"
+#include "apps/daemon/directory/markers.h"
+#include "apps/daemon/settings/config_file.h"
+#include "apps/daemon/settings/options.h"
+#include "apps/daemon/settings/usage.h"
 #include "io/real/test_directory.h"
 
 namespace shell {

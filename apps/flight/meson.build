@@ -6,8 +6,8 @@ flight_files_dep = declare_dependency(link_with: flight_files_lib, include_direc
 
 # The daemon's recorder.
 flight_deps = [flight_files_dep, node_dep]
-flight_lib = static_library('lockstep_flight', 'fatal_signals.cc', 'external_inputs.cc', 'recorder.cc', kwargs: library_settings,
-  dependencies: flight_deps)
+flight_lib = static_library('lockstep_flight', 'fatal_signals.cc', 'external_inputs.cc', 'recorder.cc', 'renewal_trigger.cc',
+  kwargs: library_settings, dependencies: flight_deps)
 flight_dep = declare_dependency(link_with: flight_lib, include_directories: root_inc, dependencies: flight_deps)
 
 test('flight', executable('flight_test', 'kept_recordings_test.cc', 'recording_writer_test.cc', implicit_include_directories: false,

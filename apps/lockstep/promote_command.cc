@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "apps/daemon/values.h"
+#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/commands.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/command_line.h"
+#include "apps/daemon/settings/command_line.h"
 #include "apps/lockstepd/program.h"
 #include "core/etcd/config.h"
 

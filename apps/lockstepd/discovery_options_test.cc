@@ -1,4 +1,4 @@
-#include "apps/daemon/discovery_options.h"
+#include "apps/daemon/settings/discovery_options.h"
 
 #include <doctest/doctest.h>
 

@@ -7,8 +7,8 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/daemon/paths.h"
-#include "apps/daemon/volume_names.h"
+#include "apps/daemon/directory/paths.h"
+#include "apps/daemon/directory/volume_names.h"
 #include "core/etcd/import/import_record.h"
 #include "storage/bbolt/page.h"
 

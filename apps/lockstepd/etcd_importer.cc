@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "apps/daemon/daemon.h"
-#include "apps/daemon/paths.h"
-#include "apps/daemon/supervisor.h"
-#include "apps/daemon/volume_names.h"
+#include "apps/daemon/directory/paths.h"
+#include "apps/daemon/directory/volume_names.h"
+#include "apps/daemon/process/supervisor.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/options.h"
 #include "core/base/assert.h"

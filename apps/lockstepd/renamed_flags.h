@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "apps/daemon/flags.h"
+#include "apps/daemon/settings/flags.h"
 #include "apps/lockstepd/program.h"
 
 namespace lockstepd {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/config_file.h"
-#include "apps/daemon/recorded_flags.h"
+#include "apps/daemon/settings/config_file.h"
+#include "apps/daemon/settings/recorded_flags.h"
 #include "apps/lockstepd/options.h"
 #include "apps/lockstepd/program.h"
 

@@ -1,4 +1,4 @@
-#include "apps/daemon/tracing_options.h"
+#include "apps/daemon/settings/tracing_options.h"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // apps/simulation/commands.h: the commands of a service's simulator that work on real members and on their records.
 #pragma once
 
-#include "apps/daemon/program.h"
+#include "apps/daemon/settings/program.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
 #include "sim/service/workload.h"

@@ -97,19 +97,24 @@ TABLE = {
     'sim/etcd/scenario': ['sim/etcd/watch', 'sim/etcd/auth', 'sim/etcd/backup', 'sim/etcd/checks', 'sim/etcd/quota', 'sim/etcd/metrics', 'sim/etcd/spans', 'sim/etcd/application', 'io/recording',
                           'core/etcd/redaction'],
     'apps/flight': ['io/real', 'io/recording', 'core/node/server'],
-    'apps/daemon': ['apps/flight', 'apps/runs', 'core/service'],  # of apps/runs, only the command table and the child's stderr
-    'apps/daemon/incident': ['apps/daemon', 'sim/node'],
-    'apps': ['apps/client', 'apps/daemon/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
+    'apps/daemon/dns': ['io/real', 'core/node/server'],
+    'apps/daemon/settings': ['apps/daemon/dns', 'apps/flight'],
+    'apps/daemon/directory': ['apps/daemon/settings'],
+    'apps/daemon/process': ['apps/daemon/settings'],
+    'apps/flight/replay': ['apps/daemon/settings', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
+    'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
+    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/process', 'apps/flight/replay', 'core/service'],
+    'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/client': ['core/service', 'io/real'],
-    'apps/simulation': ['apps/client', 'apps/daemon/incident', 'sim/service'],
+    'apps/simulation': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'sim/service'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
     'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
 }
 
 # What a test beside its code may reach besides.
-TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps': ['core/etcd/testing', 'core/service/testing']}
+TEST_ROOMS = {'': ['io/sim'], 'core/service': ['core/service/testing'], 'sim/service': ['core/service/testing'], 'core/etcd': ['core/etcd/testing'], 'sim/etcd': ['sim/etcd/scenario'], 'apps/daemon': ['apps/daemon'], 'apps': ['core/etcd/testing', 'core/service/testing']}
 TEST_HEADERS = ['property_tests/property.h']
 
 # Outside headers by prefix, and the folders (with everything under them) where they may stand.
@@ -124,7 +129,7 @@ OUTSIDE = {
     'xxhash.h': ['core/base'],
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
-    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/daemon/incident', 'apps/flight', 'apps/runs',
+    'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
                   'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
                          'sim/service', 'apps/client', 'apps/simulation', 'property_tests'],
@@ -159,7 +164,7 @@ def room_of(path):
 
 def house_of(room):
     """Outside libraries belong to a folder with all its rooms."""
-    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd') if room.startswith(house + '/')), room)
+    return next((house for house in ('core/node', 'core/service', 'core/etcd', 'sim/etcd', 'apps/daemon', 'apps/flight') if room.startswith(house + '/')), room)
 
 
 def reachable(room):

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <utility>
 
-#include "apps/daemon/values.h"
+#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/bench/options.h"
 #include "core/base/text.h"
 

@@ -9,8 +9,8 @@
 #include <memory>
 #include <utility>
 
-#include "apps/daemon/replay/player.h"
 #include "apps/flight/blocks.h"
+#include "apps/flight/replay/player.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/redact_files.h"
 #include "apps/lockstepd/program.h"

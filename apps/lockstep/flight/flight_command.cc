@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "apps/daemon/incident/command_line.h"
+#include "apps/flight/incident/command_line.h"
 #include "apps/flight/recording_directory.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/flight/commands.h"

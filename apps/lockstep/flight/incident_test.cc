@@ -1,4 +1,4 @@
-#include "apps/daemon/incident/incident.h"
+#include "apps/flight/incident/incident.h"
 
 #include <doctest/doctest.h>
 

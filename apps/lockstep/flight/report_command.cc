@@ -1,8 +1,8 @@
 // lockstep report RECORDING...
 #include <cstdio>
 
-#include "apps/daemon/incident/command_line.h"
-#include "apps/daemon/incident/incident.h"
+#include "apps/flight/incident/command_line.h"
+#include "apps/flight/incident/incident.h"
 #include "apps/lockstep/flight/commands.h"
 #include "apps/lockstep/flight/etcd_hooks.h"
 #include "apps/lockstepd/program.h"

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "apps/daemon/incident/incident_log.h"
-#include "apps/daemon/incident/staged_plan.h"
+#include "apps/flight/incident/incident_log.h"
+#include "apps/flight/incident/staged_plan.h"
 
 namespace lockstep {
 

@@ -9,7 +9,7 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/daemon/machine_memory.h"
+#include "apps/daemon/process/machine_memory.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/replay/directory_copy.h"
 #include "apps/lockstep/replay/replay_page.h"

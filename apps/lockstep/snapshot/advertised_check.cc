@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "apps/daemon/host_names.h"
+#include "apps/daemon/dns/host_names.h"
 #include "core/node/cluster/url_addresses.h"
 #include "io/real/world.h"
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "apps/daemon/markers.h"
-#include "apps/daemon/paths.h"
-#include "apps/daemon/volume_names.h"
+#include "apps/daemon/directory/markers.h"
+#include "apps/daemon/directory/paths.h"
+#include "apps/daemon/directory/volume_names.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/part_file.h"
 #include "core/api/membership.pb.h"

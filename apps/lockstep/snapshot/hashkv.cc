@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/daemon/values.h"
+#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
 #include "apps/lockstep/snapshot/backup_source.h"

@@ -5,10 +5,10 @@
 #include <system_error>
 #include <vector>
 
-#include "apps/daemon/log_directory.h"
-#include "apps/daemon/markers.h"
-#include "apps/daemon/paths.h"
-#include "apps/daemon/volume_names.h"
+#include "apps/daemon/directory/log_directory.h"
+#include "apps/daemon/directory/markers.h"
+#include "apps/daemon/directory/paths.h"
+#include "apps/daemon/directory/volume_names.h"
 #include "core/node/restore/restore.h"
 
 namespace lockstep {

@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "apps/daemon/values.h"
+#include "apps/daemon/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstepd/options.h"
 #include "core/base/utf8.h"

@@ -17,7 +17,7 @@ namespace etcd {
 
 namespace {
 
-// etcd does not start a member on a data directory that has this name (apps/daemon/markers.h).
+// etcd does not start a member on a data directory that has this name (apps/daemon/directory/markers.h).
 constexpr std::string_view kGuard = "proxy";
 constexpr std::string_view kGuardText =
     "lockstepd is importing etcd's data, or was interrupted. Start lockstepd: it first undoes an interrupted import.\n";

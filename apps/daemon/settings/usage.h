@@ -1,0 +1,12 @@
+// apps/daemon/settings/usage.h: what --help prints.
+#pragma once
+
+#include <string>
+
+#include "apps/daemon/settings/program.h"
+
+namespace shell {
+
+std::string help_text(const Program& program);
+
+}  // namespace shell

@@ -1,0 +1,15 @@
+// apps/flight/replay/replay_command.h: the command `replay RECORDING`, of `lockstep` and of every service's daemon.
+#pragma once
+
+#include "apps/daemon/settings/program.h"
+#include "apps/flight/replay/replay_listener.h"
+#include "apps/runs/command_table.h"
+
+namespace shell {
+
+// `program` must outlive the command.
+runs::Command replay_command(const Program& program);
+// What that command runs. `listener` may be null. Returns the exit code.
+base::Result<int> replay(const Program& program, const runs::Flags& flags, ReplayListener* listener);
+
+}  // namespace shell
