@@ -30,7 +30,7 @@ TEST_CASE("a token and endpoints configure the discovery service") {
   REQUIRE(options.has_value());
   CHECK(options->warnings.empty());
   REQUIRE(options->discovery.registry.has_value());
-  const etcd::RegisterConfig& config = *options->discovery.registry;
+  const node::RegisterConfig& config = *options->discovery.registry;
   CHECK(config.token == "t");
   CHECK(config.endpoints == std::vector<io::Address>{{"a", 1}, {"b", 2}});
   CHECK(config.user == "u");

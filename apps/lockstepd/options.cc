@@ -15,7 +15,7 @@ namespace {
 Parsed<bool> fill_store(const Settings& settings, Options& options) {
   etcd::ServerConfig& config = options.config;
   // An explicit 0 selects etcd's default, even if the store is larger.
-  if (config.quota_backend_bytes == 0 && settings.is_set("quota-backend-bytes")) config.quota_backend_bytes = etcd::kQuotaBytesDefault;
+  if (config.quota_backend_bytes == 0 && settings.is_set("quota-backend-bytes")) config.quota_backend_bytes = node::kQuotaBytesDefault;
   // Each new leader resets the leases without checkpoints, so renewals could keep long leases from ever expiring.
   const std::string defaults = boolean_of(settings, "flight-recorder-renew") ? "LeaseCheckpoint=true," : "";
   const Parsed<FeatureGates> gates = parse_feature_gates(defaults + std::string(settings.get("feature-gates")));

@@ -35,7 +35,7 @@ std::string addresses(const std::vector<io::Address>& listen) {
 
 std::string members(const etcd::ServerConfig& config) {
   std::vector<std::string> texts;
-  for (const etcd::InitialMember& member : config.initial_cluster) texts.push_back("<" + member.name + "> " + joined(member.peer_urls));
+  for (const node::InitialMember& member : config.initial_cluster) texts.push_back("<" + member.name + "> " + joined(member.peer_urls));
   return joined(texts);
 }
 

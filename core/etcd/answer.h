@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "core/base/ids.h"
-#include "core/etcd/node.h"
 #include "core/node/answer.h"
 #include "storage/mvcc/revision.h"
 

@@ -10,7 +10,7 @@
 namespace etcd {
 
 struct Author {
-  Credential credential;
+  node::Credential credential;
   bool is_member = false;
 };
 

@@ -8,7 +8,7 @@ namespace etcd {
 namespace {
 
 // nullopt: this version knows no such kind.
-std::optional<Level> find_level(CommandKind kind) {
+std::optional<node::Level> find_level(CommandKind kind) {
   switch (kind) {
     case CommandKind::put:
     case CommandKind::delete_range:
@@ -18,9 +18,9 @@ std::optional<Level> find_level(CommandKind kind) {
     case CommandKind::set_cluster_version:
     case CommandKind::lease_grant:
     case CommandKind::lease_revoke:
-    case CommandKind::lease_checkpoint: return Level::first;
+    case CommandKind::lease_checkpoint: return node::Level::first;
     case CommandKind::raise_level:
-    case CommandKind::alarm: return Level::alarms;
+    case CommandKind::alarm: return node::Level::alarms;
     case CommandKind::auth_enable:
     case CommandKind::auth_disable:
     case CommandKind::user_add:
@@ -32,10 +32,10 @@ std::optional<Level> find_level(CommandKind kind) {
     case CommandKind::role_delete:
     case CommandKind::role_grant_permission:
     case CommandKind::role_revoke_permission:
-    case CommandKind::login: return Level::users;
-    case CommandKind::downgrade: return Level::downgrades;
+    case CommandKind::login: return node::Level::users;
+    case CommandKind::downgrade: return node::Level::downgrades;
     case CommandKind::standby_step:
-    case CommandKind::standby_control: return Level::standby;
+    case CommandKind::standby_control: return node::Level::standby;
   }
   return std::nullopt;
 }
@@ -87,6 +87,6 @@ bool changes_data(CommandKind kind) {
   return std::find(kOthers.begin(), kOthers.end(), kind) == kOthers.end();
 }
 
-Level level_of(CommandKind kind) { return find_level(kind).value_or(Level::first); }
+node::Level level_of(CommandKind kind) { return find_level(kind).value_or(node::Level::first); }
 
 }  // namespace etcd

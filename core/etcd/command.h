@@ -11,7 +11,6 @@
 
 #include <google/protobuf/message_lite.h>
 
-#include "core/etcd/node.h"
 #include "core/node/command.h"
 #include "core/node/level.h"
 
@@ -20,15 +19,15 @@ namespace etcd {
 enum class CommandKind : std::uint8_t {
   put = 1,                // etcdserverpb.PutRequest
   delete_range = 2,       // etcdserverpb.DeleteRangeRequest
-  publish_member = kPublishCommand,  // membershippb.Member: what a member says about itself once it runs
+  publish_member = node::kPublishCommand,  // membershippb.Member: what a member says about itself once it runs
   txn = 4,                // etcdserverpb.TxnRequest that may write
   compact = 5,            // etcdserverpb.CompactionRequest; `physical` is its sender's matter
   set_cluster_version = 6,  // membershippb.ClusterVersionSetRequest, from a leader
   lease_grant = 7,        // etcdserverpb.LeaseGrantRequest: its proposer has chosen the id and raised the TTL
   lease_revoke = 8,       // etcdserverpb.LeaseRevokeRequest
   lease_checkpoint = 9,   // etcdserverpb.LeaseCheckpointRequest, from a leader
-  raise_level = kRaiseLevelCommand,  // lockstep.FeatureLevel, from a leader
-  alarm = kAlarmCommand,  // etcdserverpb.AlarmRequest that activates or deactivates
+  raise_level = node::kRaiseLevelCommand,  // lockstep.FeatureLevel, from a leader
+  alarm = node::kAlarmCommand,  // etcdserverpb.AlarmRequest that activates or deactivates
   auth_enable = 12,       // from here on the etcdserverpb.Auth…Request of that name
   auth_disable = 13,
   user_add = 14,              // passwords are hashes
@@ -50,7 +49,7 @@ enum class CommandKind : std::uint8_t {
 enum class TimedRead : std::uint8_t { range = 0, txn = 255 };  // no kind of command has these numbers
 
 // What the cluster must have agreed on before such a command may be proposed.
-Level level_of(CommandKind kind);
+node::Level level_of(CommandKind kind);
 // Whether it changes keys, leases or users, which a standby takes only from its source.
 bool changes_data(CommandKind kind);
 

@@ -13,7 +13,6 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/etcd/limits.h"
-#include "core/etcd/node.h"
 #include "core/etcd/token_provider.h"
 #include "core/node/config.h"
 #include "io/slice.h"
@@ -77,7 +76,7 @@ struct FeatureGate {
   bool is_enabled = false;
 };
 
-struct ServerConfig : Config {
+struct ServerConfig : node::Config {
   std::uint64_t max_txn_ops = 128;                // operations of one transaction
   std::uint64_t compaction_batch_limit = 1000;    // versions that one slice of revision compaction drops
   base::Duration compaction_sleep_interval = std::chrono::milliseconds(10);  // between slices

@@ -14,7 +14,7 @@ ServerConfig good() {
 // As at the first start, when there is no log.
 base::Status validate_all(const ServerConfig& config) {
   if (base::Status status = validate(config); !status) return status;
-  return validate_bootstrap(config);
+  return node::validate_bootstrap(config);
 }
 
 TEST_CASE("the defaults are accepted") { CHECK(validate_all(good()).has_value()); }
@@ -23,7 +23,7 @@ TEST_CASE("a member with a log is not asked about the initial cluster") {
   ServerConfig config = good();
   config.name = "renamed";
   CHECK(validate(config).has_value());
-  CHECK(!validate_bootstrap(config).has_value());
+  CHECK(!node::validate_bootstrap(config).has_value());
 }
 
 TEST_CASE("names and URLs must be UTF-8, also those that discovery has found") {
@@ -32,7 +32,7 @@ TEST_CASE("names and URLs must be UTF-8, also those that discovery has found") {
   CHECK(validate(config).error().detail.starts_with("--name is not valid UTF-8"));
   config = good();
   config.initial_cluster.push_back({"other", {"http://z\xFCrich:2380"}});
-  CHECK(validate_bootstrap(config).error().detail.starts_with("--initial-cluster is not valid UTF-8"));
+  CHECK(node::validate_bootstrap(config).error().detail.starts_with("--initial-cluster is not valid UTF-8"));
 }
 
 TEST_CASE("a request may wait five seconds and two election timeouts") {  // behaviour reference §9

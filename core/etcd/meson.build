@@ -1,7 +1,7 @@
 # One library; a line or more for each of its folders (docs/architecture.md).
 etcd_deps = [node_dep, mvcc_dep, bbolt_dep, crypt_dep]
 etcd_sources = files(
-  'answer.cc', 'command.cc', 'config.cc', 'txn_decoder.cc', 'validation.cc',
+  'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'txn_decoder.cc', 'validation.cc',
   'auth/auth_query.cc', 'auth/auth_service.cc', 'auth/jwt.cc', 'auth/jwt_keys.cc', 'auth/jwt_options.cc', 'auth/jwt_signature.cc',
   'auth/login.cc', 'auth/password_queue.cc', 'auth/passwords.cc',
   'backup/backup_writer.cc', 'backup/json_text.cc', 'backup/lease_order.cc', 'backup/records.cc', 'backup/records_hash.cc',
@@ -43,7 +43,7 @@ etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: libr
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 
 test('etcd', executable('etcd_test',
-  'command_test.cc', 'config_test.cc', 'validation_test.cc',
+  'command_test.cc', 'config_test.cc', 'errors_test.cc', 'validation_test.cc',
   'state/alarms_test.cc', 'maintenance/state_check_test.cc', 'maintenance/damage_test.cc', 'maintenance/downgrade_test.cc', 'maintenance/hash_check_test.cc', 'maintenance/hash_comparison_test.cc', 'state/key_ranges_test.cc', 'request/simple_tokens_test.cc', 'state/compaction_test.cc', 'state/compare_test.cc', 'state/leases_test.cc', 'state/range_test.cc', 'state/snapshot_test.cc',
   'state/state_machine_test.cc', 'state/txn_model_test.cc', 'state/txn_test.cc',
   'request/log_write_test.cc', 'request/quota_test.cc',

@@ -3,7 +3,6 @@
 
 #include <string_view>
 
-#include "core/etcd/node.h"
 #include "core/node/forwarding/paths.h"
 
 namespace etcd {

@@ -14,6 +14,8 @@
 
 namespace etcd {
 
+using node::Credential;
+
 struct TokenClaims {
   Credential credential;
   base::WallTime expires;

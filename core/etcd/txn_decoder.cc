@@ -7,7 +7,6 @@
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
 #include "core/base/varint.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 
 namespace etcd {
@@ -97,7 +96,7 @@ bool TxnDecoder::step() {
     }
     if (field->is_nested && field->payload.size() > piece_bytes_) {
       if (level.rest.size() < before.size()) break;  // parse the preceding fields first
-      if (levels_.size() > static_cast<std::size_t>(kTxnDepthMax)) return false;
+      if (levels_.size() > static_cast<std::size_t>(node::kTxnDepthMax)) return false;
       level.rest = rest;
       Level next{field->payload, nullptr, nullptr};
       if (level.txn != nullptr) {
@@ -116,7 +115,7 @@ bool TxnDecoder::step() {
 
 bool TxnDecoder::merge(const Level& level, std::string_view fields) const {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(fields.data()), static_cast<int>(fields.size()));
-  in.SetRecursionLimit(kTxnDepthMax + 1 - static_cast<int>(levels_.size()));
+  in.SetRecursionLimit(node::kTxnDepthMax + 1 - static_cast<int>(levels_.size()));
   google::protobuf::Message& message = level.txn != nullptr ? static_cast<google::protobuf::Message&>(*level.txn) : *level.operation;
   return message.MergePartialFromCodedStream(&in) && in.ConsumedEntireMessage();
 }

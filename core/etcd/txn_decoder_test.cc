@@ -8,7 +8,6 @@
 #include <string>
 
 #include "core/base/hash.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 
 namespace etcd {
@@ -60,7 +59,7 @@ std::optional<std::string> read_in_slices(std::string_view bytes, std::uint64_t 
 }
 std::optional<std::string> read_at_once(std::string_view bytes) {
   TxnRequest request;
-  return parse(request, bytes) ? std::optional(request.SerializeAsString()) : std::nullopt;
+  return node::parse(request, bytes) ? std::optional(request.SerializeAsString()) : std::nullopt;
 }
 
 }  // namespace

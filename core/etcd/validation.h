@@ -7,8 +7,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/base/utf8.h"
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 

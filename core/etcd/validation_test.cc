@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "core/etcd/errors.h"
+
 namespace etcd {
 namespace {
 

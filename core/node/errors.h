@@ -1,10 +1,9 @@
-// core/node/errors.h: every way in which etcd says no, as data.
+// core/node/errors.h: the errors that a member of any cluster returns to clients, with etcd's codes and texts.
 //
 // Stock clients compare the message text, and decide about retries by the code, so both are part of the
-// contract (behaviour reference §1). Nothing else in core/etcd spells an error out.
+// contract (behaviour reference §1). An application lists its own errors in a class derived from ErrorId, as core/etcd/errors.h does.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -12,97 +11,86 @@
 
 namespace node {
 
-enum class ErrorId : std::uint8_t {
-  // Texts that clients know (§1.2).
-  empty_key,
-  key_not_found,
-  value_provided,
-  lease_provided,
-  too_many_ops,
-  duplicate_key,
-  invalid_sort_option,
-  invalid_client_api_version,
-  compacted,
-  future_rev,
-  no_space,
-  lease_not_found,
-  lease_exist,
-  lease_ttl_too_large,
-  watch_canceled,
-  member_exist,
-  peer_url_exist,
-  member_not_enough_started,
-  member_bad_urls,
-  member_not_found,
-  member_not_learner,
-  learner_not_ready,
-  too_many_learners,
-  cluster_id_mismatch,
-  request_too_large,
-  request_too_many_requests,
-  root_user_not_exist,
-  root_role_not_exist,
-  user_already_exist,
-  user_empty,
-  user_not_found,
-  role_already_exist,
-  role_not_found,
-  role_empty,
-  auth_failed,
-  permission_not_given,
-  permission_denied,
-  role_not_granted,
-  permission_not_granted,
-  auth_not_enabled,
-  invalid_auth_token,
-  invalid_auth_mgmt,
-  auth_old_revision,
-  no_leader,
-  not_leader,
-  leader_changed,
-  not_capable,
-  stopped,
-  timeout,
-  timeout_due_to_leader_fail,
-  timeout_due_to_connection_lost,
-  timeout_wait_applied_index,
-  unhealthy,
-  corrupt,
-  not_supported_for_learner,
-  bad_leader_transferee,
-  wrong_downgrade_version_format,
-  invalid_downgrade_target_version,
-  cluster_version_unavailable,
-  downgrade_in_process,
-  no_inflight_downgrade,
-  canceled,
-  deadline_exceeded,  // Texts that are sent as they arise inside etcd, mostly with the code Unknown (§1.1, §1.3).
-  context_canceled,
-  context_deadline_exceeded,
-  raft_proposal_dropped,
-  not_primary_lessor,
-  leader_transfer_too_long,
-  no_password_user,
-  verify_only_key,
-  unknown_method,
-  password_too_long,
-  password_with_nul,
-  name_too_long,
-  response_too_large,
-  response_dropped,
-  login_not_applied,
-  standby,
-  standby_copying,
-  unmarshal_failed,
-};
-inline constexpr std::size_t kErrorCount = static_cast<std::size_t>(ErrorId::unmarshal_failed) + 1;
-
+// One error. Its text identifies it.
 struct WireError {
   rpc::StatusCode code;
   std::string_view text;
+
+  friend constexpr bool operator==(const WireError& a, const WireError& b) { return a.text == b.text; }
+
+  // Lets errors be the labels of a `switch`, like enumerators. The value is the FNV-1a hash of the text.
+  enum class Label : std::uint64_t {};
+  constexpr operator Label() const {  // NOLINT(google-explicit-constructor)
+    std::uint64_t hash = 0xcbf29ce484222325;
+    for (const char letter : text) hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3;
+    return Label{hash};
+  }
 };
 
-const WireError& wire_error(ErrorId id);
+// Holds any error, including an application's, and names those of the node.
+struct ErrorId : WireError {
+  using Code = rpc::StatusCode;
+  constexpr ErrorId(const WireError& error) : WireError(error) {}  // NOLINT(google-explicit-constructor)
+
+  // Requests.
+  static constexpr WireError invalid_client_api_version{Code::invalid_argument, "etcdserver: invalid client api version"};
+  static constexpr WireError request_too_large{Code::invalid_argument, "etcdserver: request is too large"};
+  static constexpr WireError request_too_many_requests{Code::unknown, "etcdserver: too many requests"};
+  static constexpr WireError unmarshal_failed{Code::internal,
+                                              "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data"};
+  static constexpr WireError unknown_method{Code::unknown, "etcdserver: unknown method"};
+  static constexpr WireError no_space{Code::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
+  static constexpr WireError permission_denied{Code::permission_denied, "etcdserver: permission denied"};
+  // Not an error of etcd.
+  static constexpr WireError response_dropped{
+      Code::unknown, "etcdserver: request was applied, but its response is too large to send; read fewer keys per request"};
+
+  // The state of the member or the cluster.
+  static constexpr WireError no_leader{Code::unavailable, "etcdserver: no leader"};
+  static constexpr WireError not_leader{Code::failed_precondition, "etcdserver: not leader"};
+  static constexpr WireError leader_changed{Code::unavailable, "etcdserver: leader changed"};
+  static constexpr WireError not_capable{Code::failed_precondition, "etcdserver: not capable"};
+  static constexpr WireError stopped{Code::unavailable, "etcdserver: server stopped"};
+  static constexpr WireError unhealthy{Code::unavailable, "etcdserver: unhealthy cluster"};
+  static constexpr WireError corrupt{Code::data_loss, "etcdserver: corrupt cluster"};
+  static constexpr WireError not_supported_for_learner{Code::failed_precondition, "etcdserver: rpc not supported for learner"};
+  static constexpr WireError raft_proposal_dropped{Code::unknown, "raft proposal dropped"};
+
+  // Timeouts and cancellations.
+  static constexpr WireError timeout{Code::unavailable, "etcdserver: request timed out"};
+  static constexpr WireError timeout_due_to_leader_fail{Code::unavailable,
+                                                        "etcdserver: request timed out, possibly due to previous leader failure"};
+  static constexpr WireError timeout_due_to_connection_lost{Code::unavailable,
+                                                            "etcdserver: request timed out, possibly due to connection lost"};
+  static constexpr WireError timeout_wait_applied_index{Code::unavailable,
+                                                        "etcdserver: request timed out, waiting for the applied index took too long"};
+  static constexpr WireError canceled{Code::cancelled, "etcdserver: request canceled"};
+  static constexpr WireError deadline_exceeded{Code::deadline_exceeded, "etcdserver: context deadline exceeded"};
+  static constexpr WireError context_canceled{Code::cancelled, "context canceled"};
+  static constexpr WireError context_deadline_exceeded{Code::deadline_exceeded, "context deadline exceeded"};
+
+  // Membership and leadership.
+  static constexpr WireError member_exist{Code::failed_precondition, "etcdserver: member ID already exist"};
+  static constexpr WireError peer_url_exist{Code::failed_precondition, "etcdserver: Peer URLs already exists"};
+  static constexpr WireError member_not_enough_started{Code::unknown,
+                                                       "etcdserver: re-configuration failed due to not enough started members"};
+  static constexpr WireError member_bad_urls{Code::invalid_argument, "etcdserver: given member URLs are invalid"};
+  static constexpr WireError member_not_found{Code::not_found, "etcdserver: member not found"};
+  static constexpr WireError member_not_learner{Code::failed_precondition, "etcdserver: can only promote a learner member"};
+  static constexpr WireError learner_not_ready{Code::failed_precondition,
+                                               "etcdserver: can only promote a learner member which is in sync with leader"};
+  static constexpr WireError too_many_learners{Code::failed_precondition, "etcdserver: too many learner members in cluster"};
+  static constexpr WireError cluster_id_mismatch{Code::failed_precondition, "etcdserver: cluster ID mismatch"};
+  static constexpr WireError bad_leader_transferee{Code::failed_precondition, "etcdserver: bad leader transferee"};
+  static constexpr WireError leader_transfer_too_long{Code::unknown, "etcdserver: request timed out, leader transfer took too long"};
+
+  // The node receives these when it logs in to a discovery service.
+  static constexpr WireError auth_failed{Code::invalid_argument, "etcdserver: authentication failed, invalid user ID or password"};
+  static constexpr WireError auth_not_enabled{Code::failed_precondition, "etcdserver: authentication is not enabled"};
+  static constexpr WireError auth_old_revision{Code::invalid_argument, "etcdserver: revision of auth store is old"};
+};
+
+constexpr WireError wire_error(ErrorId id) { return id; }
 rpc::Status to_status(ErrorId id);
 
 }  // namespace node

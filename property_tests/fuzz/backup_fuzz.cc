@@ -70,7 +70,7 @@ void read_all(bbolt::Source& source, std::uint64_t file_bytes) {
   }
 }
 
-struct Rows final : etcd::RowConsumer {
+struct Rows final : node::RowConsumer {
   base::Status take(const sqlite::RowView& row) override {
     const bool is_in_order = row.bucket != last.bucket ? row.bucket > last.bucket : row.id > last.id || count == 0;
     ASSERT(is_in_order);

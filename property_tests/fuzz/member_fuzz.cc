@@ -31,7 +31,7 @@ struct Call final : rpc::ClientCall {
   std::optional<rpc::Status> status;
 };
 
-class Member final : private etcd::ServerListener {
+class Member final : private node::ServerListener {
  public:
   Member() : member_(sim_.add_node("m1")), client_(sim_.add_node("client")) {
     config_.listen_client = {{"m1", 2379}};
@@ -76,7 +76,7 @@ class Member final : private etcd::ServerListener {
  private:
   void begin() {
     is_ready_ = false;
-    etcd::ServerListener& listener = *this;
+    node::ServerListener& listener = *this;
     server_ = std::make_unique<etcd::Server>(member_.world(), config_, listener);
     server_->start();
     ASSERT(sim_.run_until([&] { return is_ready_; }, std::chrono::seconds(60)));

@@ -3,7 +3,6 @@
 
 #include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "core/etcd/node.h"
 #include "core/node/level.h"
 
 namespace lockstep {
@@ -61,7 +60,7 @@ void judge_downgrade(const ClusterFacts& facts, Findings& findings) {
 }
 
 void judge_level(const ClusterFacts& facts, Findings& findings) {
-  const std::uint32_t newest = etcd::to_number(etcd::kNewestLevel);
+  const std::uint32_t newest = node::to_number(node::kNewestLevel);
   for (const MemberFacts& member : facts.members) {
     if (!member.answer) continue;
     const std::optional<double> level = member.answer->metrics.value("lockstep_feature_level");

@@ -72,7 +72,7 @@ base::Status check_data_directory(const std::string& given) {
     return is_not(name + " belongs to etcd, not lockstepd: `lockstep snapshot status " + shell_word(database) +
                   "` describes its data, and `lockstep snapshot restore` creates a lockstepd member from that file");
   }
-  if (has(*names, etcd::kUnfinishedRestore)) {
+  if (has(*names, node::kUnfinishedRestore)) {
     return is_not(name + " was left by an interrupted restore: delete the directory and restore again");
   }
   if (const std::string service = shell::service_of(path); !service.empty()) {

@@ -32,7 +32,7 @@ std::vector<GroupFact> group_of(const raft::Configuration& configuration) {
   std::vector<GroupFact> out;
   for (const raft::Member& member : configuration.members) {
     GroupFact one{id_text(member.id), {}, member.is_learner};
-    if (const base::Result<membershippb::Member> context = etcd::context_of(member)) {
+    if (const base::Result<membershippb::Member> context = node::context_of(member)) {
       const auto& urls = context->raft_attributes().peer_urls();
       one.peer_urls.assign(urls.begin(), urls.end());
     }
@@ -83,7 +83,7 @@ class NullTransport final : public replica::Transport {
 };
 
 replica::Options options_of(const etcd::ServerConfig& config, LogEnd end) {
-  replica::Options options = etcd::replica_options(config, config.tuning);
+  replica::Options options = node::replica_options(config, config.tuning);
   options.goes_on_alone = end == LogEnd::as_committed;
   // Suppress ticks, so that the member never starts an election.
   if (end == LogEnd::as_known) options.tick_interval = 2 * kReadTimeout;
@@ -92,7 +92,7 @@ replica::Options options_of(const etcd::ServerConfig& config, LogEnd end) {
 
 // A start leaves the volumes to the scrub, but an examination verifies them too.
 sqlite::BackendOptions examining_options(const etcd::ServerConfig& config) {
-  sqlite::BackendOptions options = etcd::store_options(config.tuning);
+  sqlite::BackendOptions options = node::store_options(config.tuning);
   options.opens_with_bulks = true;
   return options;
 }
@@ -148,9 +148,9 @@ StateFacts LoneReplica::facts() {
     facts.alarms.push_back(etcdserverpb::AlarmType_Name(alarm.first) + " " + base::to_text(alarm.second));
   }
   facts.cluster_version = machine_.members().cluster_version();
-  facts.feature_level = etcd::to_number(machine_.members().level());
-  facts.bytes = etcd::store_size(machine_.backend());
-  facts.bytes_in_use = etcd::store_size_in_use(machine_.backend());
+  facts.feature_level = node::to_number(machine_.members().level());
+  facts.bytes = node::store_size(machine_.backend());
+  facts.bytes_in_use = node::store_size_in_use(machine_.backend());
   const base::MemberId self = replica_.identity().member;
   facts.is_removed = machine_.members().is_removed(self);
   for (const auto& [id, member] : machine_.members().all()) {

@@ -60,7 +60,7 @@ std::string group_text(const ReplayFacts& facts) {
   return "{" + out + "}";
 }
 
-class LoneStart final : private io::sim::ProgramFactory, private io::sim::ObserverListener, private etcd::ServerListener {
+class LoneStart final : private io::sim::ProgramFactory, private io::sim::ObserverListener, private node::ServerListener {
  public:
   LoneStart(const std::vector<io::sim::StoredFile>& files, const ReplayFacts& facts, LogEnd end, const runs::Attempt& attempt)
       : facts_(facts), config_(config_of(facts, end)), attempt_(attempt), sim_(kStartSeed), node_(sim_.add_node(config_.name)) {
@@ -87,7 +87,7 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
  private:
   class Running final : public io::sim::Program {
    public:
-    Running(const io::World& world, const etcd::ServerConfig& config, etcd::ServerListener& listener) : server_(world, config, listener) {
+    Running(const io::World& world, const etcd::ServerConfig& config, node::ServerListener& listener) : server_(world, config, listener) {
       server_.start();
     }
 
@@ -97,7 +97,7 @@ class LoneStart final : private io::sim::ProgramFactory, private io::sim::Observ
 
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node) override {
     recorder_->on_process(kLane, sim::StoryKind::started, std::to_string(node.incarnation()));
-    etcd::ServerListener& listener = *this;
+    node::ServerListener& listener = *this;
     return std::make_unique<Running>(node.world(), config_, listener);
   }
 

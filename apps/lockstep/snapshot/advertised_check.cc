@@ -10,10 +10,10 @@ namespace lockstep {
 
 namespace {
 
-class NameSearch final : private etcd::AddressSearchListener {
+class NameSearch final : private node::AddressSearchListener {
  public:
   explicit NameSearch(const etcd::ServerConfig& config)
-      : own_(etcd::own_peer_urls(config)), advertised_(config.initial_advertise_peer_urls) {}
+      : own_(node::own_peer_urls(config)), advertised_(config.initial_advertise_peer_urls) {}
 
   bool are_same() const { return addresses_.are_same(own_, advertised_); }
   void run() {
@@ -21,9 +21,9 @@ class NameSearch final : private etcd::AddressSearchListener {
     io::real::RealWorld world(nowhere, {});
     {
       shell::SystemHostNames names(world.loop());
-      etcd::AddressSearchListener& listener = *this;
-      etcd::AddressSearch search(world.world(), names, addresses_, listener);
-      etcd::PeerUrls urls = own_;
+      node::AddressSearchListener& listener = *this;
+      node::AddressSearch search(world.world(), names, addresses_, listener);
+      node::PeerUrls urls = own_;
       urls.insert(urls.end(), advertised_.begin(), advertised_.end());
       search.start(urls);
       while (!is_over_ && !are_same()) world.run_turn(base::Duration(-1));
@@ -34,13 +34,13 @@ class NameSearch final : private etcd::AddressSearchListener {
  private:
   void on_addresses_learnt(bool is_over) override { is_over_ = is_over; }
 
-  const etcd::PeerUrls& own_;
-  const etcd::PeerUrls& advertised_;
-  etcd::UrlAddresses addresses_;
+  const node::PeerUrls& own_;
+  const node::PeerUrls& advertised_;
+  node::UrlAddresses addresses_;
   bool is_over_ = false;
 };
 
-std::string listed(const etcd::PeerUrls& urls) {
+std::string listed(const node::PeerUrls& urls) {
   std::string text;
   for (const std::string& url : urls) text += (text.empty() ? "" : ",") + url;
   return text;
@@ -50,10 +50,10 @@ std::string listed(const etcd::PeerUrls& urls) {
 
 base::Status check_advertised_urls(const etcd::ServerConfig& config) {
   NameSearch search(config);
-  if (!search.are_same() && etcd::own_peer_urls(config).size() == config.initial_advertise_peer_urls.size()) search.run();
+  if (!search.are_same() && node::own_peer_urls(config).size() == config.initial_advertise_peer_urls.size()) search.run();
   if (search.are_same()) return {};
   return base::fail(base::Code::invalid, "--initial-cluster has different URLs for \"" + config.name + "\" (" +
-                                             listed(etcd::own_peer_urls(config)) + ") than --initial-advertise-peer-urls (" +
+                                             listed(node::own_peer_urls(config)) + ") than --initial-advertise-peer-urls (" +
                                              listed(config.initial_advertise_peer_urls) + ")");
 }
 

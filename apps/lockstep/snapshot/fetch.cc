@@ -24,21 +24,21 @@ std::string as_numbers(std::string_view bytes) {
 
 void SnapshotChecksum::add(std::string_view bytes) {
   bytes_ += bytes.size();
-  if (bytes.size() >= etcd::kChecksumBytes) {
+  if (bytes.size() >= node::kChecksumBytes) {
     sum_.add(last_);
-    sum_.add(bytes.substr(0, bytes.size() - etcd::kChecksumBytes));
-    last_ = bytes.substr(bytes.size() - etcd::kChecksumBytes);
+    sum_.add(bytes.substr(0, bytes.size() - node::kChecksumBytes));
+    last_ = bytes.substr(bytes.size() - node::kChecksumBytes);
     return;
   }
   last_ += bytes;
-  if (last_.size() <= etcd::kChecksumBytes) return;
-  const std::size_t passed = last_.size() - etcd::kChecksumBytes;
+  if (last_.size() <= node::kChecksumBytes) return;
+  const std::size_t passed = last_.size() - node::kChecksumBytes;
   sum_.add(std::string_view(last_).substr(0, passed));
   last_.erase(0, passed);
 }
 
 base::Status SnapshotChecksum::check() const {
-  if (bytes_ % etcd::kChecksumAlignment != etcd::kChecksumBytes) {
+  if (bytes_ % node::kChecksumAlignment != node::kChecksumBytes) {
     return base::fail(base::Code::damaged, "sha256 checksum not found [bytes: " + std::to_string(bytes_) + "]");
   }
   const std::string sum = sum_.value();

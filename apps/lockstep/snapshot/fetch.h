@@ -11,7 +11,6 @@
 #include "apps/lockstep/client/session.h"
 #include "apps/lockstep/snapshot/part_file.h"
 #include "apps/runs/progress_line.h"
-#include "core/etcd/node.h"
 #include "core/node/backup/sha256.h"
 
 namespace lockstep {
@@ -24,7 +23,7 @@ class SnapshotChecksum {
   base::Status check() const;
 
  private:
-  etcd::Sha256 sum_;  // of all bytes but last_
+  node::Sha256 sum_;  // of all bytes but last_
   std::string last_;  // kChecksumBytes at most
   std::uint64_t bytes_ = 0;
 };

@@ -9,7 +9,7 @@ namespace lockstep {
 namespace {
 
 std::string with_checksum(const std::string& data) {
-  etcd::Sha256 sum;
+  node::Sha256 sum;
   sum.add(data);
   return data + sum.value();
 }

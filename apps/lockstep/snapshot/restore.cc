@@ -35,7 +35,7 @@ void interrupt(int signal) {
   std::signal(signal, SIG_DFL);
 }
 
-class UntilInterrupted final : public etcd::RestoreTimeouts {
+class UntilInterrupted final : public node::RestoreTimeouts {
  public:
   UntilInterrupted() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, interrupt);
@@ -57,7 +57,7 @@ void log_line(std::string_view message, const Fields& fields) {
                fields.dump(-1, ' ', false, Fields::error_handler_t::replace).c_str());
 }
 
-void log_members(const etcd::InitialIds& ids) {
+void log_members(const node::InitialIds& ids) {
   for (const auto& [id, member] : ids.members) {
     log_line("added member",
              {{"cluster-id", to_text(ids.cluster)}, {"added-peer-id", to_text(id)}, {"added-peer-peer-urls", member.peer_urls}});
@@ -68,8 +68,8 @@ void log_members(const etcd::InitialIds& ids) {
 using WriteMember = std::function<base::Result<Fields>(const io::World&, const node::RestoreTarget&, node::RestoreTimeouts&)>;
 base::Status restore_into(NewDataDirectory& place, const RestoreOptions& options, const WriteMember& write) {
   log_line("restoring snapshot", {{"path", options.file}, {"data-dir", options.data_directory}});
-  const node::RestoreTarget target{node::initial_ids(options.config), etcd::store_options(options.config.tuning),
-                                   etcd::log_options(options.config.tuning)};
+  const node::RestoreTarget target{node::initial_ids(options.config), node::store_options(options.config.tuning),
+                                   node::log_options(options.config.tuning)};
   UntilInterrupted timeouts;
   io::real::RealWorld world(place.directory(), {});
   log_line("Trimming membership information from the backend...", Fields::object());

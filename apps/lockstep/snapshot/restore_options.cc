@@ -60,7 +60,7 @@ base::Result<RestoreOptions> restore_options(const runs::Flags& flags, const std
   if (!service.empty() && flags.text("data-dir").empty()) out.data_directory = out.config.name + "." + service;
   if (!service.empty() && !flags.is_given("initial-cluster-token")) out.config.initial_cluster_token = service;
   if (flags.text("initial-cluster") == cluster) out.config.initial_cluster.front().name = "default";
-  if (base::Status fits = etcd::validate_bootstrap(out.config); !fits) return base::fail(base::Code::not_found, fits.error().detail);
+  if (base::Status fits = node::validate_bootstrap(out.config); !fits) return base::fail(base::Code::not_found, fits.error().detail);
   return out;
 }
 

@@ -13,10 +13,10 @@ namespace etcd {
 struct AuthContext {
   ServiceContext& context;
   PasswordQueue& passwords;
-  Pool<WriteOperation> writes{};
+  node::Pool<node::WriteOperation> writes{};
 };
 
-class CallWorkerTask : public WorkerTask, private rpc::CallCancelled {
+class CallWorkerTask : public node::WorkerTask, private rpc::CallCancelled {
  public:
   explicit CallWorkerTask(rpc::UnaryCall& call) : call_(&call) { call.on_cancel(*this); }
   void finished() final { finished(call_); }

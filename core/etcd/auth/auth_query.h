@@ -8,6 +8,7 @@
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/answer.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 #include "core/node/pool.h"
@@ -29,7 +30,7 @@ Refusal fill_response(const Users& users, const Access& asker, const etcdserverp
 template <typename Request, typename Response>
 class AuthQuery final : private LinearizableRead {
  public:
-  AuthQuery(ServiceContext& context, Pool<AuthQuery>& pool) : LinearizableRead(context), pool_(pool) {}
+  AuthQuery(ServiceContext& context, node::Pool<AuthQuery>& pool) : LinearizableRead(context), pool_(pool) {}
   void start(rpc::UnaryCall& call, Request& request) {
     request_.Swap(&request);
     wait(call);
@@ -50,7 +51,7 @@ class AuthQuery final : private LinearizableRead {
   }
   void abandoned() override { pool_.give_back(*this); }
 
-  Pool<AuthQuery>& pool_;
+  node::Pool<AuthQuery>& pool_;
   Request request_;
 };
 
@@ -61,7 +62,7 @@ class AuthQueryHandler final : public TypedHandler<Request> {
 
  private:
   void serve(rpc::UnaryCall& call, Request& request) override { questions_.take(this->context_, questions_).start(call, request); }
-  Pool<AuthQuery<Request, Response>> questions_;
+  node::Pool<AuthQuery<Request, Response>> questions_;
 };
 
 }  // namespace etcd

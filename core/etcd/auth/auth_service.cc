@@ -3,6 +3,7 @@
 #include <type_traits>
 
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "storage/bbolt/page.h"
 
 namespace etcd {

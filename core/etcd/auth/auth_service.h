@@ -28,7 +28,7 @@ class AuthService {
     void serve(rpc::UnaryCall& call, etcdserverpb::AuthenticateRequest& request) override;
     AuthContext& auth_;
     std::uint64_t count_ = 0;
-    Pool<Login> logins_;
+    node::Pool<Login> logins_;
   };
 
   // The caller's permission is checked when the command is applied.
@@ -53,7 +53,7 @@ class AuthService {
     AuthContext& auth_;
     const CommandKind kind_;
     std::uint64_t count_ = 0;
-    Pool<PasswordChange<Request>> changes_;
+    node::Pool<PasswordChange<Request>> changes_;
   };
 
   AuthContext auth_;

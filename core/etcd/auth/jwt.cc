@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {
@@ -54,7 +55,7 @@ class JwtProvider final : public TokenProvider {
  public:
   JwtProvider(const JwtMethod& method, JwtKeys keys, base::Duration ttl) : method_(method), keys_(std::move(keys)), ttl_(ttl) {}
 
-  std::optional<ErrorId> issue(const Credential& credential, base::WallTime now, std::string& token) const override {
+  std::optional<ErrorId> issue(const node::Credential& credential, base::WallTime now, std::string& token) const override {
     if (!keys_.can_sign) return ErrorId::verify_only_key;
     const nlohmann::json header = {{"alg", method_.name}, {"typ", "JWT"}};
     const nlohmann::json claims = {

@@ -7,6 +7,7 @@
 #include "core/etcd/auth/jwt_samples.h"
 #include "core/etcd/auth/no_tokens.h"
 #include "core/etcd/author.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_auth.h"
 
 namespace etcd {
@@ -66,7 +67,7 @@ TEST_CASE("a JWT from before a change of users still lists leases without keys, 
 // Gives the token "a member" the credential that marks a member's own commands in the log.
 class TokensForMembers final : public TokenProvider {
  public:
-  std::optional<ErrorId> issue(const Credential& credential, base::WallTime now, std::string& token) const override {
+  std::optional<ErrorId> issue(const node::Credential& credential, base::WallTime now, std::string& token) const override {
     return signed_->issue(credential, now, token);
   }
   std::optional<TokenClaims> read(std::string_view token, base::WallTime now) const override {

@@ -7,6 +7,7 @@
 
 #include "core/etcd/auth/jwt_samples.h"
 #include "core/etcd/auth/no_tokens.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 namespace {
@@ -42,7 +43,7 @@ TEST_CASE("tokens signed by etcd are accepted, for every method") {
     const auto provider = provider_of(token.method, token.key);
     const std::optional<TokenClaims> claims = provider->read(token.text, kYear2027);
     REQUIRE(claims.has_value());
-    CHECK(claims->credential == Credential{"root", 3});
+    CHECK(claims->credential == node::Credential{"root", 3});
     CHECK_EQ(claims->expires.nanoseconds / 100'000'000'000'000'000, 53);
   }
 }
@@ -63,7 +64,7 @@ TEST_CASE("our tokens identify the user until they expire") {
   for (const samples::Token& sample : samples::kTokens) {
     CAPTURE(sample.method);
     const auto provider = provider_of(sample.method, sample.key);
-    const Credential credential{"Zo\xc3\xab <\"a\\b\"> & more", UINT64_MAX};
+    const node::Credential credential{"Zo\xc3\xab <\"a\\b\"> & more", UINT64_MAX};
     std::string token;
     REQUIRE_FALSE(provider->issue(credential, kYear2027, token).has_value());
     const std::optional<TokenClaims> claims = provider->read(token, kYear2027);
@@ -140,7 +141,7 @@ TEST_CASE("invalid claims are rejected") {
     CAPTURE(c.claims);
     const std::optional<TokenClaims> claims = provider->read(signed_token(kHeader, c.claims), kYear2027);
     CHECK_EQ(claims.has_value(), c.is_good);
-    if (claims) CHECK(claims->credential == Credential{"a", 7});
+    if (claims) CHECK(claims->credential == node::Credential{"a", 7});
   }
 }
 

@@ -16,7 +16,7 @@ namespace etcd {
 // The login waits for this task even if the call has ended.
 class Login::Check final : public CallWorkerTask {
  public:
-  Check(rpc::UnaryCall& call, Login& login, Credential who, std::string hash)
+  Check(rpc::UnaryCall& call, Login& login, node::Credential who, std::string hash)
       : CallWorkerTask(call),
         login_(login),
         tokens_(login.context_.config.auth.tokens),
@@ -46,7 +46,7 @@ class Login::Check final : public CallWorkerTask {
   const std::string hash_;
 
  public:
-  const Credential credential;
+  const node::Credential credential;
   std::optional<ErrorId> refused;
   std::string token;  // a JWT
 };
@@ -66,7 +66,8 @@ void Login::check(rpc::UnaryCall& call) {
   if (user == nullptr) return refuse(call, ErrorId::auth_failed);
   if (user->has_no_password) return refuse(call, ErrorId::no_password_user);
   if (++tries_ > 1) context_.world.observer.reached(base::Mark::login_repeated);
-  const bool is_taken = auth_.passwords.run(std::make_unique<Check>(call, *this, Credential{user_, users.revision()}, user->password));
+  const bool is_taken =
+      auth_.passwords.run(std::make_unique<Check>(call, *this, node::Credential{user_, users.revision()}, user->password));
   if (!is_taken) refuse(call, ErrorId::request_too_many_requests);
 }
 
@@ -92,10 +93,10 @@ void Login::on_checked(rpc::UnaryCall& call, const Check& check) {
 
 void Login::on_applied(rpc::UnaryCall& call, const std::string& answer) {
   std::string is_old;
-  append_error(is_old, ErrorId::auth_old_revision);
+  node::append_error(is_old, ErrorId::auth_old_revision);
   if (answer == is_old) return check(call);
   finish();
-  respond(call, answer);
+  node::respond(call, answer);
 }
 
 // Returns sixteen unpredictable letters.

@@ -13,6 +13,7 @@
 #include "core/api/auth.pb.h"
 #include "core/etcd/auth/auth_context.h"
 #include "core/etcd/auth/secret.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/operations.h"
 #include "core/node/pool.h"
 
@@ -20,7 +21,7 @@ namespace etcd {
 
 class Login final : private LinearizableRead {
  public:
-  Login(AuthContext& auth, Pool<Login>& pool) : LinearizableRead(auth.context), auth_(auth), pool_(pool), proposal_(*this) {}
+  Login(AuthContext& auth, node::Pool<Login>& pool) : LinearizableRead(auth.context), auth_(auth), pool_(pool), proposal_(*this) {}
 
   // Responds now or later, then returns to the pool. `number` is unique among this member's logins. Wipes the password in `request`.
   void start(rpc::UnaryCall& call, etcdserverpb::AuthenticateRequest& request, std::uint64_t number);
@@ -50,7 +51,7 @@ class Login final : private LinearizableRead {
   void finish();
 
   AuthContext& auth_;
-  Pool<Login>& pool_;
+  node::Pool<Login>& pool_;
   Proposal proposal_;
   std::string user_;
   Secret password_;

@@ -16,6 +16,7 @@
 #include "core/etcd/auth/recorded_refusal.h"
 #include "core/etcd/auth/secret.h"
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 #include "core/rpc/base64.h"
@@ -26,7 +27,7 @@ namespace etcd {
 template <typename Request>
 class PasswordChange final : private LinearizableRead {
  public:
-  PasswordChange(AuthContext& auth, Pool<PasswordChange>& pool) : LinearizableRead(auth.context), auth_(auth), pool_(pool) {}
+  PasswordChange(AuthContext& auth, node::Pool<PasswordChange>& pool) : LinearizableRead(auth.context), auth_(auth), pool_(pool) {}
 
   // Takes the request over. Requires: its password is to be hashed.
   void start(rpc::UnaryCall& call, CommandKind kind, Request& request, std::uint64_t number) {
@@ -81,7 +82,7 @@ class PasswordChange final : private LinearizableRead {
   }
 
   AuthContext& auth_;
-  Pool<PasswordChange>& pool_;
+  node::Pool<PasswordChange>& pool_;
   CommandKind kind_ = CommandKind::user_add;
   Request request_;
   Secret password_;

@@ -22,7 +22,7 @@ std::size_t tasks_max_at(unsigned bcrypt_cost) {
 PasswordQueue::PasswordQueue(io::Workers& workers, unsigned bcrypt_cost)
     : workers_(workers), tasks_max_(tasks_max_at(bcrypt_cost)), lanes_{{{*this, "passwords 1"}, {*this, "passwords 2"}}} {}
 
-bool PasswordQueue::run(std::unique_ptr<WorkerTask> task) {
+bool PasswordQueue::run(std::unique_ptr<node::WorkerTask> task) {
   if (task_count_ >= tasks_max_) return false;
   ++task_count_;
   const auto lane = std::find_if(lanes_.begin(), lanes_.end(), [](const Lane& each) { return each.is_free(); });
@@ -35,7 +35,7 @@ bool PasswordQueue::run(std::unique_ptr<WorkerTask> task) {
 }
 
 // Starts the next task before calling finished(), because that may add tasks, which must queue behind those already waiting.
-void PasswordQueue::finish(Lane& lane, std::unique_ptr<WorkerTask> task) {
+void PasswordQueue::finish(Lane& lane, std::unique_ptr<node::WorkerTask> task) {
   if (!waiting_.empty()) {
     lane.start(std::move(waiting_.front()));
     waiting_.pop_front();
@@ -46,7 +46,7 @@ void PasswordQueue::finish(Lane& lane, std::unique_ptr<WorkerTask> task) {
   if (task_count_ == 0 && waiting_for_end_ != nullptr) std::exchange(waiting_for_end_, nullptr)->complete({});
 }
 
-void PasswordQueue::Lane::start(std::unique_ptr<WorkerTask> task) {
+void PasswordQueue::Lane::start(std::unique_ptr<node::WorkerTask> task) {
   task_ = std::move(task);
   if (thread_ == nullptr) thread_ = queue_.workers_.open_queue(name_);
   io::Job& job = *this;

@@ -9,7 +9,6 @@
 #include <memory>
 #include <string_view>
 
-#include "core/etcd/node.h"
 #include "core/node/state/off_loop.h"
 #include "io/completion.h"
 #include "io/workers.h"
@@ -23,7 +22,7 @@ class PasswordQueue {
 
   // Tasks start in FIFO order, and are freed on the event loop. Returns false, and drops the task, if the queue is so long that the client
   // would time out.
-  bool run(std::unique_ptr<WorkerTask> task);
+  bool run(std::unique_ptr<node::WorkerTask> task);
 
   bool is_busy() const { return task_count_ > 0; }
   // Completes `done` when the queue is idle. Requires: is_busy().
@@ -35,7 +34,7 @@ class PasswordQueue {
    public:
     Lane(PasswordQueue& queue, std::string_view name) : queue_(queue), name_(name) {}
     bool is_free() const { return task_ == nullptr; }
-    void start(std::unique_ptr<WorkerTask> task);
+    void start(std::unique_ptr<node::WorkerTask> task);
 
    private:
     void run() override { task_->run(); }
@@ -43,16 +42,16 @@ class PasswordQueue {
 
     PasswordQueue& queue_;
     const std::string_view name_;
-    std::unique_ptr<WorkerTask> task_;
+    std::unique_ptr<node::WorkerTask> task_;
     std::unique_ptr<io::WorkQueue> thread_;
   };
 
-  void finish(Lane& lane, std::unique_ptr<WorkerTask> task);
+  void finish(Lane& lane, std::unique_ptr<node::WorkerTask> task);
 
   io::Workers& workers_;
   const std::size_t tasks_max_;
   std::size_t task_count_ = 0;  // queued or running
-  std::deque<std::unique_ptr<WorkerTask>> waiting_;
+  std::deque<std::unique_ptr<node::WorkerTask>> waiting_;
   std::array<Lane, 2> lanes_;
   io::Completion* waiting_for_end_ = nullptr;
 };

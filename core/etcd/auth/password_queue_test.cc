@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Records its events, and adds another task when it finishes.
-struct Login final : WorkerTask {
+struct Login final : node::WorkerTask {
   Login(PasswordQueue& its_queue, std::string& its_events, std::string its_name, std::string its_follower = {})
       : queue(its_queue), events(its_events), name(std::move(its_name)), follower(std::move(its_follower)) {}
   ~Login() override { --alive; }

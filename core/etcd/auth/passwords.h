@@ -8,8 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "core/etcd/errors.h"
+
 namespace etcd {
 namespace {
 

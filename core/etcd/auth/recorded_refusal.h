@@ -3,18 +3,25 @@
 // A recording may have placeholders for passwords, so a replay uses the recorded outcome.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "io/replay_hook.h"
 
 namespace etcd {
 
 inline std::optional<ErrorId> recorded_refusal(io::ReplayHook& replay_hook, std::optional<ErrorId> refused) {
-  const std::uint64_t kept = replay_hook.number(refused ? static_cast<std::uint64_t>(*refused) + 1 : 0);
-  return kept == 0 ? std::nullopt : std::optional(static_cast<ErrorId>(kept - 1));
+  const std::span<const WireError> errors = all_errors();
+  // 0 stands for no error, and 1 for the first of the list.
+  const auto position = refused ? std::find(errors.begin(), errors.end(), *refused) - errors.begin() + 1 : 0;
+  const std::uint64_t recorded = replay_hook.number(static_cast<std::uint64_t>(position));
+  if (recorded == 0) return std::nullopt;
+  // A token provider may return an error that is not in the list.
+  if (recorded > errors.size()) return refused.value_or(ErrorId::auth_failed);
+  return errors[recorded - 1];
 }
 
 }  // namespace etcd

@@ -8,14 +8,13 @@
 
 #include "core/base/result.h"
 #include "core/etcd/backup/records.h"
-#include "core/etcd/node.h"
 #include "core/node/backup/backup_source.h"
 #include "core/node/backup/sha256.h"
 #include "storage/bbolt/writer.h"
 
 namespace etcd {
 
-class BackupWriter final : public BackupSource {
+class BackupWriter final : public node::BackupSource {
  public:
   // `backend` is not read. `records_at_once` limits one job; between jobs the caller can cancel the backup.
   BackupWriter(sqlite::Backend& backend, const BackupMoment& moment, std::uint64_t records_at_once = 20'000);
@@ -35,7 +34,7 @@ class BackupWriter final : public BackupSource {
   std::string pages_;  // written, but not yet handed to the caller
   std::unique_ptr<bbolt::FileWriter> writer_;
   bbolt::FileShape shape_;
-  Sha256 sum_;
+  node::Sha256 sum_;
   bool is_measured_ = false;
   bool has_begun_ = false;  // to write
 };

@@ -78,7 +78,7 @@ base::Result<Backup> backup_of(MachineFixture& machine, std::size_t bytes_at_onc
   const InJobs::Step write = [&](sqlite::Rows& all) { return writer.write_some(all, bytes_at_once, out.file); };
   if (base::Status written = jobs.perform(machine, **rows, write, between); !written) return base::fail(written.error());
   CHECK(out.file.size() == writer.size());
-  Sha256 sum;
+  node::Sha256 sum;
   sum.add(out.file);
   CHECK(writer.checksum() == sum.value());
   out.version = writer.storage_version();

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "core/api/lease_record.pb.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 
 namespace etcd {
@@ -41,7 +40,7 @@ base::Status LeaseOrder::gather(sqlite::Rows& rows) {
     if (!row) return base::fail(row.error());
     if (!*row) break;
     leasepb::Lease lease;
-    if (!parse(lease, (*row)->value) || lease.id() == 0) {
+    if (!node::parse(lease, (*row)->value) || lease.id() == 0) {
       return base::fail(base::Code::invalid, "row " + std::to_string((*row)->id) + " of the bucket `lease` is not a valid lease");
     }
     const auto id = static_cast<std::uint64_t>(lease.id());

@@ -22,7 +22,7 @@ namespace {
 
 using TextList = google::protobuf::RepeatedPtrField<std::string>;
 
-constexpr Version kFirstStorageVersion{3, 6, 0};  // earlier ones are not written down
+constexpr node::Version kFirstStorageVersion{3, 6, 0};  // earlier ones are not written down
 
 std::string big_endian(std::uint64_t value) {
   std::string out;
@@ -55,7 +55,7 @@ std::string member_json(const membershippb::Member& member) {
   return out + "}";
 }
 
-std::string configuration_json(const Members& members) {
+std::string configuration_json(const node::Members& members) {
   std::vector<base::MemberId> voters;
   std::vector<base::MemberId> learners;
   for (const auto& [id, member] : members.all()) (member.raft_attributes().is_learner() ? learners : voters).push_back(id);
@@ -64,7 +64,7 @@ std::string configuration_json(const Members& members) {
   return out + ",\"auto_leave\":false}";
 }
 
-void add_members(const Members& members, SmallBuckets& out) {
+void add_members(const node::Members& members, SmallBuckets& out) {
   for (const auto& [id, member] : members.all()) out.members.emplace_back(base::hex(id.value()), member_json(member));
   for (const base::MemberId id : members.removed()) out.members_removed.emplace_back(base::hex(id.value()), "removed");
   sort_by_key(out.members);
@@ -72,14 +72,14 @@ void add_members(const Members& members, SmallBuckets& out) {
   const std::string& version = members.cluster_version();
   if (version.empty()) return;
   out.cluster.emplace_back("clusterVersion", version);
-  const std::optional<Version> parsed = parse_version(version);
+  const std::optional<node::Version> parsed = node::parse_version(version);
   if (parsed && *parsed >= kFirstStorageVersion) out.storage_version = version;
 }
 
 // One that has ended leaves nothing behind; etcd takes that for what it writes then.
 void add_downgrade(const DowngradeJob& downgrade, SmallBuckets& out) {
   if (!downgrade.target()) return;
-  const std::string target = to_cluster_version(*downgrade.target());
+  const std::string target = node::to_cluster_version(*downgrade.target());
   out.cluster.emplace_back("downgrade", "{\"target-version\":\"" + target + "\",\"enabled\":true}");
   sort_by_key(out.cluster);
 }
@@ -110,7 +110,7 @@ void add_users(const Users& users, SmallBuckets& out) {
   }
 }
 
-void add_alarms(const Alarms& alarms, SmallBuckets& out) {
+void add_alarms(const node::Alarms& alarms, SmallBuckets& out) {
   for (const auto& [alarm, stored] : alarms.all()) {
     etcdserverpb::AlarmMember member;
     member.set_memberid(alarm.second.value());
@@ -130,8 +130,8 @@ std::string revision_key(mvcc::Revision revision) {
 }
 
 // etcd goes on with a compaction that was scheduled and is not finished, when it opens the file.
-void add_meta(const Members& members, base::EntryId applied, std::optional<mvcc::Revision> compacted, std::optional<mvcc::Revision> cleared,
-              SmallBuckets& out) {
+void add_meta(const node::Members& members, base::EntryId applied, std::optional<mvcc::Revision> compacted,
+              std::optional<mvcc::Revision> cleared, SmallBuckets& out) {
   out.meta.emplace_back("confState", configuration_json(members));
   out.meta.emplace_back("consistent_index", big_endian(applied.index.value()));
   if (cleared) out.meta.emplace_back("finishedCompactRev", revision_key(*cleared));
@@ -163,11 +163,11 @@ std::size_t SmallBuckets::bytes() const {
 
 base::Result<SmallBuckets> read_small_buckets(sqlite::Rows& rows, sqlite::Backend& backend, base::EntryId applied,
                                               std::optional<mvcc::Revision> cleared) {
-  Members members(backend);
+  node::Members members(backend);
   DowngradeJob downgrade(backend);
   Standby standby(backend);
   Users users(backend);
-  Alarms alarms(backend);
+  node::Alarms alarms(backend);
   std::optional<base::Result<mvcc::Revision>> compacted;
   const base::Status reads[] = {
       for_each_row(rows, sqlite::Bucket::members,

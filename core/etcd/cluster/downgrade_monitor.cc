@@ -13,27 +13,29 @@ namespace {
 
 constexpr base::Duration kWatchInterval = std::chrono::seconds(4);
 
-bool runs(std::string_view server, const Version& target) {
-  const std::optional<Version> version = parse_version(server);
+bool runs(std::string_view server, const node::Version& target) {
+  const std::optional<node::Version> version = node::parse_version(server);
   return version && version->major == target.major && version->minor == target.minor;
 }
 
 }  // namespace
 
-std::unique_ptr<BackgroundTask> make_downgrade_monitor(ServiceContext& context) { return std::make_unique<DowngradeMonitor>(context); }
-std::unique_ptr<BackgroundTask> make_downgrade_watch(ServiceContext& context) { return std::make_unique<DowngradeWatch>(context); }
+std::unique_ptr<node::BackgroundTask> make_downgrade_monitor(ServiceContext& context) {
+  return std::make_unique<DowngradeMonitor>(context);
+}
+std::unique_ptr<node::BackgroundTask> make_downgrade_watch(ServiceContext& context) { return std::make_unique<DowngradeWatch>(context); }
 
 DowngradeMonitor::DowngradeMonitor(ServiceContext& context)
-    : Agreement(context, kPeerVersionPath, context.config.downgrade_check_time), machine_(context.machine) {}
+    : node::Agreement(context, kPeerVersionPath, context.config.downgrade_check_time), machine_(context.machine) {}
 
 bool DowngradeMonitor::is_reached() const { return !machine_.downgrade().target(); }
 
 std::optional<std::string> DowngradeMonitor::next(const std::vector<std::optional<std::string>>& answers) {
-  const std::optional<Version>& target = machine_.downgrade().target();
-  if (!target || !runs(kEtcdVersion, *target)) return std::nullopt;
+  const std::optional<node::Version>& target = machine_.downgrade().target();
+  if (!target || !runs(node::kEtcdVersion, *target)) return std::nullopt;
   if (!std::all_of(answers.begin(), answers.end(), [&](const auto& answer) { return answer && runs(*answer, *target); }))
     return std::nullopt;
-  const std::string version = to_cluster_version(*target);
+  const std::string version = node::to_cluster_version(*target);
   world_.observer.log(io::Level::info, "the cluster has been downgraded", {{"cluster-version", std::string_view(version)}});
   membershippb::DowngradeInfoSetRequest request;
   request.set_ver(version);
@@ -42,16 +44,16 @@ std::optional<std::string> DowngradeMonitor::next(const std::vector<std::optiona
 
 void DowngradeWatch::on_timer() {
   context_.world.clock.arm(*this, context_.world.clock.now() + kWatchInterval);
-  const std::optional<Version>& target = context_.machine.downgrade().target();
-  const bool is_ready = target && parse_version(context_.machine.members().cluster_version()) == target;
+  const std::optional<node::Version>& target = context_.machine.downgrade().target();
+  const bool is_ready = target && node::parse_version(context_.machine.members().cluster_version()) == target;
   if (!is_ready || logged_target_ == target) {
     if (!target) logged_target_.reset();
     return;
   }
   logged_target_ = target;
-  const std::string version = to_cluster_version(*target);
+  const std::string version = node::to_cluster_version(*target);
   context_.world.observer.log(io::Level::info, "The server is ready to downgrade",
-                              {{"target-version", std::string_view(version)}, {"server-version", kEtcdVersion}});
+                              {{"target-version", std::string_view(version)}, {"server-version", node::kEtcdVersion}});
 }
 
 }  // namespace etcd

@@ -11,7 +11,7 @@
 
 namespace etcd {
 
-class DowngradeMonitor final : public Agreement {
+class DowngradeMonitor final : public node::Agreement {
  public:
   explicit DowngradeMonitor(ServiceContext& context);
 
@@ -24,7 +24,7 @@ class DowngradeMonitor final : public Agreement {
 };
 
 // Runs on every member, and logs when its store is ready for the earlier version.
-class DowngradeWatch final : public BackgroundTask, private io::Timer {
+class DowngradeWatch final : public node::BackgroundTask, private io::Timer {
  public:
   explicit DowngradeWatch(ServiceContext& context) : context_(context) {}
   ~DowngradeWatch() override { context_.world.clock.disarm(*this); }
@@ -36,7 +36,7 @@ class DowngradeWatch final : public BackgroundTask, private io::Timer {
   void on_timer() override;
 
   ServiceContext& context_;
-  std::optional<Version> logged_target_;  // the last target that was logged
+  std::optional<node::Version> logged_target_;  // the last target that was logged
 };
 
 }  // namespace etcd

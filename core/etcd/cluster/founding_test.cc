@@ -39,7 +39,7 @@ TEST_CASE("each member of a new cluster accepts every request as soon as it is r
 
 TEST_CASE("a founder of an earlier release keeps the level down if it is present, and stops if it comes late") {
   TestCluster cluster(3);
-  cluster[2].config.understood_level = Level::first;
+  cluster[2].config.understood_level = node::Level::first;
   SUBCASE("present") {
     cluster.start();
     CHECK_EQ(add_founding_role(cluster, 0), "etcdserver: not capable");
@@ -53,7 +53,7 @@ TEST_CASE("a founder of an earlier release keeps the level down if it is present
     CHECK(fails_with(cluster, cluster[2], "use the version that wrote it"));
     CHECK_FALSE(cluster[2].ready);
     cluster[2].crash(io::sim::CrashKind::process_kill);
-    cluster[2].config.understood_level = kNewestLevel;
+    cluster[2].config.understood_level = node::kNewestLevel;
     cluster[2].restart();
     REQUIRE(cluster.sim.run_until([&] { return cluster.all_ready(); }, 10s));
     CHECK_EQ(add_founding_role(cluster, 2), "");
@@ -62,11 +62,11 @@ TEST_CASE("a founder of an earlier release keeps the level down if it is present
 
 TEST_CASE("an existing cluster does not raise its level past a founder that has never started") {
   TestCluster cluster(3);
-  for (const Level level : {Level::first, kNewestLevel}) {
+  for (const node::Level level : {node::Level::first, node::kNewestLevel}) {
     for (const std::size_t member : {0U, 1U}) {
       cluster[member].config.understood_level = level;
-      if (level == Level::first) cluster[member].start();
-      if (level == Level::first) continue;
+      if (level == node::Level::first) cluster[member].start();
+      if (level == node::Level::first) continue;
       cluster[member].crash(io::sim::CrashKind::power_loss);
       cluster[member].restart();
     }

@@ -67,7 +67,7 @@ TEST_CASE("the version page says what is known of each version") {
 
 TEST_CASE("the page of members has what is there of each, in etcd's form") {
   google::protobuf::RepeatedPtrField<etcdserverpb::Member> members;
-  CHECK_EQ(members_page(members), "[]\n");
+  CHECK_EQ(node::members_page(members), "[]\n");
   etcdserverpb::Member& one = *members.Add();
   one.set_id(18446744073709551615U);
   one.add_peerurls("http://a:1");
@@ -78,7 +78,7 @@ TEST_CASE("the page of members has what is there of each, in etcd's form") {
   other.add_peerurls("http://b:1");
   other.add_peerurls("http://b:2");
   other.add_clienturls("http://b:3");
-  CHECK_EQ(members_page(members),
+  CHECK_EQ(node::members_page(members),
            R"([{"id":18446744073709551615,"peerURLs":["http://a:1"]},)"
            R"({"id":7,"peerURLs":["http://b:1","http://b:2"],"isLearner":true,"name":"b\")"
            "\xEF\xBF\xBD"

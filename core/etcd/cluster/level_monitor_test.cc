@@ -26,7 +26,7 @@ std::string try_new_call(TestCluster& cluster, std::size_t member) {
 }
 
 // Stops the member gracefully, and restarts it as a version that supports `level`.
-void run_version(TestCluster& cluster, std::size_t member, Level level) {
+void run_version(TestCluster& cluster, std::size_t member, node::Level level) {
   cluster[member].stop();
   REQUIRE(cluster.sim.run_until([&] { return cluster[member].stopped; }, 30s));
   cluster[member].server.reset();
@@ -37,29 +37,29 @@ void run_version(TestCluster& cluster, std::size_t member, Level level) {
 
 TEST_CASE("members of the first version are upgraded one by one, and one goes back, before anything new is written") {
   TestCluster cluster(3);
-  for (const std::size_t member : {0U, 1U, 2U}) cluster[member].config.understood_level = Level::first;
+  for (const std::size_t member : {0U, 1U, 2U}) cluster[member].config.understood_level = node::Level::first;
   cluster.start();
   const auto check_mixed = [&](const std::string& key) {
     CHECK(cluster.put(0, key, "x").ok());
     cluster.sim.run_for(10s);  // more than two polling rounds
     for (const std::size_t member : {0U, 1U, 2U}) {
-      if (cluster[member].config.understood_level == Level::first) continue;
+      if (cluster[member].config.understood_level == node::Level::first) continue;
       CHECK_EQ(try_new_call(cluster, member), "etcdserver: not capable");
       // Requests that need no new command work immediately.
       CHECK(cluster.call<etcdserverpb::AlarmResponse>(member, kAlarmPath, etcdserverpb::AlarmRequest()).ok());
     }
   };
   check_mixed("a");
-  run_version(cluster, 0, kNewestLevel);
+  run_version(cluster, 0, node::kNewestLevel);
   check_mixed("b");
-  run_version(cluster, 1, kNewestLevel);
+  run_version(cluster, 1, node::kNewestLevel);
   check_mixed("c");
-  run_version(cluster, 0, Level::first);
+  run_version(cluster, 0, node::Level::first);
   check_mixed("d");
-  run_version(cluster, 0, kNewestLevel);
+  run_version(cluster, 0, node::kNewestLevel);
   check_mixed("e");
 
-  run_version(cluster, 2, kNewestLevel);
+  run_version(cluster, 2, node::kNewestLevel);
   cluster.sim.run_for(10s);
   for (const std::size_t member : {0U, 1U, 2U}) {
     CHECK_EQ(cluster.get(member, "e"), "x");
@@ -71,21 +71,21 @@ TEST_CASE("members of the first version are upgraded one by one, and one goes ba
 
 TEST_CASE("no user is added while a member would not understand it") {
   TestCluster cluster(3);
-  cluster[2].config.understood_level = Level::secure_members;
+  cluster[2].config.understood_level = node::Level::secure_members;
   cluster.start();
   cluster.sim.run_for(10s);
   etcdserverpb::AuthUserAddRequest request;
   request.set_name("root");
   const auto add = [&] { return cluster.call<etcdserverpb::AuthUserAddResponse>(0, "/etcdserverpb.Auth/UserAdd", request).status.message; };
   CHECK_EQ(add(), "etcdserver: not capable");
-  run_version(cluster, 2, kNewestLevel);
+  run_version(cluster, 2, node::kNewestLevel);
   cluster.sim.run_for(10s);
   CHECK_EQ(add(), "");
 }
 
 TEST_CASE("a member that is down keeps the level where it is") {
   TestCluster cluster(3);
-  cluster[2].config.understood_level = Level::first;
+  cluster[2].config.understood_level = node::Level::first;
   cluster.start();
   cluster[2].crash(io::sim::CrashKind::process_kill);
   cluster.sim.run_for(20s);
@@ -102,7 +102,7 @@ TEST_CASE("a version that does not know a command stops, and names the version t
   cluster.sim.run_for(5s);
   CHECK_EQ(try_new_call(cluster, 0), "ok");
   cluster[0].crash(io::sim::CrashKind::power_loss);
-  cluster[0].config.understood_level = Level::first;
+  cluster[0].config.understood_level = node::Level::first;
   cluster[0].restart();
   REQUIRE(cluster.sim.run_until([&] { return cluster[0].failure.has_value(); }, 30s));
   CHECK(cluster[0].failure->detail.find("use the version that wrote it") != std::string::npos);

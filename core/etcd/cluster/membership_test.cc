@@ -288,12 +288,12 @@ TEST_CASE("whoever joins names the members that are there, and itself for one th
       {"one too few", [](ServerConfig& c) { c.initial_cluster.erase(c.initial_cluster[0].name == "m4" ? c.initial_cluster.begin() + 1 : c.initial_cluster.begin()); },
        "member count is unequal"},
       {"another URL", [](ServerConfig& c) {
-         for (InitialMember& one : c.initial_cluster) {
+         for (node::InitialMember& one : c.initial_cluster) {
            if (one.name == "m1") one.peer_urls = {"http://m1:1"};
          }
        }, "PeerURLs: no match found for existing member"},
       {"nobody answers", [](ServerConfig& c) {
-         for (InitialMember& one : c.initial_cluster) {
+         for (node::InitialMember& one : c.initial_cluster) {
            if (one.name != "m4") one.peer_urls = {"http://" + one.name + ":1"};
          }
        }, "could not retrieve cluster information from the given URLs"},

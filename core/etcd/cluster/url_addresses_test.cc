@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Heard final : AddressSearchListener {
+struct Heard final : node::AddressSearchListener {
   void on_addresses_learnt(bool is_over) override {
     ++count;
     if (is_over) is_done = true;
@@ -26,7 +26,7 @@ struct Heard final : AddressSearchListener {
 }  // namespace
 
 TEST_CASE("URLs match when they resolve to the same address") {
-  UrlAddresses addresses;
+  node::UrlAddresses addresses;
   addresses.learn("a", {"10.0.0.1"});
   addresses.learn("10.0.0.1", {"10.0.0.1"});
   addresses.learn("10.0.0.2", {"10.0.0.2"});
@@ -35,7 +35,7 @@ TEST_CASE("URLs match when they resolve to the same address") {
   addresses.learn("::1", {"::1"});
   addresses.learn("0::1", {"::1"});
   struct Case {
-    PeerUrls left, right;
+    node::PeerUrls left, right;
     bool are_same;
   };
   const Case cases[] = {
@@ -68,11 +68,11 @@ TEST_CASE("a name that does not resolve is retried for 30 s") {
   io::sim::Node& node = sim.add_node("m1");
   testing::TestNames names(node.world());
   names.addresses["a"] = {"10.0.0.1"};
-  UrlAddresses addresses;
+  node::UrlAddresses addresses;
   Heard heard;
-  AddressSearchListener& listener = heard;
+  node::AddressSearchListener& listener = heard;
 
-  AddressSearch late(node.world(), names, addresses, listener);
+  node::AddressSearch late(node.world(), names, addresses, listener);
   late.start({"http://a:1", "http://late:1", "http://localhost:1", "http://a:2"});
   sim.run_for(5500ms);
   CHECK_EQ(heard.count, 1);
@@ -84,7 +84,7 @@ TEST_CASE("a name that does not resolve is retried for 30 s") {
   CHECK_EQ(names.look_ups, 8);  // a, and seven times the other one
 
   heard = {};
-  AddressSearch never(node.world(), names, addresses, listener);
+  node::AddressSearch never(node.world(), names, addresses, listener);
   never.start({"http://never:1"});
   sim.run_for(29s);
   CHECK_FALSE(heard.is_done);

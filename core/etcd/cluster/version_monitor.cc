@@ -20,31 +20,31 @@ std::string to_command(const std::string& version) {
 
 }  // namespace
 
-std::unique_ptr<BackgroundTask> make_version_monitor(ServiceContext& context) { return std::make_unique<VersionMonitor>(context); }
+std::unique_ptr<node::BackgroundTask> make_version_monitor(ServiceContext& context) { return std::make_unique<VersionMonitor>(context); }
 
-VersionMonitor::VersionMonitor(ServiceContext& context) : Agreement(context, kPeerVersionPath), machine_(context.machine) {}
+VersionMonitor::VersionMonitor(ServiceContext& context) : node::Agreement(context, kPeerVersionPath), machine_(context.machine) {}
 
 bool VersionMonitor::is_reached() const {
-  const std::optional<Version>& target = machine_.downgrade().target();
-  return machine_.members().cluster_version() == (target ? to_cluster_version(*target) : kClusterVersion);
+  const std::optional<node::Version>& target = machine_.downgrade().target();
+  return machine_.members().cluster_version() == (target ? node::to_cluster_version(*target) : node::kClusterVersion);
 }
 
 std::optional<std::string> VersionMonitor::next(const std::vector<std::optional<std::string>>& answers) {
-  Version lowest = *parse_version(kEtcdVersion);
+  node::Version lowest = *node::parse_version(node::kEtcdVersion);
   bool has_silent_member = false;
   for (const std::optional<std::string>& answer : answers) {
-    const std::optional<Version> version = answer ? parse_version(*answer) : std::nullopt;
+    const std::optional<node::Version> version = answer ? node::parse_version(*answer) : std::nullopt;
     if (version) lowest = std::min(lowest, *version);
     else has_silent_member = true;
   }
-  const std::optional<Version> current = parse_version(machine_.members().cluster_version());
-  if (const std::optional<Version>& target = machine_.downgrade().target()) {
+  const std::optional<node::Version> current = node::parse_version(machine_.members().cluster_version());
+  if (const std::optional<node::Version>& target = machine_.downgrade().target()) {
     // Lower the version only if every member can go to the target in one step.
     const bool can_follow = !has_silent_member && lowest.major == target->major && lowest.minor == target->minor + 1;
-    return can_follow ? std::optional(to_command(to_cluster_version(*target))) : std::nullopt;
+    return can_follow ? std::optional(to_command(node::to_cluster_version(*target))) : std::nullopt;
   }
-  const std::string next = has_silent_member ? std::string(kFirstClusterVersion) : to_cluster_version(lowest);
-  if (current && *parse_version(next) <= *current) return std::nullopt;
+  const std::string next = has_silent_member ? std::string(node::kFirstClusterVersion) : node::to_cluster_version(lowest);
+  if (current && *node::parse_version(next) <= *current) return std::nullopt;
   return to_command(next);
 }
 

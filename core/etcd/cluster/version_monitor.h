@@ -13,7 +13,7 @@
 
 namespace etcd {
 
-class VersionMonitor final : public Agreement {
+class VersionMonitor final : public node::Agreement {
  public:
   explicit VersionMonitor(ServiceContext& context);
 

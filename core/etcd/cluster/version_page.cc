@@ -8,13 +8,13 @@
 namespace etcd {
 
 std::string version_page(const std::string& cluster_version) {
-  const std::optional<Version> cluster = parse_version(cluster_version);
+  const std::optional<node::Version> cluster = node::parse_version(cluster_version);
   // The store has the form of this version as soon as every member can read it: from 3.6 on (etcd's storage version monitor).
-  const bool is_storage_known = cluster && *cluster >= Version{3, 6, 0};
+  const bool is_storage_known = cluster && *cluster >= node::Version{3, 6, 0};
   nlohmann::ordered_json page;
-  page["etcdserver"] = kEtcdVersion;
+  page["etcdserver"] = node::kEtcdVersion;
   page["etcdcluster"] = cluster ? cluster_version : "not_decided";
-  page["storage"] = is_storage_known ? to_storage_version(cluster_version) : "unknown";
+  page["storage"] = is_storage_known ? node::to_storage_version(cluster_version) : "unknown";
   return page.dump();
 }
 

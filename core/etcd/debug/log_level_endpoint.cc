@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 
 namespace etcd {
@@ -63,7 +64,7 @@ void LogLevelEndpoint::handle(rpc::HttpCall& call) {
   if (const std::optional<ErrorId> refused = access ? access->as_admin() : access.error()) {
     return call.respond(rpc::http_error(refused == ErrorId::login_not_applied ? 503 : 403, wire_error(*refused).text));
   }
-  ProcessTools& tools = *context_.config.tools;
+  node::ProcessTools& tools = *context_.config.tools;
   if (request.method == "PUT") {
     const std::optional<io::Level> level = level_in(request.body);
     if (!level) return call.respond(rpc::http_error(400, R"(the body must be {"level":"debug"}, or name info, warn, error or fatal)"));

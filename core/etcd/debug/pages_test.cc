@@ -17,7 +17,7 @@ using namespace etcd::testing;
 
 namespace {
 
-struct FakeTools final : ProcessTools {
+struct FakeTools final : node::ProcessTools {
   io::Level log_level() const override { return level; }
   void set_log_level(io::Level to) override { level = to; }
   std::vector<std::string> command_line() const override { return {"lockstepd", "--name=a"}; }

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 // A member that begins with a token.
 struct Newcomer {
-  Newcomer(io::sim::Simulation& sim, const std::string& name, RegisterConfig the_registry)
+  Newcomer(io::sim::Simulation& sim, const std::string& name, node::RegisterConfig the_registry)
       : member(sim.add_node(name), config_of(name)), registry(std::move(the_registry)) {}
   ~Newcomer() {
     if (member.server != nullptr) crash();
@@ -32,7 +32,7 @@ struct Newcomer {
   }
   void start() {
     member.ready = false;
-    finder = std::make_unique<RegisterClient>(member.node.world(), registry);
+    finder = std::make_unique<node::RegisterClient>(member.node.world(), registry);
     member.server = std::make_unique<Server>(member.node.world(), member.config, member, nullptr, finder.get());
     member.server->start();
   }
@@ -43,8 +43,8 @@ struct Newcomer {
   std::string failure() const { return member.failure ? member.failure->detail : ""; }
 
   TestMember member;
-  RegisterConfig registry;
-  std::unique_ptr<RegisterClient> finder;
+  node::RegisterConfig registry;
+  std::unique_ptr<node::RegisterClient> finder;
 };
 
 struct Registry {
@@ -66,7 +66,7 @@ struct Registry {
 
   testing::TestAuth users;
   TestServer& server = users.server;
-  RegisterConfig config{.token = "t", .endpoints = {{"m1", 2379}}};
+  node::RegisterConfig config{.token = "t", .endpoints = {{"m1", 2379}}};
   std::vector<std::unique_ptr<Newcomer>> newcomers;
 };
 

@@ -5,7 +5,7 @@
 namespace etcd {
 namespace {
 
-constexpr GatewayRoute kRoutes[] = {
+constexpr node::GatewayRoute kRoutes[] = {
     {"kv/range", "etcdserverpb.KV.Range"},
     {"kv/put", "etcdserverpb.KV.Put"},
     {"kv/deleterange", "etcdserverpb.KV.DeleteRange"},
@@ -52,10 +52,11 @@ constexpr GatewayRoute kRoutes[] = {
 
 }  // namespace
 
-std::span<const GatewayRoute> gateway_routes() {
-  static const std::vector<GatewayRoute> kAll = [] {
-    std::vector<GatewayRoute> all(std::begin(kRoutes), std::end(kRoutes));
-    for (const GatewayRoute& route : admin_routes()) all.push_back(route);  // insert() trips a false -Warray-bounds in GCC 12 for arm64.
+std::span<const node::GatewayRoute> gateway_routes() {
+  static const std::vector<node::GatewayRoute> kAll = [] {
+    std::vector<node::GatewayRoute> all(std::begin(kRoutes), std::end(kRoutes));
+    for (const node::GatewayRoute& route : node::admin_routes())
+      all.push_back(route);  // insert() trips a false -Warray-bounds in GCC 12 for arm64.
     return all;
   }();
   return kAll;

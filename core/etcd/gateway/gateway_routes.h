@@ -3,11 +3,10 @@
 
 #include <span>
 
-#include "core/etcd/node.h"
 #include "core/node/gateway/gateway_method.h"
 
 namespace etcd {
 
-std::span<const GatewayRoute> gateway_routes();
+std::span<const node::GatewayRoute> gateway_routes();
 
 }  // namespace etcd

@@ -23,7 +23,7 @@ namespace {
 
 template <typename Message>
 std::string read(std::string_view json) {
-  const base::Result<std::string> bytes = from_json(*Message::descriptor(), first_json(json));
+  const base::Result<std::string> bytes = node::from_json(*Message::descriptor(), node::first_json(json));
   if (!bytes) return "!" + bytes.error().detail;
   Message message;
   REQUIRE(message.ParseFromString(*bytes));
@@ -118,11 +118,11 @@ TEST_CASE("messages within messages, and one of several") {
   CHECK_EQ(read<etcdserverpb::LeaseGrantRequest>(R"({"ID":"7","TTL":20})"), "TTL: 20 ID: 7");
   // JSON and gRPC have the same limit.
   std::string deep = "{}";
-  for (int i = 0; i < kTxnDepthMax / 2; ++i) deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
-  const base::Result<std::string> deepest = from_json(*etcdserverpb::TxnRequest::descriptor(), deep);
+  for (int i = 0; i < node::kTxnDepthMax / 2; ++i) deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
+  const base::Result<std::string> deepest = node::from_json(*etcdserverpb::TxnRequest::descriptor(), deep);
   etcdserverpb::TxnRequest parsed;
   REQUIRE(deepest);
-  CHECK(parse(parsed, *deepest));
+  CHECK(node::parse(parsed, *deepest));
   deep.insert(0, R"({"success":[{"request_txn":)").append("}]}");
   CHECK_EQ(read<etcdserverpb::TxnRequest>(deep), "!proto: exceeded max recursion depth");
   CHECK(read<etcdserverpb::TxnRequest>(std::string(1'000'000, '[')).starts_with("!"));
@@ -132,10 +132,10 @@ TEST_CASE("text comes through whole, in any writing") {
   const std::string_view name = "<a&b> \"q\" \\ \b\f\n\r\t\x01 \xC3\xA9 \xE2\x80\xA8 \xF0\x9F\x98\x80";
   etcdserverpb::AuthUserAddRequest request;
   request.set_name(std::string(name));
-  const std::string json = to_json(*request.descriptor(), request.SerializeAsString());
+  const std::string json = node::to_json(*request.descriptor(), request.SerializeAsString());
   CHECK_EQ(json, "{\"name\":\"<a&b> \\\"q\\\" \\\\ \\b\\f\\n\\r\\t\\u0001 \xC3\xA9 \xE2\x80\xA8 \xF0\x9F\x98\x80\"}");
   const auto name_in = [](std::string_view text) {
-    const base::Result<std::string> bytes = from_json(*etcdserverpb::AuthUserAddRequest::descriptor(), text);
+    const base::Result<std::string> bytes = node::from_json(*etcdserverpb::AuthUserAddRequest::descriptor(), text);
     etcdserverpb::AuthUserAddRequest read;
     if (bytes) REQUIRE(read.ParseFromString(*bytes));
     return bytes ? read.name() : "!" + bytes.error().detail;
@@ -155,16 +155,16 @@ TEST_CASE("answers are written without blanks, zeros and defaults") {
   kv.set_key("\xFF\xEF");
   kv.set_mod_revision(3);
   response.set_count(1);
-  CHECK_EQ(to_json(*response.descriptor(), response.SerializeAsString()),
+  CHECK_EQ(node::to_json(*response.descriptor(), response.SerializeAsString()),
            R"({"header":{"cluster_id":"18446744073709551615"},"kvs":[{"key":"/+8=","mod_revision":"3"}],"count":"1"})");
   etcdserverpb::HashKVResponse hash;
   hash.set_hash(4294967295U);
-  CHECK_EQ(to_json(*hash.descriptor(), hash.SerializeAsString()), R"({"hash":4294967295})");
+  CHECK_EQ(node::to_json(*hash.descriptor(), hash.SerializeAsString()), R"({"hash":4294967295})");
   etcdserverpb::AlarmResponse alarms;
   alarms.add_alarms()->set_alarm(etcdserverpb::NOSPACE);
   alarms.add_alarms();
-  CHECK_EQ(to_json(*alarms.descriptor(), alarms.SerializeAsString()), R"({"alarms":[{"alarm":"NOSPACE"},{}]})");
-  CHECK_EQ(error_as_json(5, "no \"key\" \xFF"), "{\"code\":5,\"message\":\"no \\\"key\\\" \xEF\xBF\xBD\"}");
+  CHECK_EQ(node::to_json(*alarms.descriptor(), alarms.SerializeAsString()), R"({"alarms":[{"alarm":"NOSPACE"},{}]})");
+  CHECK_EQ(node::error_as_json(5, "no \"key\" \xFF"), "{\"code\":5,\"message\":\"no \\\"key\\\" \xEF\xBF\xBD\"}");
 }
 
 TEST_CASE("a response is written and measured alike, however its bytes and its JSON are cut") {
@@ -189,11 +189,11 @@ TEST_CASE("a response is written and measured alike, however its bytes and its J
       CAPTURE(size);
       std::vector<std::string> parts(1);
       for (std::size_t at = 0; at < c.bytes.size(); at += size / 3 + 1) parts.push_back(c.bytes.substr(at, size / 3 + 1));
-      JsonWriter writer(c.type, parts);
+      node::JsonWriter writer(c.type, parts);
       std::string json;
       writer.write(json, size);
       std::size_t measured = json.size();
-      for (JsonWriter measurer = writer; !measurer.is_done();) measured += measurer.measure(size);
+      for (node::JsonWriter measurer = writer; !measurer.is_done();) measured += measurer.measure(size);
       while (!writer.is_done()) writer.write(json, size);
       CHECK_EQ(json, c.json);
       CHECK_EQ(measured, json.size());
@@ -207,8 +207,8 @@ TEST_CASE("bytes that are no message still give well-formed JSON") {
   const std::string whole = response.SerializeAsString();
   for (std::size_t at = 0; at < whole.size(); ++at) {
     for (const char byte : {'\0', '\x09', '\x7F', '\xFF'}) {
-      const std::string json = to_json(*response.descriptor(), whole.substr(0, at) + byte + whole.substr(at + 1));
-      CHECK_EQ(first_json(json + "x"), json);
+      const std::string json = node::to_json(*response.descriptor(), whole.substr(0, at) + byte + whole.substr(at + 1));
+      CHECK_EQ(node::first_json(json + "x"), json);
     }
   }
 }
@@ -216,7 +216,7 @@ TEST_CASE("bytes that are no message still give well-formed JSON") {
 TEST_CASE("no response of the gateway has a field that the writer cannot write") {
   using google::protobuf::FieldDescriptor;
   std::vector<const google::protobuf::Descriptor*> types;
-  for (const GatewayRoute& route : gateway_routes()) types.push_back(method_of(route).descriptor->output_type());
+  for (const node::GatewayRoute& route : gateway_routes()) types.push_back(node::method_of(route).descriptor->output_type());
   for (std::size_t next = 0; next < types.size(); ++next) {
     for (int i = 0; i < types[next]->field_count(); ++i) {
       const FieldDescriptor& field = *types[next]->field(i);

@@ -54,8 +54,8 @@ bool has_newer_check(const etcdserverpb::PutRequest& put) { return put.lease() !
 
 // Whether the request meets a permission check that some releases before etcd 3.7 lack (behaviour reference §6.6).
 bool has_newer_check(CommandKind kind, const std::string& message) {
-  if (etcdserverpb::PutRequest put; kind == CommandKind::put && parse(put, message)) return has_newer_check(put);
-  if (etcdserverpb::TxnRequest txn; kind == CommandKind::txn && parse(txn, message)) {
+  if (etcdserverpb::PutRequest put; kind == CommandKind::put && node::parse(put, message)) return has_newer_check(put);
+  if (etcdserverpb::TxnRequest txn; kind == CommandKind::txn && node::parse(txn, message)) {
     const auto is_checked = [](const etcdserverpb::RequestOp& one) { return one.has_request_txn() || has_newer_check(one.request_put()); };
     return std::any_of(txn.success().begin(), txn.success().end(), is_checked) ||
            std::any_of(txn.failure().begin(), txn.failure().end(), is_checked);
@@ -74,7 +74,7 @@ class Translator {
     });
     if (!read) return read;
     return database.visit("cluster", [this](std::string_view key, std::string_view value) -> base::Status {
-      has_our_checks_ |= key == "clusterVersion" && value == kClusterVersion;
+      has_our_checks_ |= key == "clusterVersion" && value == node::kClusterVersion;
       return {};
     });
   }
@@ -82,7 +82,7 @@ class Translator {
   // The error continues a sentence about the entry.
   base::Status add(const EtcdEntry& entry) {
     lockstep::etcd_files::Request request;
-    if (!parse(request, entry.data)) return base::fail(base::Code::damaged, "is not a request");
+    if (!node::parse(request, entry.data)) return base::fail(base::Code::damaged, "is not a request");
     if (request.has_v2()) return {};
     const google::protobuf::UnknownFieldSet& fields = request.unknown_fields();
     for (int i = 0; i < fields.field_count(); ++i) {
@@ -106,7 +106,7 @@ class Translator {
     if (may_check_permissions_ && !has_our_checks_ && header.user() != kRoot && has_newer_check(kind, message))
       return base::fail(base::Code::invalid, "needs a permission check that differs between etcd releases");
     const std::optional<std::string> command = command_of(index, kind, message);
-    if (!command || !is_applicable(*command, kNewestLevel, config_.tuning.limits))
+    if (!command || !is_applicable(*command, node::kNewestLevel, config_.tuning.limits))
       return base::fail(base::Code::invalid, "has a request that this server cannot apply");
     constexpr std::uint64_t kRequestId = 1;  // no client waits
     records.push_back(replica::encode_command({kRequestId, header.user(), header.auth_revision()}, *command));
@@ -118,7 +118,7 @@ class Translator {
     if (kind == CommandKind::user_add) return with_hashed_password<etcdserverpb::AuthUserAddRequest>(index, kind, message);
     if (kind == CommandKind::user_change_password)
       return with_hashed_password<etcdserverpb::AuthUserChangePasswordRequest>(index, kind, message);
-    if (etcdserverpb::LeaseGrantRequest grant; kind == CommandKind::lease_grant && parse(grant, message)) {
+    if (etcdserverpb::LeaseGrantRequest grant; kind == CommandKind::lease_grant && node::parse(grant, message)) {
       grant.set_ttl(std::max(grant.ttl(), config_.lease_ttl_min()));
       grant.DiscardUnknownFields();
       return encode_command(kind, grant);
@@ -130,7 +130,7 @@ class Translator {
   template <typename Request>
   std::optional<std::string> with_hashed_password(base::LogIndex index, CommandKind kind, const std::string& message) {
     Request request;
-    if (!parse(request, message)) return std::nullopt;
+    if (!node::parse(request, message)) return std::nullopt;
     if (!request.password().empty() && request.hashedpassword().empty()) {
       if (refused_password(request.password())) return std::nullopt;
       std::string salt;

@@ -100,7 +100,9 @@ base::Status undo_unfinished_import(const ImportDisks& disks, const ServerConfig
   } else {
     wal.remove(disks.own_wal);
   }
-  data.run([&] { return sqlite::remove_generation(disks.data, store_options(config.tuning).directory_prefix, kRestoredGeneration); });
+  data.run([&] {
+    return sqlite::remove_generation(disks.data, node::store_options(config.tuning).directory_prefix, node::kRestoredGeneration);
+  });
 
   if (const std::string moved = path_in(kUnfinishedImport, kEtcdMemberDirectory); data.has(moved)) {
     data.write(kGuard, {});
@@ -127,7 +129,7 @@ base::Status check_only_etcd_data(const ImportDisks& disks, const ServerConfig& 
   for (const std::string& name : data.list("")) {
     const bool is_wal = name == "wal" && disks.own_wal != disks.etcd_wal;
     if (is_wal || name == kBeforeImport || name == peer::SeenPeers::kDirectory ||
-        name.starts_with(store_options(config.tuning).directory_prefix))
+        name.starts_with(node::store_options(config.tuning).directory_prefix))
       ours += ", " + name;
   }
   for (const std::string& name : wal.list(disks.etcd_wal)) {
@@ -148,7 +150,7 @@ base::Status switch_directory(const ImportDisks& disks, io::Random& random, cons
   const base::Result<wal::State> log = status ? prepare() : base::fail(status.error());
   if (!log) status = base::fail(log.error());
   // With --wal-dir, a start takes a WAL without a store for another member's.
-  data.create_directory(sqlite::directory_of(store_options(config.tuning).directory_prefix, kRestoredGeneration));
+  data.create_directory(sqlite::directory_of(node::store_options(config.tuning).directory_prefix, node::kRestoredGeneration));
 
   data.write(kGuard, kGuardText);
   data.sync("");
@@ -162,7 +164,7 @@ base::Status switch_directory(const ImportDisks& disks, io::Random& random, cons
     wal.sync(disks.own_wal);
     move_all(wal, disks.own_wal, kept);
   }
-  wal::Options options = log_options(config.tuning);
+  wal::Options options = node::log_options(config.tuning);
   options.directory = disks.own_wal;
   wal.run([&] { return wal::create(disks.wal, random, options, *log); });
   data.write(kEtcdMemberDirectory, kMemberText);

@@ -8,7 +8,6 @@
 
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "core/etcd/node.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/revision_key.h"
 #include "core/node/version.h"
@@ -72,9 +71,9 @@ base::Result<Database> read_database(io::Disk& disk, const std::string& path) {
   base::Result<DiskFile> source = DiskFile::open(disk, path);
   const base::Result<BackupFile> file = source ? BackupFile::open(*source) : base::fail(source.error());
   if (!file) return base::fail(in_etcd_file(path, file.error()));
-  if (parse_version(file->storage_version()) > parse_version(kStorageVersion)) {
+  if (node::parse_version(file->storage_version()) > node::parse_version(node::kStorageVersion)) {
     return not_importable(path + " has storage version " + file->storage_version() + ", but the newest supported one is " +
-                          std::string(kStorageVersion) + "; downgrade the etcd cluster first");
+                          std::string(node::kStorageVersion) + "; downgrade the etcd cluster first");
   }
   Database database{path, file->pages().bytes(), {}, {}};
   base::Status read = file->visit("meta", [&](std::string_view key, std::string_view value) -> base::Status {

@@ -44,7 +44,7 @@ base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const Serv
   return directory;
 }
 
-Import::Import(const io::World& world, ImportDisks disks, const ServerConfig& config, RestoreTimeouts& timeouts, io::Completion& done)
+Import::Import(const io::World& world, ImportDisks disks, const ServerConfig& config, node::RestoreTimeouts& timeouts, io::Completion& done)
     : world_(world), disks_(std::move(disks)), config_(config), timeouts_(timeouts), done_(done) {}
 
 Import::~Import() { world_.clock.disarm(*this); }
@@ -89,8 +89,8 @@ void Import::finished() {
                        {"last-index", as_log_number(log.last.index.value())},
                        {"database-index", as_log_number(directory_->applied.value())}});
   if (base::Status listening = listen(); !listening) return done_.complete(listening);
-  round_.follow(
-      peers_of(initial_configuration({log.identity.cluster, log.identity.member, directory_->members.current}), log.identity.member));
+  round_.follow(node::peers_of(node::initial_configuration({log.identity.cluster, log.identity.member, directory_->members.current}),
+                               log.identity.member));
   log_wait_at_ = world_.clock.now() + kImportRoundTimeout;
   on_timer();
 }
@@ -115,11 +115,11 @@ void Import::on_timer() {
   round_.ask(kPeerImportPath, report(), kImportRoundTimeout);
 }
 
-void Import::on_round_over(std::vector<PeerResponse> responses) {
+void Import::on_round_over(std::vector<node::PeerResponse> responses) {
   is_asking_ = false;
   std::map<base::MemberId, ImportReport> reports;
-  for (const PeerResponse& response : responses) {
-    if (ImportReport one; response.answer && parse(one, *response.answer)) reports[response.member] = std::move(one);
+  for (const node::PeerResponse& response : responses) {
+    if (ImportReport one; response.answer && node::parse(one, *response.answer)) reports[response.member] = std::move(one);
   }
   base::Result<SourceChoice> choice = choose_source(*directory_, reports);
   if (!choice) return done_.complete(base::fail(choice.error()));
@@ -160,7 +160,7 @@ void Import::wait(const std::vector<base::MemberId>& missing, const std::map<bas
 void Import::handle(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerImportPath);
   ImportReport caller;
-  if (!bytes || !parse(caller, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  if (!bytes || !node::parse(caller, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   call.respond(peer::seal(report(), kPeerImportPath));
   const bool ran_etcd = etcd_heard_at_.erase(base::MemberId(caller.own().member_id())) > 0;
   if (ran_etcd && !is_asking_ && !choice_.source) world_.clock.arm(*this, world_.clock.now());

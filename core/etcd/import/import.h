@@ -31,10 +31,14 @@ namespace etcd {
 // Reads etcd's directory and applies --force-new-cluster to its membership. Changes nothing. In jobs only.
 base::Result<EtcdDirectory> read_for_import(const ImportDisks& disks, const ServerConfig& config);
 
-class Import final : private io::Job, private io::Timer, private PeerRoundListener, private rpc::UnaryHandler, private rpc::HttpHandler {
+class Import final : private io::Job,
+                     private io::Timer,
+                     private node::PeerRoundListener,
+                     private rpc::UnaryHandler,
+                     private rpc::HttpHandler {
  public:
   // All references outlive it. A job calls `timeouts`.
-  Import(const io::World& world, ImportDisks disks, const ServerConfig& config, RestoreTimeouts& timeouts, io::Completion& done);
+  Import(const io::World& world, ImportDisks disks, const ServerConfig& config, node::RestoreTimeouts& timeouts, io::Completion& done);
   // Requires: `done` has completed, and that turn is over; or the world is dead.
   ~Import();
   Import(const Import&) = delete;
@@ -53,7 +57,7 @@ class Import final : private io::Job, private io::Timer, private PeerRoundListen
   void run() override;
   void finished() override;
   void on_timer() override;
-  void on_round_over(std::vector<PeerResponse> responses) override;
+  void on_round_over(std::vector<node::PeerResponse> responses) override;
   void handle(rpc::UnaryCall& call, std::string_view request) override;
   void handle(rpc::HttpCall& call) override;  // a request of etcd's peer protocol
 
@@ -65,7 +69,7 @@ class Import final : private io::Job, private io::Timer, private PeerRoundListen
   const io::World world_;
   const ImportDisks disks_;
   const ServerConfig& config_;
-  RestoreTimeouts& timeouts_;
+  node::RestoreTimeouts& timeouts_;
   io::Completion& done_;
   std::unique_ptr<io::WorkQueue> queue_;
   base::Status job_status_;
@@ -74,9 +78,9 @@ class Import final : private io::Job, private io::Timer, private PeerRoundListen
 
   Unavailable unavailable_;
   std::optional<rpc::Server> peers_;
-  EarlyClientListener metrics_listener_{world_};
-  std::optional<StartingProbes> probes_;
-  PeerRound round_{world_, *this};
+  node::EarlyClientListener metrics_listener_{world_};
+  std::optional<node::StartingProbes> probes_;
+  node::PeerRound round_{world_, *this};
   bool is_asking_ = false;
   std::map<base::MemberId, base::Instant> etcd_heard_at_;  // peers that still run etcd
   std::string logged_wait_;

@@ -50,7 +50,7 @@ std::string record_name(base::ClusterId cluster, const ImportSource& source) {
 void ImportRecord::handle(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerImportPath);
   lockstep::etcd_files::ImportReport caller;
-  if (!bytes || !parse(caller, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
+  if (!bytes || !node::parse(caller, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   const base::Result<std::vector<std::string>> names = disk_.list(kBeforeImport);
   if (!names && names.error().code != base::Code::not_found) return call.fail({rpc::StatusCode::unavailable, names.error().detail});
   const base::Result<bool> has_seen = disk_.exists(peer::SeenPeers::path_of(base::MemberId(caller.own().member_id())));

@@ -51,7 +51,7 @@ class CrashingDisk final : public io::ForwardingDisk {
 };
 
 // The database has the key `a`, and only the WAL has `b`.
-struct ImportFixture : RestoreTimeouts, io::Completion {
+struct ImportFixture : node::RestoreTimeouts, io::Completion {
   explicit ImportFixture(std::uint64_t seed = 1) : cluster(1, seed) {
     database.put("a", "database").file["meta"]["consistent_index"] = testing::big_endian(2);
     wal.entry({entry_id(1, 1), true, testing::member_change(0, 8, testing::member_json("http://m1:2380"))});

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 
@@ -14,7 +15,7 @@ bool is_ok(std::string_view answer) { return answer.front() == static_cast<char>
 
 bool says_compacted(std::string_view answer) {
   std::string compacted;
-  append_error(compacted, ErrorId::compacted);
+  node::append_error(compacted, ErrorId::compacted);
   return answer == compacted;
 }
 
@@ -30,7 +31,7 @@ void CompactOperation::applied(rpc::UnaryCall& call, std::string answer) {
   const bool waits = is_physical_ && (is_ok(answer) || says_compacted(answer)) && context_.machine.store().compacted();
   if (waits) return removal_.begin(call, std::move(answer));
   pool_.give_back(*this);
-  respond(call, answer);
+  node::respond(call, answer);
 }
 
 void CompactOperation::Removal::begin(rpc::UnaryCall& call, std::string answer) {
@@ -45,10 +46,10 @@ void CompactOperation::Removal::on_removed() {
   rpc::UnaryCall& call = *std::exchange(call_, nullptr);
   if (is_ok(answer_)) {  // the revision may have risen meanwhile, and etcd names the newest
     answer_.clear();
-    begin_ok(answer_);
+    node::begin_ok(answer_);
     append_header(answer_, operation_.context_.machine.header());
   }
-  respond(call, answer_);
+  node::respond(call, answer_);
   operation_.pool_.give_back(operation_);
 }
 

@@ -16,7 +16,7 @@ namespace etcd {
 
 class CompactOperation final : private LogWrite {
  public:
-  CompactOperation(ServiceContext& context, Pool<CompactOperation>& pool)
+  CompactOperation(ServiceContext& context, node::Pool<CompactOperation>& pool)
       : LogWrite(context), pool_(pool), removal_(*this) {}
 
   // Answers the call, now or later, and returns to the pool.
@@ -40,7 +40,7 @@ class CompactOperation final : private LogWrite {
   void applied(rpc::UnaryCall& call, std::string answer) override;
   void abandoned() override { pool_.give_back(*this); }
 
-  Pool<CompactOperation>& pool_;
+  node::Pool<CompactOperation>& pool_;
   bool is_physical_ = false;
   Removal removal_;
 };

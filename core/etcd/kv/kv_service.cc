@@ -6,6 +6,7 @@
 
 #include "core/base/mark.h"
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/kv/txn_validation.h"
 #include "core/etcd/request/quota_cost.h"
 #include "core/etcd/state/txn.h"
@@ -38,7 +39,8 @@ bool may_have_unknown_fields(const etcdserverpb::TxnRequest& txn) {
 
 // Proposes the client's request. Requires: the request is valid.
 template <typename Request>
-void write(ServiceContext& context, Pool<WriteOperation>& operations, CommandKind kind, rpc::UnaryCall& call, Request& request) {
+void write(ServiceContext& context, node::Pool<node::WriteOperation>& operations, CommandKind kind, rpc::UnaryCall& call,
+           Request& request) {
   if (may_have_unknown_fields(request)) request.DiscardUnknownFields();
   operations.take(context, operations).start(call, encode_command(kind, request), quota_cost(request));
 }

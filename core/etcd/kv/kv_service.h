@@ -25,36 +25,36 @@ class KvService {
  private:
   class Range final : public TypedHandler<etcdserverpb::RangeRequest> {
    public:
-    Range(ServiceContext& context, SliceQueue& slices) : TypedHandler(context), reader_(context, slices) {}
+    Range(ServiceContext& context, node::SliceQueue& slices) : TypedHandler(context), reader_(context, slices) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::RangeRequest& request) override;
     bool is_for_learners(const etcdserverpb::RangeRequest& request) const override { return request.serializable(); }
     RangeReader reader_;
-    Pool<RangeOperation> operations_;
+    node::Pool<RangeOperation> operations_;
   };
 
   class Put final : public TypedHandler<etcdserverpb::PutRequest> {
    public:
-    Put(ServiceContext& context, Pool<WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
+    Put(ServiceContext& context, node::Pool<node::WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::PutRequest& request) override;
-    Pool<WriteOperation>& operations_;
+    node::Pool<node::WriteOperation>& operations_;
   };
 
   class DeleteRange final : public TypedHandler<etcdserverpb::DeleteRangeRequest> {
    public:
-    DeleteRange(ServiceContext& context, Pool<WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
+    DeleteRange(ServiceContext& context, node::Pool<node::WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::DeleteRangeRequest& request) override;
-    Pool<WriteOperation>& operations_;
+    node::Pool<node::WriteOperation>& operations_;
   };
 
   class Txn final : public TypedHandler<etcdserverpb::TxnRequest>, private LargeTxnListener {
    public:
-    Txn(ServiceContext& context, SliceQueue& slices, Pool<WriteOperation>& writes)
+    Txn(ServiceContext& context, node::SliceQueue& slices, node::Pool<node::WriteOperation>& writes)
         : TypedHandler(context), reader_(context, slices), writes_(writes) {}
 
    private:
@@ -63,8 +63,8 @@ class KvService {
     void on_checked(rpc::UnaryCall& call, CheckedTxn& txn) override;
     void read(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request);
     TxnReader reader_;
-    Pool<WriteOperation>& writes_;
-    Pool<TxnOperation> reads_;
+    node::Pool<node::WriteOperation>& writes_;
+    node::Pool<TxnOperation> reads_;
   };
 
   class Compact final : public TypedHandler<etcdserverpb::CompactionRequest> {
@@ -74,11 +74,11 @@ class KvService {
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::CompactionRequest& request) override;
     For who_may_call(const etcdserverpb::CompactionRequest& /*request*/) const override { return For::admins; }
-    Pool<CompactOperation> operations_;
+    node::Pool<CompactOperation> operations_;
   };
 
-  Pool<WriteOperation> writes_;
-  SliceQueue slices_;
+  node::Pool<node::WriteOperation> writes_;
+  node::SliceQueue slices_;
   Range range_;
   RangeStreamHandler range_stream_;
   Put put_;

@@ -13,7 +13,7 @@ namespace etcd {
 void LargeTxn::run() {
   // A parsed request is up to 50 times larger than its bytes, so keep it local: the task is freed only after all queued tasks have run.
   etcdserverpb::TxnRequest request;
-  if (!parse(request, bytes_)) {
+  if (!node::parse(request, bytes_)) {
     txn_.refused = ErrorId::unmarshal_failed;
     return;
   }

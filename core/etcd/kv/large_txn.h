@@ -10,8 +10,7 @@
 #include <string_view>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/node/state/off_loop.h"
 #include "core/rpc/server.h"
 
@@ -33,7 +32,7 @@ class LargeTxnListener {
   ~LargeTxnListener() = default;
 };
 
-class LargeTxn final : public WorkerTask, private rpc::CallCancelled {
+class LargeTxn final : public node::WorkerTask, private rpc::CallCancelled {
  public:
   // The listener must outlive the call. `bytes` is the client's request.
   LargeTxn(rpc::UnaryCall& call, std::string_view bytes, std::uint64_t txn_ops_max, LargeTxnListener& listener)

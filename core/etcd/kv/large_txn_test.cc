@@ -7,6 +7,7 @@
 #include <deque>
 #include <string>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/txn_decoder.h"
 

@@ -49,7 +49,7 @@ void RangeReading::start(rpc::UnaryCall& call, RangeRequest& request, base::Inst
 
 // Authenticates the caller, writes the header, and sets up the scan.
 Refusal RangeReading::begin() {
-  tl::expected<Credential, ErrorId> asker = context_.callers.identify(*call_);
+  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
   asker_ = std::move(*asker);
   if (const Refusal refused = context_.callers.access_of(asker_).reads(request_.key(), request_.range_end())) return refused;
@@ -154,7 +154,7 @@ void RangeReading::finish() {
   context_.world.observer.measures().add(is_answered_ ? measure::kRange : measure::kFailedRange,
                                          context_.world.clock.moment() - started_at_);
   note_read(context_, TimedRead::range, is_answered_, asked_at_);
-  Sliced::unlink();
+  node::Sliced::unlink();
   RowWait::unlink();
   call_ = nullptr;
   scan_ = RangeScan();

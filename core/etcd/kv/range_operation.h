@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/api/kv.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 #include "core/etcd/state/range_scan.h"
@@ -24,9 +25,10 @@ ScanBudget slice_budget(const Tuning& tuning);
 
 // Executes one Range, from its first slice to its last.
 //   idle -> queued -> reading, or waiting for rows that are not in memory -> idle
-class RangeReading final : private Sliced, private io::MemoryWaiter, private sqlite::RowWait, private rpc::CallCancelled {
+class RangeReading final : private node::Sliced, private io::MemoryWaiter, private sqlite::RowWait, private rpc::CallCancelled {
  public:
-  RangeReading(ServiceContext& context, SliceQueue& queue, Pool<RangeReading>& pool) : context_(context), queue_(queue), pool_(pool) {}
+  RangeReading(ServiceContext& context, node::SliceQueue& queue, node::Pool<RangeReading>& pool)
+      : context_(context), queue_(queue), pool_(pool) {}
 
   // Takes the request over, and returns to the pool once the call is answered, now or later.
   void start(rpc::UnaryCall& call, etcdserverpb::RangeRequest& request, base::Instant asked_at);
@@ -47,12 +49,12 @@ class RangeReading final : private Sliced, private io::MemoryWaiter, private sql
   void finish();
 
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<RangeReading>& pool_;
+  node::SliceQueue& queue_;
+  node::Pool<RangeReading>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   etcdserverpb::RangeRequest request_;
   RangeScan scan_;
-  Credential asker_;                  // the caller, as authenticated at the start
+  node::Credential asker_;            // the caller, as authenticated at the start
   base::StoreGeneration generation_;  // of the store that is read
   unsigned begun_count_ = 0;          // 0: still queued; incremented by each restart after a compaction
   base::Instant asked_at_;            // when the request arrived
@@ -69,7 +71,7 @@ class RangeReading final : private Sliced, private io::MemoryWaiter, private sql
 // Answers from the local store, without a read index.
 class RangeReader {
  public:
-  RangeReader(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}
+  RangeReader(ServiceContext& context, node::SliceQueue& queue) : context_(context), queue_(queue) {}
 
   // Responds now or later; takes the request over. Requires: the request is valid.
   void answer(rpc::UnaryCall& call, etcdserverpb::RangeRequest& request, base::Instant asked_at) {
@@ -78,13 +80,13 @@ class RangeReader {
 
  private:
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<RangeReading> readings_;
+  node::SliceQueue& queue_;
+  node::Pool<RangeReading> readings_;
 };
 
 class RangeOperation final : private LinearizableRead {
  public:
-  RangeOperation(ServiceContext& context, RangeReader& reader, Pool<RangeOperation>& pool)
+  RangeOperation(ServiceContext& context, RangeReader& reader, node::Pool<RangeOperation>& pool)
       : LinearizableRead(context), reader_(reader), pool_(pool) {}
 
   // Takes the request over, and returns to the pool once it may be read. Requires: the request is valid.
@@ -95,7 +97,7 @@ class RangeOperation final : private LinearizableRead {
   void abandoned() override;
 
   RangeReader& reader_;
-  Pool<RangeOperation>& pool_;
+  node::Pool<RangeOperation>& pool_;
   etcdserverpb::RangeRequest request_;
   base::Instant asked_at_;
 };

@@ -41,7 +41,7 @@ std::optional<rpc::Status> validate_stream(const RangeRequest& request) {
 // --- before the first key ---------------------------------------------------------------------------
 
 rpc::StreamReceiver* RangeStreamHandler::open(rpc::StreamCall& call) {
-  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : check_gates(context_, call);
+  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
   if (refused) {
     call.finish(to_status(*refused));
     return nullptr;
@@ -59,7 +59,7 @@ void RangeStreamOperation::start(rpc::StreamCall& call) {
 
 void RangeStreamOperation::on_message(std::string_view message) {
   if (std::exchange(has_request_, true)) return;  // one request and no more; what else comes means nothing
-  if (!parse(request_, message)) return finish(to_status(ErrorId::unmarshal_failed));
+  if (!node::parse(request_, message)) return finish(to_status(ErrorId::unmarshal_failed));
   if (const std::optional<ErrorId> refused = validate(request_)) return finish(to_status(*refused));
   if (const std::optional<rpc::Status> refused = validate_stream(request_)) return finish(*refused);
   if (const auto refused = context_.refused_by_standby(request_.serializable())) return finish(to_status(*refused));
@@ -77,12 +77,12 @@ void RangeStreamOperation::on_half_close() {
 }
 
 void RangeStreamOperation::on_read_allowed() { queue_.begin(*this); }
-void RangeStreamOperation::on_read_refused(ErrorId why) { finish(to_status(why)); }
+void RangeStreamOperation::on_read_refused(node::ErrorId why) { finish(to_status(why)); }
 
 // --- sending ----------------------------------------------------------------------------------------
 
 bool RangeStreamOperation::begin_scan() {
-  tl::expected<Credential, ErrorId> asker = context_.callers.identify(*call_);
+  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   const Refusal forbidden = asker ? context_.callers.access_of(*asker).reads(request_.key(), request_.range_end()) : asker.error();
   if (forbidden) {
     finish(to_status(*forbidden));
@@ -207,7 +207,7 @@ void RangeStreamOperation::finish(const rpc::Status& status) {
 }
 
 void RangeStreamOperation::on_disk_failed(const base::Error& error) {
-  ReadFailure& failure = context_.failure;
+  node::ReadFailure& failure = context_.failure;
   finish(to_status(ErrorId::stopped));
   failure.on_read_failed(error);
 }
@@ -216,7 +216,7 @@ void RangeStreamOperation::on_cancelled() { reset(); }
 
 void RangeStreamOperation::reset() {
   stop_waiting();
-  Sliced::unlink();
+  node::Sliced::unlink();
   RowWait::unlink();
   call_ = nullptr;
   has_request_ = false;

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "core/api/kv.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 #include "core/etcd/state/range_scan.h"
@@ -27,9 +28,9 @@ namespace etcd {
 // errors.h.
 std::optional<rpc::Status> validate_stream(const etcdserverpb::RangeRequest& request);
 
-class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndexWait, private Sliced, private sqlite::RowWait {
+class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndexWait, private node::Sliced, private sqlite::RowWait {
  public:
-  RangeStreamOperation(ServiceContext& context, SliceQueue& queue, Pool<RangeStreamOperation>& pool)
+  RangeStreamOperation(ServiceContext& context, node::SliceQueue& queue, node::Pool<RangeStreamOperation>& pool)
       : ReadIndexWait(context), queue_(queue), pool_(pool) {}
 
   // Receives the call's messages until the call ends, then returns to the pool.
@@ -42,7 +43,7 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   void on_row_there() override { queue_.add(*this); }
   void on_cancelled() override;
   void on_read_allowed() override;
-  void on_read_refused(ErrorId why) override;
+  void on_read_refused(node::ErrorId why) override;
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
 
@@ -57,8 +58,8 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   void on_disk_failed(const base::Error& error);
   void reset();
 
-  SliceQueue& queue_;
-  Pool<RangeStreamOperation>& pool_;
+  node::SliceQueue& queue_;
+  node::Pool<RangeStreamOperation>& pool_;
   rpc::StreamCall* call_ = nullptr;  // null: idle
   bool has_request_ = false;
   bool has_begun_ = false;  // reading has started
@@ -66,7 +67,7 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
   etcdserverpb::RangeRequest request_;
   etcdserverpb::RangeRequest::SortTarget target_ = etcdserverpb::RangeRequest::KEY;  // applies if the response is one message
   RangeScan scan_;
-  Credential asker_;                  // the caller, as authenticated at the start
+  node::Credential asker_;            // the caller, as authenticated at the start
   base::StoreGeneration generation_;  // of the store that is read
   Header header_;                     // the header for the final message
   std::string full_;                  // RangeResponse fields to send once more keys are known to follow; or empty
@@ -77,15 +78,15 @@ class RangeStreamOperation final : public rpc::StreamReceiver, private ReadIndex
 
 class RangeStreamHandler final : public rpc::StreamHandler {
  public:
-  RangeStreamHandler(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}
+  RangeStreamHandler(ServiceContext& context, node::SliceQueue& queue) : context_(context), queue_(queue) {}
 
  private:
   bool is_finite() const override { return true; }
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
 
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<RangeStreamOperation> operations_;
+  node::SliceQueue& queue_;
+  node::Pool<RangeStreamOperation> operations_;
 };
 
 }  // namespace etcd

@@ -332,7 +332,7 @@ TEST_CASE("a read that the disk fails ends the stream, and stops the member") {
 
 namespace {
 
-class NoListener final : public replica::ReplicaListener, public ReadFailure {
+class NoListener final : public replica::ReplicaListener, public node::ReadFailure {
  public:
   void on_started() override {}
   void on_leader(base::MemberId) override {}
@@ -349,12 +349,12 @@ TEST_CASE("however large the range, the member holds what one message and the bo
   const ServerConfig config;
   NoListener listener;
   replica::Replica replica(test.node().world(), {}, test.machine(), nullptr, listener);  // never asked: the read is serializable
-  RequestTimeouts timeouts(test.node().world().clock, 7s);
-  Leadership leadership;
+  node::RequestTimeouts timeouts(test.node().world().clock, 7s);
+  node::Leadership leadership;
   Callers callers(test.node().world(), config, test.machine());
   ServiceContext context({test.node().world(), config, config.tuning, replica, test.machine(), timeouts, leadership, nullptr, listener, test.node().world().loop},
                          config, test.machine(), callers);
-  SliceQueue queue(context.loop);
+  node::SliceQueue queue(context.loop);
   RangeStreamHandler handler(context, queue);
   testing::FakeStreamCall call;
   rpc::StreamHandler& as_handler = handler;

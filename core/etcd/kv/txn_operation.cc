@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/timed_reads.h"
 #include "storage/mvcc/overtaken.h"
 
@@ -36,7 +37,7 @@ void TxnRead::begin() {
 }
 
 Refusal TxnRead::recognise() {
-  tl::expected<Credential, ErrorId> asker = context_.callers.identify(*call_);
+  tl::expected<node::Credential, ErrorId> asker = context_.callers.identify(*call_);
   if (!asker) return asker.error();
   asker_ = std::move(*asker);
   if (!context_.callers.access_of(*asker_).is_free()) check_.emplace(request_);
@@ -107,7 +108,7 @@ void TxnRead::run_slice() {
 
 void TxnRead::finish() {
   note_read(context_, TimedRead::txn, is_answered_, asked_at_);
-  Sliced::unlink();
+  node::Sliced::unlink();
   call_ = nullptr;
   run_.reset();
   check_.reset();

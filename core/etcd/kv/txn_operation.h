@@ -18,9 +18,9 @@
 namespace etcd {
 
 // Executes one read-only transaction.
-class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::CallCancelled {
+class TxnRead final : private node::Sliced, private io::MemoryWaiter, private rpc::CallCancelled {
  public:
-  TxnRead(ServiceContext& context, SliceQueue& queue, Pool<TxnRead>& pool) : context_(context), queue_(queue), pool_(pool) {}
+  TxnRead(ServiceContext& context, node::SliceQueue& queue, node::Pool<TxnRead>& pool) : context_(context), queue_(queue), pool_(pool) {}
 
   // Takes the request over, and returns to the pool once the call is answered. Requires: the request is valid and read only (txn.h).
   void start(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request);
@@ -38,13 +38,13 @@ class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::Cal
   void finish();
 
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<TxnRead>& pool_;
+  node::SliceQueue& queue_;
+  node::Pool<TxnRead>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   etcdserverpb::TxnRequest request_;
   ResponseParts response_;
-  std::optional<Credential> asker_;  // the caller, as authenticated at the start
-  std::optional<TxnAccess> check_;   // set while the permission check is running
+  std::optional<node::Credential> asker_;  // the caller, as authenticated at the start
+  std::optional<TxnAccess> check_;         // set while the permission check is running
   std::optional<TxnRun> run_;
   // The state of the store at the start.
   base::StoreGeneration generation_;
@@ -59,20 +59,20 @@ class TxnRead final : private Sliced, private io::MemoryWaiter, private rpc::Cal
 // Answers from the local store, without a read index.
 class TxnReader {
  public:
-  TxnReader(ServiceContext& context, SliceQueue& queue) : context_(context), queue_(queue) {}
+  TxnReader(ServiceContext& context, node::SliceQueue& queue) : context_(context), queue_(queue) {}
 
   // As TxnRead::start().
   void answer(rpc::UnaryCall& call, etcdserverpb::TxnRequest& request) { reads_.take(context_, queue_, reads_).start(call, request); }
 
  private:
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<TxnRead> reads_;
+  node::SliceQueue& queue_;
+  node::Pool<TxnRead> reads_;
 };
 
 class TxnOperation final : private LinearizableRead {
  public:
-  TxnOperation(ServiceContext& context, TxnReader& reader, Pool<TxnOperation>& pool)
+  TxnOperation(ServiceContext& context, TxnReader& reader, node::Pool<TxnOperation>& pool)
       : LinearizableRead(context), reader_(reader), pool_(pool) {}
 
   // Takes the request over, and returns to the pool once it may be read. Requires: as TxnRead::start().
@@ -83,7 +83,7 @@ class TxnOperation final : private LinearizableRead {
   void abandoned() override { pool_.give_back(*this); }
 
   TxnReader& reader_;
-  Pool<TxnOperation>& pool_;
+  node::Pool<TxnOperation>& pool_;
   etcdserverpb::TxnRequest request_;
 };
 

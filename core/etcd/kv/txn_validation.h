@@ -6,8 +6,7 @@
 #include <optional>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/txn_texts.h"
 
 namespace etcd {

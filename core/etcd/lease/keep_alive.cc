@@ -62,7 +62,8 @@ std::string KeptLease::response() const {
 
 rpc::StreamReceiver* KeepAliveHandler::open(rpc::StreamCall& call) {
   const ServiceContext& context = context_.context;
-  std::optional<ErrorId> refused = context.is_learner ? std::optional(ErrorId::not_supported_for_learner) : check_gates(context, call);
+  std::optional<ErrorId> refused =
+      context.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context, call);
   if (!refused) refused = context.refused_by_standby();
   if (refused) {
     call.finish(to_status(*refused));
@@ -73,7 +74,7 @@ rpc::StreamReceiver* KeepAliveHandler::open(rpc::StreamCall& call) {
   return &operation;
 }
 
-void KeepAliveOperation::start(rpc::StreamCall& call, LedStreams& streams) {
+void KeepAliveOperation::start(rpc::StreamCall& call, node::LedStreams& streams) {
   ASSERT(call_ == nullptr);
   ASSERT(asked_.empty());
   call_ = &call;
@@ -84,7 +85,7 @@ void KeepAliveOperation::start(rpc::StreamCall& call, LedStreams& streams) {
 
 void KeepAliveOperation::on_message(std::string_view message) {
   etcdserverpb::LeaseKeepAliveRequest request;
-  if (!parse(request, message)) {
+  if (!node::parse(request, message)) {
     context_.context.world.observer.measures().add(measure::kStreamFailures, {"receive", "lease-keepalive"});
     return finish(to_status(ErrorId::unmarshal_failed));
   }
@@ -153,7 +154,7 @@ rpc::StreamCall& KeepAliveOperation::end() {
     lease->stop();
     leases_.give_back(*lease);
   }
-  LedStream::unlink();
+  node::LedStream::unlink();
   pool_.give_back(*this);
   return *std::exchange(call_, nullptr);
 }

@@ -8,6 +8,7 @@
 #include <deque>
 #include <optional>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/lease/lease_question.h"
 #include "core/node/pool.h"
 #include "core/node/request/led_streams.h"
@@ -43,13 +44,13 @@ class KeptLease final : private LeaseQuestion {
   bool is_known_ = false;
 };
 
-class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
+class KeepAliveOperation final : public rpc::StreamReceiver, private node::LedStream {
  public:
-  KeepAliveOperation(LeaseContext& context, Pool<KeptLease>& leases, Pool<KeepAliveOperation>& pool)
+  KeepAliveOperation(LeaseContext& context, node::Pool<KeptLease>& leases, node::Pool<KeepAliveOperation>& pool)
       : context_(context), leases_(leases), pool_(pool) {}
 
   // Receives the call's messages until the call ends, then returns to the pool.
-  void start(rpc::StreamCall& call, LedStreams& streams);
+  void start(rpc::StreamCall& call, node::LedStreams& streams);
   // Requires: it has not ended.
   const rpc::CallContext& caller() const { return *call_; }
   // A pending renewal has its result.
@@ -71,8 +72,8 @@ class KeepAliveOperation final : public rpc::StreamReceiver, private LedStream {
   rpc::StreamCall& end();  // returns to the pool; the caller must end the call
 
   LeaseContext& context_;
-  Pool<KeptLease>& leases_;
-  Pool<KeepAliveOperation>& pool_;
+  node::Pool<KeptLease>& leases_;
+  node::Pool<KeepAliveOperation>& pool_;
   rpc::StreamCall* call_ = nullptr;  // null: idle
   std::deque<std::int64_t> waiting_;
   std::deque<KeptLease*> asked_;
@@ -90,9 +91,9 @@ class KeepAliveHandler final : public rpc::StreamHandler {
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
 
   LeaseContext& context_;
-  LedStreams streams_;
-  Pool<KeptLease> leases_;
-  Pool<KeepAliveOperation> operations_;
+  node::LedStreams streams_;
+  node::Pool<KeptLease> leases_;
+  node::Pool<KeepAliveOperation> operations_;
 };
 
 }  // namespace etcd

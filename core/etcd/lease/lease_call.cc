@@ -73,7 +73,7 @@ void LeaseCall::on_lease_answer(const etcdserverpb::LeaseTimeToLiveResponse& ans
 void LeaseCall::respond() {
   std::vector<std::string> keys = std::exchange(keys_, {});
   etcdserverpb::LeaseTimeToLiveResponse& response = answer_;
-  fill_header(context_.machine, *response.mutable_header());
+  node::fill_header(context_.machine, *response.mutable_header());
   response.mutable_header()->set_revision(mvcc::to_signed(context_.machine.store().current()));
   const std::string begin = response.SerializeAsString();
   if (keys.empty()) return finish().respond(begin);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/lease/lease_question.h"
 #include "core/etcd/request/callers.h"
 #include "core/node/pool.h"
@@ -12,7 +13,7 @@ namespace etcd {
 
 class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
  public:
-  LeaseCall(LeaseContext& context, Pool<LeaseCall>& pool) : LeaseQuestion(context), slices_(context.slices), pool_(pool) {}
+  LeaseCall(LeaseContext& context, node::Pool<LeaseCall>& pool) : LeaseQuestion(context), slices_(context.slices), pool_(pool) {}
 
   // Responds now or later, then returns to the pool. A response to a member is sealed, and has no header.
   void start(rpc::UnaryCall& call, Kind kind, By by, const etcdserverpb::LeaseTimeToLiveRequest& request);
@@ -31,7 +32,7 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   // Checks the caller's permission for the keys of a response, in slices.
-  class Look final : public etcd::Sliced {
+  class Look final : public node::Sliced {
    public:
     explicit Look(LeaseCall& owner) : owner_(owner) {}
     void run_slice() override { owner_.look_at_keys(); }
@@ -41,9 +42,9 @@ class LeaseCall final : private LeaseQuestion, private rpc::CallCancelled {
     LeaseCall& owner_;
   };
 
-  SliceQueue& slices_;
+  node::SliceQueue& slices_;
   Look look_{*this};
-  Pool<LeaseCall>& pool_;
+  node::Pool<LeaseCall>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   Kind kind_ = Kind::renew;
   By by_ = By::client;

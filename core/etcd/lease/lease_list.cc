@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/work.h"
 
 namespace etcd {
@@ -26,7 +27,7 @@ void LeaseList::start(rpc::UnaryCall& call) {
 }
 
 Refusal LeaseList::recognise() {
-  tl::expected<Credential, ErrorId> asker = context_.context.callers.identify(*call_);
+  tl::expected<node::Credential, ErrorId> asker = context_.context.callers.identify(*call_);
   if (!asker) return asker.error();
   if (context_.context.callers.access_of(*asker).as_admin()) asker_ = std::move(*asker);
   users_revision_ = context_.context.machine.users().revision();
@@ -92,7 +93,7 @@ void LeaseList::encode_some(io::Slice& slice) {
 
 rpc::UnaryCall& LeaseList::finish() {
   LeaseFollower::unlink();
-  Sliced::unlink();
+  node::Sliced::unlink();
   next_.reset();
   newer_ = {};
   heap_ = {};

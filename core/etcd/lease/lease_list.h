@@ -21,9 +21,10 @@
 
 namespace etcd {
 
-class LeaseList final : private LeaseFollower, private Sliced, private rpc::CallCancelled {
+class LeaseList final : private LeaseFollower, private node::Sliced, private rpc::CallCancelled {
  public:
-  LeaseList(LeaseContext& context, SliceQueue& slices, Pool<LeaseList>& pool) : context_(context), slices_(slices), pool_(pool) {}
+  LeaseList(LeaseContext& context, node::SliceQueue& slices, node::Pool<LeaseList>& pool)
+      : context_(context), slices_(slices), pool_(pool) {}
 
   // Answers, now or later, and returns to the pool.
   void start(rpc::UnaryCall& call);
@@ -46,16 +47,16 @@ class LeaseList final : private LeaseFollower, private Sliced, private rpc::Call
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   LeaseContext& context_;
-  SliceQueue& slices_;
-  Pool<LeaseList>& pool_;
+  node::SliceQueue& slices_;
+  node::Pool<LeaseList>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   std::optional<LeaseId> next_;     // while collecting: the scan resumes at this ID
   std::set<LeaseId> newer_;         // granted since the start, so the scan skips them
   std::vector<Due> heap_;           // collected, and not encoded yet
   std::vector<std::string> parts_;  // of the answer
   Refusal refused_;
-  std::uint64_t users_revision_ = 0;  // the auth revision at the start
-  std::optional<Credential> asker_;   // the caller, as authenticated at the start; nullopt: it may see all leases
+  std::uint64_t users_revision_ = 0;       // the auth revision at the start
+  std::optional<node::Credential> asker_;  // the caller, as authenticated at the start; nullopt: it may see all leases
 };
 
 }  // namespace etcd

@@ -16,12 +16,13 @@
 #include <vector>
 
 #include "core/api/lease.pb.h"
-#include "core/node/forwarding/leader_channel.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/lease/lessor.h"
 #include "core/etcd/request/operations.h"
 #include "core/etcd/request/service_context.h"
-#include "core/node/request/slice_queue.h"
 #include "core/etcd/state/response_parts.h"
+#include "core/node/forwarding/leader_channel.h"
+#include "core/node/request/slice_queue.h"
 #include "io/memory_ledger.h"
 
 namespace etcd {
@@ -30,11 +31,11 @@ namespace etcd {
 struct LeaseContext {
   ServiceContext& context;
   Lessor& lessor;
-  LeaderChannel& leader;
-  SliceQueue slices{context.loop};
+  node::LeaderChannel& leader;
+  node::SliceQueue slices{context.loop};
 };
 
-class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, private Sliced, private io::MemoryWaiter, private io::Timer {
+class LeaseQuestion : private RenewalWait, private node::LeaderAsk, private node::Expiring, private node::Sliced, private io::MemoryWaiter, private io::Timer {
  public:
   enum class Kind : std::uint8_t { renew, time_to_live };
   enum class By : std::uint8_t { client, member };  // a member's question is not passed on
@@ -69,7 +70,7 @@ class LeaseQuestion : private RenewalWait, private LeaderAsk, private Expiring, 
 
    private:
     void on_read_allowed() override { question_.on_caught_up(); }
-    void on_read_refused(ErrorId why) override { question_.on_not_caught_up(why); }
+    void on_read_refused(node::ErrorId why) override { question_.on_not_caught_up(why); }
     LeaseQuestion& question_;
   };
 

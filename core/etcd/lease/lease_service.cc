@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/quota_cost.h"
 
 namespace etcd {
@@ -19,7 +20,7 @@ void LeaseService::add_to(rpc::Server& server) {
 }
 
 // An incarnation counts from a number that is drawn, where etcd counts from the time of day.
-LeaseService::Grant::Grant(ServiceContext& context, Pool<WriteOperation>& operations)
+LeaseService::Grant::Grant(ServiceContext& context, node::Pool<node::WriteOperation>& operations)
     : TypedHandler(context), operations_(operations), next_(context.world.random.draw("lease-ids", {})) {}
 
 void LeaseService::Grant::serve(rpc::UnaryCall& call, etcdserverpb::LeaseGrantRequest& request) {

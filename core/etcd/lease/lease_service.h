@@ -23,23 +23,23 @@ class LeaseService {
  private:
   class Grant final : public TypedHandler<etcdserverpb::LeaseGrantRequest> {
    public:
-    Grant(ServiceContext& context, Pool<WriteOperation>& operations);
+    Grant(ServiceContext& context, node::Pool<node::WriteOperation>& operations);
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseGrantRequest& request) override;
     For who_may_call(const etcdserverpb::LeaseGrantRequest& /*request*/) const override { return For::users; }
-    Pool<WriteOperation>& operations_;
+    node::Pool<node::WriteOperation>& operations_;
     std::uint64_t next_;  // of the ids that are chosen here
   };
 
   class Revoke final : public TypedHandler<etcdserverpb::LeaseRevokeRequest> {
    public:
-    Revoke(ServiceContext& context, Pool<WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
+    Revoke(ServiceContext& context, node::Pool<node::WriteOperation>& operations) : TypedHandler(context), operations_(operations) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseRevokeRequest& request) override;
     For who_may_call(const etcdserverpb::LeaseRevokeRequest& /*request*/) const override { return For::users; }
-    Pool<WriteOperation>& operations_;
+    node::Pool<node::WriteOperation>& operations_;
   };
 
   class TimeToLive final : public TypedHandler<etcdserverpb::LeaseTimeToLiveRequest> {
@@ -50,7 +50,7 @@ class LeaseService {
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseTimeToLiveRequest& request) override;
     For who_may_call(const etcdserverpb::LeaseTimeToLiveRequest& /*request*/) const override { return For::users; }
     LeaseContext& lease_context_;
-    Pool<LeaseCall> operations_;
+    node::Pool<LeaseCall> operations_;
   };
 
   // Those that this member knows of, which may be behind.
@@ -62,11 +62,11 @@ class LeaseService {
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseLeasesRequest& request) override;
     For who_may_call(const etcdserverpb::LeaseLeasesRequest& /*request*/) const override { return For::users; }
     LeaseContext& lease_context_;
-    SliceQueue slices_;
-    Pool<LeaseList> operations_;
+    node::SliceQueue slices_;
+    node::Pool<LeaseList> operations_;
   };
 
-  Pool<WriteOperation> writes_;
+  node::Pool<node::WriteOperation> writes_;
   Grant grant_;
   Revoke revoke_;
   KeepAliveHandler keep_alive_;

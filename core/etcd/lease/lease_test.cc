@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/api/lease.pb.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 

@@ -33,7 +33,7 @@ void erase_some_leases(Container& container, io::Budget& budget) {
 }  // namespace
 
 Lessor::Lessor(const io::World& world, const ServerConfig& config, replica::Replica& replica, StateMachine& machine,
-               RequestTimeouts& timeouts)
+               node::RequestTimeouts& timeouts)
     : world_(world),
       config_(config),
       replica_(replica),

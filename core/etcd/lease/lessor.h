@@ -28,10 +28,11 @@
 #include "core/base/intrusive_list.h"
 #include "core/base/time.h"
 #include "core/etcd/config.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/lease/expiry_spread.h"
+#include "core/etcd/state/state_machine.h"
 #include "core/node/pool.h"
 #include "core/node/request/request_timeouts.h"
-#include "core/etcd/state/state_machine.h"
 #include "core/replica/replica.h"
 #include "io/deferred_free.h"
 #include "io/loop.h"
@@ -81,7 +82,7 @@ class LeaseFollower : public base::ListNode<LeaseFollower> {
 class Lessor final : private AppliedLeaseListener, private io::Timer, private io::EndOfTurn, private replica::ReadWait {
  public:
   // All references outlive it. It is the machine's lease listener from here on.
-  Lessor(const io::World& world, const ServerConfig& config, replica::Replica& replica, StateMachine& machine, RequestTimeouts& timeouts);
+  Lessor(const io::World& world, const ServerConfig& config, replica::Replica& replica, StateMachine& machine, node::RequestTimeouts& timeouts);
   ~Lessor();
 
   // As replica::ReplicaListener.
@@ -115,7 +116,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   };
 
   // A command on its way through the log, for as long as a request may take.
-  class Command final : public replica::Proposal, public Expiring {
+  class Command final : public replica::Proposal, public node::Expiring {
    public:
     enum class Kind : std::uint8_t { revoke, checkpoint, clear };
     explicit Command(Lessor& lessor) : lessor_(lessor) {}
@@ -180,7 +181,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   const ServerConfig& config_;
   replica::Replica& replica_;
   StateMachine& machine_;
-  RequestTimeouts& timeouts_;
+  node::RequestTimeouts& timeouts_;
   const Limits& limits_;
   const std::int64_t ttl_min_;
   bool is_stopped_ = false;
@@ -205,7 +206,7 @@ class Lessor final : private AppliedLeaseListener, private io::Timer, private io
   base::IntrusiveList<RenewalWait> sure_;     // their round is over: to be decided
   base::IntrusiveList<RenewalWait> refused_;  // to be told that this member is no primary
 
-  Pool<Command> commands_;
+  node::Pool<Command> commands_;
   std::uint64_t commands_proposed_ = 0;
   std::vector<Command*> under_way_;  // in the order in which they were proposed
 

@@ -4,6 +4,7 @@
 
 #include "core/api/lease.pb.h"
 #include "core/base/assert.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/lock/observe_operation.h"
 #include "core/node/parse.h"
 
@@ -66,7 +67,7 @@ void ElectionQuestion::start(rpc::UnaryCall& call, const v3electionpb::ProclaimR
 
 void ElectionQuestion::proclaim(rpc::UnaryCall& call, std::string_view granted) {
   etcdserverpb::LeaseGrantResponse lease;
-  if (!parse(lease, granted)) return refuse(call, to_status(ErrorId::unmarshal_failed).message);
+  if (!node::parse(lease, granted)) return refuse(call, to_status(ErrorId::unmarshal_failed).message);
   proclamation_.mutable_success(0)->mutable_request_put()->set_lease(lease.id());
   ask(What::proclaim, call, services_.txn, proclamation_.SerializeAsString());
 }
@@ -117,7 +118,7 @@ void ElectionQuestion::on_local_answer(const rpc::Status& status, std::string_vi
 void ElectionQuestion::answer(rpc::UnaryCall& call, std::string_view message) {
   etcdserverpb::TxnResponse txn;
   etcdserverpb::RangeResponse range;
-  const bool is_read = what_ == What::leader ? parse(range, message) : parse(txn, message);
+  const bool is_read = what_ == What::leader ? node::parse(range, message) : node::parse(txn, message);
   if (!is_read) return refuse(call, to_status(ErrorId::unmarshal_failed).message);
   switch (what_) {
     case What::lease: ASSERT(false && "a lease request is never the last step"); break;
@@ -165,7 +166,7 @@ ElectionService::Observe::Observe(ServiceContext& context, const LocalServices& 
 ElectionService::Observe::~Observe() = default;
 
 rpc::StreamReceiver* ElectionService::Observe::open(rpc::StreamCall& call) {
-  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : check_gates(context_, call);
+  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
   if (refused) {
     call.finish(to_status(*refused));
     return nullptr;

@@ -18,7 +18,7 @@ namespace etcd {
 // One Campaign: until its caller leads, or has gone and his key with him.
 class CampaignOperation final : private rpc::CallCancelled, private QueueRecipeListener {
  public:
-  CampaignOperation(ServiceContext& context, const LocalServices& services, Pool<CampaignOperation>& pool)
+  CampaignOperation(ServiceContext& context, const LocalServices& services, node::Pool<CampaignOperation>& pool)
       : context_(context), services_(services), pool_(pool) {}
   void start(rpc::UnaryCall& call, const v3electionpb::CampaignRequest& request);
 
@@ -29,7 +29,7 @@ class CampaignOperation final : private rpc::CallCancelled, private QueueRecipeL
 
   ServiceContext& context_;
   const LocalServices& services_;
-  Pool<CampaignOperation>& pool_;
+  node::Pool<CampaignOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle, or the caller has gone
   RememberedCaller caller_;
   std::string name_;
@@ -40,7 +40,7 @@ class CampaignOperation final : private rpc::CallCancelled, private QueueRecipeL
 // before that, so that the leader's key is never without.
 class ElectionQuestion final : private rpc::CallCancelled, private LocalCallListener {
  public:
-  ElectionQuestion(ServiceContext& context, const LocalServices& services, Pool<ElectionQuestion>& pool)
+  ElectionQuestion(ServiceContext& context, const LocalServices& services, node::Pool<ElectionQuestion>& pool)
       : services_(services), pool_(pool), question_(context.world, *this) {}
   void start(rpc::UnaryCall& call, const v3electionpb::ProclaimRequest& request);
   void start(rpc::UnaryCall& call, const v3electionpb::ResignRequest& request);
@@ -57,7 +57,7 @@ class ElectionQuestion final : private rpc::CallCancelled, private LocalCallList
   void answer(rpc::UnaryCall& call, std::string_view message);
 
   const LocalServices& services_;
-  Pool<ElectionQuestion>& pool_;
+  node::Pool<ElectionQuestion>& pool_;
   What what_ = What::leader;
   rpc::UnaryCall* call_ = nullptr;
   etcdserverpb::TxnRequest proclamation_;  // while its lease is granted
@@ -83,7 +83,7 @@ class ElectionService {
 
     ServiceContext& context_;
     const LocalServices& services_;
-    Pool<ObserveOperation> operations_;
+    node::Pool<ObserveOperation> operations_;
   };
 
   LocalHandler<v3electionpb::CampaignRequest, CampaignOperation> campaign_;

@@ -61,7 +61,7 @@ void UnlockOperation::on_cancelled() {
 void UnlockOperation::on_local_answer(const rpc::Status& status, std::string_view message) {
   rpc::UnaryCall& call = *std::exchange(call_, nullptr);
   etcdserverpb::DeleteRangeResponse answer;
-  if (status.code == rpc::StatusCode::ok && parse(answer, message)) {
+  if (status.code == rpc::StatusCode::ok && node::parse(answer, message)) {
     v3lockpb::UnlockResponse response;
     *response.mutable_header() = answer.header();
     call.respond(response.SerializeAsString());

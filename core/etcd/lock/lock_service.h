@@ -16,7 +16,7 @@ namespace etcd {
 // One Lock: until its caller has the lock, or has gone and his key with him.
 class LockOperation final : private rpc::CallCancelled, private QueueRecipeListener {
  public:
-  LockOperation(ServiceContext& context, const LocalServices& services, Pool<LockOperation>& pool)
+  LockOperation(ServiceContext& context, const LocalServices& services, node::Pool<LockOperation>& pool)
       : context_(context), services_(services), pool_(pool) {}
   void start(rpc::UnaryCall& call, const v3lockpb::LockRequest& request);
 
@@ -28,7 +28,7 @@ class LockOperation final : private rpc::CallCancelled, private QueueRecipeListe
 
   ServiceContext& context_;
   const LocalServices& services_;
-  Pool<LockOperation>& pool_;
+  node::Pool<LockOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle, or the caller has gone
   RememberedCaller caller_;
   std::unique_ptr<QueueRecipe> recipe_;
@@ -37,7 +37,7 @@ class LockOperation final : private rpc::CallCancelled, private QueueRecipeListe
 // One Unlock: a plain delete, which finds nothing as gladly.
 class UnlockOperation final : private rpc::CallCancelled, private LocalCallListener {
  public:
-  UnlockOperation(ServiceContext& context, const LocalServices& services, Pool<UnlockOperation>& pool)
+  UnlockOperation(ServiceContext& context, const LocalServices& services, node::Pool<UnlockOperation>& pool)
       : services_(services), pool_(pool), question_(context.world, *this) {}
   void start(rpc::UnaryCall& call, const v3lockpb::UnlockRequest& request);
 
@@ -46,7 +46,7 @@ class UnlockOperation final : private rpc::CallCancelled, private LocalCallListe
   void on_local_answer(const rpc::Status& status, std::string_view message) override;
 
   const LocalServices& services_;
-  Pool<UnlockOperation>& pool_;
+  node::Pool<UnlockOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;
   LocalCall question_;
 };

@@ -6,7 +6,7 @@
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
 #include "core/base/mark.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/lock/queue_recipe.h"
 #include "core/node/parse.h"
 
@@ -21,7 +21,7 @@ void ObserveOperation::start(rpc::StreamCall& call) {
 void ObserveOperation::on_message(std::string_view message) {
   if (stage_ != Stage::waiting) return;  // one request and no more
   v3electionpb::LeaderRequest request;
-  if (!parse(request, message)) return finish(to_status(ErrorId::unmarshal_failed));
+  if (!node::parse(request, message)) return finish(to_status(ErrorId::unmarshal_failed));
   prefix_ = queue_prefix(request.name());
   look();
 }
@@ -41,7 +41,7 @@ void ObserveOperation::on_local_answer(const rpc::Status& status, std::string_vi
   ASSERT(stage_ == Stage::looking);
   etcdserverpb::RangeResponse response;
   if (status.code != rpc::StatusCode::ok) return finish(as_unknown(status));
-  if (!parse(response, message)) return finish(to_status(ErrorId::unmarshal_failed));
+  if (!node::parse(response, message)) return finish(to_status(ErrorId::unmarshal_failed));
   if (response.kvs_size() > 0) return follow(response.header(), response.kvs(0));
   etcdserverpb::RangeRequest all;
   ask_for_oldest(prefix_, all);
@@ -74,7 +74,7 @@ void ObserveOperation::mind_room() {
 void ObserveOperation::on_local_messages(std::vector<std::string> messages) {
   for (const std::string& message : messages) {
     etcdserverpb::WatchResponse response;
-    if (!parse(response, message)) return finish(to_status(ErrorId::unmarshal_failed));
+    if (!node::parse(response, message)) return finish(to_status(ErrorId::unmarshal_failed));
     if (response.canceled()) {  // compacted meanwhile: whoever leads now is the one to tell of
       stream_.stop();
       return look();

@@ -11,7 +11,6 @@
 #include "core/api/election.pb.h"
 #include "core/api/header.pb.h"
 #include "core/etcd/limits.h"
-#include "core/etcd/node.h"
 #include "core/node/pool.h"
 #include "core/etcd/request/local_call.h"
 #include "io/world.h"
@@ -20,7 +19,7 @@ namespace etcd {
 
 class ObserveOperation final : public rpc::StreamReceiver, private LocalCallListener, private LocalStreamListener {
  public:
-  ObserveOperation(const io::World& world, const LocalServices& services, Pool<ObserveOperation>& pool, const Limits& limits = {})
+  ObserveOperation(const io::World& world, const LocalServices& services, node::Pool<ObserveOperation>& pool, const Limits& limits = {})
       : observer_(world.observer), untaken_bytes_max_(limits.observer_untaken_bytes),
         services_(services), pool_(pool), call_(world, *this), stream_(world, *this) {}
   void start(rpc::StreamCall& call);
@@ -49,7 +48,7 @@ class ObserveOperation final : public rpc::StreamReceiver, private LocalCallList
   io::Observer& observer_;
   const std::uint64_t untaken_bytes_max_;
   const LocalServices& services_;
-  Pool<ObserveOperation>& pool_;
+  node::Pool<ObserveOperation>& pool_;
   rpc::StreamCall* client_ = nullptr;  // null: idle
   Stage stage_ = Stage::idle;
   std::string prefix_;

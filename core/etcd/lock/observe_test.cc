@@ -50,7 +50,7 @@ TEST_CASE("an observer that takes nothing is sent no more than fits, and then al
   constexpr int kProclaimed = 200;
   io::sim::Simulation sim(1);
   FakeServices services;
-  Pool<ObserveOperation> pool;
+  node::Pool<ObserveOperation> pool;
   testing::FakeStreamCall client;
   ObserveOperation& operation = pool.take(sim.add_node("m1").world(), services.local, pool);
   operation.start(client);
@@ -81,7 +81,7 @@ TEST_CASE("an observer that takes nothing is sent no more than fits, and then al
 TEST_CASE("an observer whose watch is overtaken by a compaction hears who leads now, and follows again") {
   io::sim::Simulation sim(1);
   FakeServices services;
-  Pool<ObserveOperation> pool;
+  node::Pool<ObserveOperation> pool;
   testing::FakeStreamCall client;
   ObserveOperation& operation = pool.take(sim.add_node("m1").world(), services.local, pool);
   operation.start(client);

@@ -6,7 +6,6 @@
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 
 namespace etcd {
@@ -113,7 +112,7 @@ void QueueRecipe::on_local_answer(const rpc::Status& status, std::string_view me
 
 void QueueRecipe::on_granted(std::string_view message) {
   etcdserverpb::LeaseGrantResponse response;
-  if (!parse(response, message)) return give_up(broken_answer());
+  if (!node::parse(response, message)) return give_up(broken_answer());
   lease_ = response.id();
   put();
 }
@@ -135,7 +134,7 @@ void QueueRecipe::put() {
 
 void QueueRecipe::on_put(std::string_view message) {
   etcdserverpb::TxnResponse response;
-  if (!parse(response, message) || response.responses_size() != 2) return give_up(broken_answer());
+  if (!node::parse(response, message) || response.responses_size() != 2) return give_up(broken_answer());
   header_ = response.header();
   created_ = response.header().revision();
   const auto& oldest = response.responses(1).response_range();
@@ -156,7 +155,7 @@ void QueueRecipe::on_put(std::string_view message) {
 // The key may have gone since it was found. Then nothing is left to take away: one of that name is another one's by now.
 void QueueRecipe::on_proclaimed(std::string_view message) {
   etcdserverpb::TxnResponse response;
-  if (!parse(response, message)) return give_up(broken_answer());
+  if (!node::parse(response, message)) return give_up(broken_answer());
   if (response.succeeded()) return look();
   stage_ = Stage::over;
   listener_.on_queue_failed({rpc::StatusCode::unknown, std::string(kNotLeader)});
@@ -176,7 +175,7 @@ void QueueRecipe::look() {
 
 void QueueRecipe::on_sampled(std::string_view message) {
   etcdserverpb::RangeResponse response;
-  if (!parse(response, message)) return give_up(broken_answer());
+  if (!node::parse(response, message)) return give_up(broken_answer());
   if (response.kvs_size() == 0) return on_nobody_before();
   watch(response.kvs(0).key(), response.header().revision());
 }
@@ -193,7 +192,7 @@ void QueueRecipe::on_local_messages(std::vector<std::string> messages) {
   ASSERT(stage_ == Stage::watching);
   for (const std::string& message : messages) {
     etcdserverpb::WatchResponse response;
-    if (!parse(response, message)) return give_up(broken_answer());
+    if (!node::parse(response, message)) return give_up(broken_answer());
     // Compacted meanwhile, say; but who is before may well have changed, and that can be asked again.
     if (response.canceled()) {
       stream_.stop();
@@ -224,7 +223,7 @@ void QueueRecipe::on_nobody_before() {
 // Whose lease has run out while he waited is not first.
 void QueueRecipe::on_read(std::string_view message) {
   etcdserverpb::RangeResponse response;
-  if (!parse(response, message)) return give_up(broken_answer());
+  if (!node::parse(response, message)) return give_up(broken_answer());
   if (response.kvs_size() == 0) {
     stage_ = Stage::over;
     return listener_.on_queue_failed({rpc::StatusCode::unknown, std::string(kSessionExpired)});

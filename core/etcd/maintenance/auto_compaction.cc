@@ -7,6 +7,7 @@
 #include "core/api/kv.pb.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 
@@ -27,7 +28,7 @@ base::Duration interval_of(const ServerConfig& config) {
 
 }  // namespace
 
-std::unique_ptr<BackgroundTask> make_auto_compaction(ServiceContext& context) { return std::make_unique<AutoCompactor>(context); }
+std::unique_ptr<node::BackgroundTask> make_auto_compaction(ServiceContext& context) { return std::make_unique<AutoCompactor>(context); }
 
 AutoCompactor::AutoCompactor(ServiceContext& context)
     : context_(context),
@@ -47,7 +48,7 @@ void AutoCompactor::on_leader(base::MemberId leader) { is_leading_ = leader == c
 
 void AutoCompactor::stop() {
   context_.world.clock.disarm(*this);
-  Expiring::unlink();
+  node::Expiring::unlink();
   if (std::exchange(proposed_, 0) != 0) context_.replica.abandon(*this);
 }
 
@@ -89,7 +90,7 @@ void AutoCompactor::compact(std::int64_t revision) {
 // If the revision was already compacted, that counts as success.
 void AutoCompactor::on_applied(std::string response) {
   std::string compacted;
-  append_error(compacted, ErrorId::compacted);
+  node::append_error(compacted, ErrorId::compacted);
   const bool is_done = response.front() == static_cast<char>(rpc::StatusCode::ok) || response == compacted;
   finish(is_done ? std::string_view() : std::string_view(response).substr(1));
 }
@@ -102,7 +103,7 @@ void AutoCompactor::on_expired() {
 }
 
 void AutoCompactor::finish(std::string_view failure) {
-  Expiring::unlink();
+  node::Expiring::unlink();
   if (failure.empty()) {
     log(io::Level::info, "completed", {});
     last_revision_ = proposed_;

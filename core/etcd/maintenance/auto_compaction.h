@@ -19,7 +19,7 @@
 
 namespace etcd {
 
-class AutoCompactor final : public BackgroundTask, private io::Timer, private replica::Proposal, private Expiring {
+class AutoCompactor final : public node::BackgroundTask, private io::Timer, private replica::Proposal, private node::Expiring {
  public:
   explicit AutoCompactor(ServiceContext& context);
   AutoCompactor(const AutoCompactor&) = delete;

@@ -10,10 +10,10 @@
 
 namespace etcd {
 
-std::unique_ptr<BackgroundTask> make_compaction_check(ServiceContext& context) { return std::make_unique<CompactionCheck>(context); }
+std::unique_ptr<node::BackgroundTask> make_compaction_check(ServiceContext& context) { return std::make_unique<CompactionCheck>(context); }
 
 CompactionCheck::CompactionCheck(ServiceContext& context)
-    : LeaderCheck(context, context.config.compact_hash_check ? context.config.compact_hash_check_time : base::Duration(0)),
+    : node::LeaderCheck(context, context.config.compact_hash_check ? context.config.compact_hash_check_time : base::Duration(0)),
       context_(context) {}
 
 void CompactionCheck::begin_check() {
@@ -34,7 +34,7 @@ void CompactionCheck::ask_next() {
   ask(kPeerHashPath, request.SerializeAsString());
 }
 
-void CompactionCheck::on_answers(const std::vector<PeerResponse>& answers) {
+void CompactionCheck::on_answers(const std::vector<node::PeerResponse>& answers) {
   const mvcc::KvHash own = to_check_.back();
   to_check_.pop_back();
   const std::vector<PeerHash> others = read_hashes(answers);

@@ -14,7 +14,7 @@
 
 namespace etcd {
 
-class CompactionCheck final : public LeaderCheck {
+class CompactionCheck final : public node::LeaderCheck {
  public:
   explicit CompactionCheck(ServiceContext& context);
 
@@ -22,7 +22,7 @@ class CompactionCheck final : public LeaderCheck {
   ServiceContext& context_;
 
   void begin_check() override;
-  void on_answers(const std::vector<PeerResponse>& answers) override;
+  void on_answers(const std::vector<node::PeerResponse>& answers) override;
   void break_off() override { to_check_.clear(); }
   void ask_next();
 

@@ -39,15 +39,15 @@ void DefragmentOperation::log(std::string_view message) const {
   const sqlite::Backend& backend = context_.machine.backend();
   context_.world.observer.log(
       io::Level::info, message,
-      {{"current-db-size-bytes", store_size(backend)}, {"current-db-size-in-use-bytes", store_size_in_use(backend)}});
+      {{"current-db-size-bytes", node::store_size(backend)}, {"current-db-size-in-use-bytes", node::store_size_in_use(backend)}});
 }
 
 void DefragmentOperation::answer() {
   const base::Duration took = context_.world.clock.moment() - began_at_;
   const sqlite::Backend& backend = context_.machine.backend();
   context_.world.observer.log(io::Level::info, "finished defragmenting directory",
-                              {{"current-db-size-bytes", store_size(backend)},
-                               {"current-db-size-in-use-bytes", store_size_in_use(backend)},
+                              {{"current-db-size-bytes", node::store_size(backend)},
+                               {"current-db-size-in-use-bytes", node::store_size_in_use(backend)},
                                {"took", base::duration_text(took)}});
   log("finished defragment");
   context_.world.observer.measures().add(measure::kStoreDefragment, took);

@@ -16,7 +16,7 @@ namespace etcd {
 
 class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWait, private io::Timer, private rpc::CallCancelled {
  public:
-  DefragmentOperation(ServiceContext& context, Pool<DefragmentOperation>& pool) : context_(context), pool_(pool) {}
+  DefragmentOperation(ServiceContext& context, node::Pool<DefragmentOperation>& pool) : context_(context), pool_(pool) {}
   ~DefragmentOperation() { context_.world.clock.disarm(*this); }
 
   // Answers the call on a later turn, and returns to the pool.
@@ -32,7 +32,7 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   ServiceContext& context_;
-  Pool<DefragmentOperation>& pool_;
+  node::Pool<DefragmentOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   base::Instant began_at_;
 };

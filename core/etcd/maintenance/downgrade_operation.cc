@@ -11,12 +11,12 @@
 
 namespace etcd {
 
-std::optional<Version> parse_downgrade_target(std::string_view text) {
+std::optional<node::Version> parse_downgrade_target(std::string_view text) {
   const std::string_view numbers = text.substr(0, std::min(text.find_first_of("-+"), text.size()));
   const auto may_name_a_build = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '-' || c == '+'; };
   if (!std::all_of(text.begin() + static_cast<std::ptrdiff_t>(numbers.size()), text.end(), may_name_a_build)) return std::nullopt;
-  std::optional<Version> version = parse_version(numbers);
-  if (!version && numbers.size() == text.size()) version = parse_version(std::string(numbers) + ".0");
+  std::optional<node::Version> version = node::parse_version(numbers);
+  if (!version && numbers.size() == text.size()) version = node::parse_version(std::string(numbers) + ".0");
   if (version) version->patch = 0;
   return version;
 }
@@ -24,7 +24,7 @@ std::optional<Version> parse_downgrade_target(std::string_view text) {
 void DowngradeOperation::start(rpc::UnaryCall& call, const etcdserverpb::DowngradeRequest& request) {
   action_ = request.action();
   if (action_ == etcdserverpb::DowngradeRequest::VALIDATE || action_ == etcdserverpb::DowngradeRequest::ENABLE) {
-    const std::optional<Version> target = parse_downgrade_target(request.version());
+    const std::optional<node::Version> target = parse_downgrade_target(request.version());
     if (!target) return refuse(call, ErrorId::wrong_downgrade_version_format);
     target_ = *target;
   } else if (action_ != etcdserverpb::DowngradeRequest::CANCEL) {
@@ -45,11 +45,11 @@ void DowngradeOperation::answer(rpc::UnaryCall& call) {
       return respond(call);
     }
   } else {
-    const std::optional<Version> cluster = parse_version(context_.machine.members().cluster_version());
+    const std::optional<node::Version> cluster = node::parse_version(context_.machine.members().cluster_version());
     if (const std::optional<ErrorId> refused = refused_downgrade(cluster, job, target_)) return refuse(call, *refused);
     if (action_ == etcdserverpb::DowngradeRequest::VALIDATE) return respond(call);
     change.set_enabled(true);
-    change.set_ver(to_cluster_version(target_));
+    change.set_ver(node::to_cluster_version(target_));
   }
   pool_.give_back(*this);
   writes_.take(context_, writes_).start(call, encode_command(CommandKind::downgrade, change));
@@ -65,7 +65,7 @@ void DowngradeOperation::respond(rpc::UnaryCall& call) {
   std::string answer;
   append_header(answer, context_.machine.header());
   etcdserverpb::DowngradeResponse response;
-  response.set_version(to_major_minor(context_.machine.members().cluster_version()));
+  response.set_version(node::to_major_minor(context_.machine.members().cluster_version()));
   response.AppendToString(&answer);
   call.respond(answer);
 }

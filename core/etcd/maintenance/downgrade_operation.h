@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/api/maintenance.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/operations.h"
 #include "core/node/pool.h"
 #include "core/node/request/write_operation.h"
@@ -12,7 +13,7 @@ namespace etcd {
 
 class DowngradeOperation final : private LinearizableRead {
  public:
-  DowngradeOperation(ServiceContext& context, Pool<WriteOperation>& writes, Pool<DowngradeOperation>& pool)
+  DowngradeOperation(ServiceContext& context, node::Pool<node::WriteOperation>& writes, node::Pool<DowngradeOperation>& pool)
       : LinearizableRead(context), writes_(writes), pool_(pool) {}
 
   // Answers the call, now or later, and returns to the pool.
@@ -24,13 +25,13 @@ class DowngradeOperation final : private LinearizableRead {
   void refuse(rpc::UnaryCall& call, ErrorId why);
   void respond(rpc::UnaryCall& call);
 
-  Pool<WriteOperation>& writes_;
-  Pool<DowngradeOperation>& pool_;
+  node::Pool<node::WriteOperation>& writes_;
+  node::Pool<DowngradeOperation>& pool_;
   etcdserverpb::DowngradeRequest::DowngradeAction action_ = etcdserverpb::DowngradeRequest::VALIDATE;
-  Version target_;
+  node::Version target_;
 };
 
 // Parses `3.6` or `3.6.1`, with an optional build suffix, and ignores everything after the minor version. Returns nullopt for other text.
-std::optional<Version> parse_downgrade_target(std::string_view text);
+std::optional<node::Version> parse_downgrade_target(std::string_view text);
 
 }  // namespace etcd

@@ -33,7 +33,7 @@ std::string versions_at(TestCluster& cluster, std::size_t member) {
 TEST_CASE("what names a version to go back to") {  // behaviour reference §8.5
   for (const std::string_view text : {"3.6", "3.6.0", "3.6.9", "3.6.0-rc.1", "3.6.1+build"}) {
     CAPTURE(text);
-    CHECK(parse_downgrade_target(text) == Version{3, 6, 0});
+    CHECK(parse_downgrade_target(text) == node::Version{3, 6, 0});
   }
   for (const std::string_view text : {"", "3", "3.", "3.6.", "3.6.0.0", "v3.6", "3.six", "3.6.0-rc 1", "3.6-rc"}) {
     CAPTURE(text);
@@ -82,16 +82,16 @@ TEST_CASE("a downgrade is validated, enabled, seen by every member, and cancelle
 
 TEST_CASE("a downgrade needs the feature level on all members, and an earlier version cannot start after one") {
   TestCluster cluster(1);
-  cluster[0].config.understood_level = Level::users;
+  cluster[0].config.understood_level = node::Level::users;
   cluster.start();
   cluster.sim.run_for(10s);
   CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::ENABLE, "3.6"), "etcdserver: not capable");
-  for (const Level level : {kNewestLevel, Level::users}) {
+  for (const node::Level level : {node::kNewestLevel, node::Level::users}) {
     cluster[0].crash(io::sim::CrashKind::power_loss);
     cluster[0].config.understood_level = level;
     cluster[0].restart();
     REQUIRE(cluster.sim.run_until([&] { return cluster[0].ready || cluster[0].failure; }, 30s));
-    if (level != kNewestLevel) break;
+    if (level != node::kNewestLevel) break;
     cluster.sim.run_for(10s);
     CHECK_EQ(downgrade(cluster, 0, DowngradeRequest::ENABLE, "3.6"), "3.7");
   }

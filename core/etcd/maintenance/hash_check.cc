@@ -8,10 +8,10 @@
 
 namespace etcd {
 
-std::unique_ptr<BackgroundTask> make_hash_check(ServiceContext& context) { return std::make_unique<HashCheck>(context); }
+std::unique_ptr<node::BackgroundTask> make_hash_check(ServiceContext& context) { return std::make_unique<HashCheck>(context); }
 
 HashCheck::HashCheck(ServiceContext& context)
-    : LeaderCheck(context, context.config.corrupt_check_time),
+    : node::LeaderCheck(context, context.config.corrupt_check_time),
       context_(context),
       slices_(context.loop),
       run_(context, slices_, *this),
@@ -49,7 +49,7 @@ void HashCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
                               {{"number-of-peers-checked", static_cast<std::int64_t>(others_.size())}});
 }
 
-void HashCheck::on_answers(const std::vector<PeerResponse>& answers) {
+void HashCheck::on_answers(const std::vector<node::PeerResponse>& answers) {
   others_ = read_hashes(answers);
   read_index_.begin_waiting();
 }

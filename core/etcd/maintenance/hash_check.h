@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_comparison.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/etcd/request/operations.h"
@@ -16,7 +17,7 @@
 
 namespace etcd {
 
-class HashCheck final : public LeaderCheck, private HashRunListener {
+class HashCheck final : public node::LeaderCheck, private HashRunListener {
  public:
   explicit HashCheck(ServiceContext& context);
 
@@ -31,16 +32,16 @@ class HashCheck final : public LeaderCheck, private HashRunListener {
 
    private:
     void on_read_allowed() override { check_.run_.start(0); }
-    void on_read_refused(ErrorId /*why*/) override { check_.over(); }
+    void on_read_refused(node::ErrorId /*why*/) override { check_.over(); }
     HashCheck& check_;
   };
 
   void begin_check() override;
-  void on_answers(const std::vector<PeerResponse>& answers) override;
+  void on_answers(const std::vector<node::PeerResponse>& answers) override;
   void break_off() override;
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
 
-  SliceQueue slices_;
+  node::SliceQueue slices_;
   HashRun run_;
   ReadIndex read_index_;
   std::optional<mvcc::KvHash> before_;

@@ -9,12 +9,12 @@
 
 namespace etcd {
 
-std::vector<PeerHash> read_hashes(const std::vector<PeerResponse>& answers) {
+std::vector<PeerHash> read_hashes(const std::vector<node::PeerResponse>& answers) {
   std::vector<PeerHash> hashes;
-  for (const PeerResponse& one : answers) {
+  for (const node::PeerResponse& one : answers) {
     etcdserverpb::HashKVResponse response;
     // A different member may be listening at that address by now.
-    if (!one.answer || !parse(response, *one.answer) || response.header().member_id() != one.member.value()) continue;
+    if (!one.answer || !node::parse(response, *one.answer) || response.header().member_id() != one.member.value()) continue;
     hashes.push_back({one.member, response.header().revision(), response.compact_revision(), response.hash()});
   }
   return hashes;

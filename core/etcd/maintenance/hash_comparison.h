@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "core/etcd/node.h"
 #include "core/node/forwarding/peer_round.h"
 #include "storage/mvcc/hash.h"
 
@@ -21,7 +20,7 @@ struct PeerHash {
   std::uint32_t hash = 0;
 };
 // Parses the responses, and skips members that did not respond.
-std::vector<PeerHash> read_hashes(const std::vector<PeerResponse>& answers);
+std::vector<PeerHash> read_hashes(const std::vector<node::PeerResponse>& answers);
 
 // The members to raise an alarm for, and the reason. MemberId::none means that the faulty member is unknown.
 struct HashVerdict {

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "core/api/maintenance.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/pool.h"
 
@@ -19,7 +20,7 @@ enum class HashRequester : std::uint8_t {
 
 class HashOperation final : private HashRunListener, private rpc::CallCancelled {
  public:
-  HashOperation(ServiceContext& context, SliceQueue& slices, Pool<HashOperation>& pool)
+  HashOperation(ServiceContext& context, node::SliceQueue& slices, node::Pool<HashOperation>& pool)
       : context_(context), pool_(pool), run_(context, slices, *this) {}
 
   // Answers the call on a later turn, and returns to the pool.
@@ -31,7 +32,7 @@ class HashOperation final : private HashRunListener, private rpc::CallCancelled 
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   ServiceContext& context_;
-  Pool<HashOperation>& pool_;
+  node::Pool<HashOperation>& pool_;
   HashRun run_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   HashRequester asked_by_ = HashRequester::client;

@@ -18,7 +18,7 @@ void HashRun::start_quick() {
 }
 
 void HashRun::stop() {
-  Sliced::unlink();
+  node::Sliced::unlink();
   scan_.reset();
   quick_.reset();
 }

@@ -9,6 +9,7 @@
 #include <optional>
 #include <tl/expected.hpp>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/request/service_context.h"
 #include "core/node/request/slice_queue.h"
 #include "storage/mvcc/hash.h"
@@ -31,9 +32,9 @@ class HashRunListener {
   ~HashRunListener() = default;
 };
 
-class HashRun final : private Sliced {
+class HashRun final : private node::Sliced {
  public:
-  HashRun(ServiceContext& context, SliceQueue& slices, HashRunListener& listener)
+  HashRun(ServiceContext& context, node::SliceQueue& slices, HashRunListener& listener)
       : context_(context), slices_(slices), listener_(listener) {}
   ~HashRun() { stop(); }
 
@@ -48,7 +49,7 @@ class HashRun final : private Sliced {
   void end(const tl::expected<mvcc::KvHash, ErrorId>& hash);
 
   ServiceContext& context_;
-  SliceQueue& slices_;
+  node::SliceQueue& slices_;
   HashRunListener& listener_;
   std::int64_t revision_ = 0;
   base::Instant began_at_;

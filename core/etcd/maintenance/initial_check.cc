@@ -11,7 +11,7 @@ namespace etcd {
 
 InitialCheck::InitialCheck(ServiceContext& context, InitialCheckListener& listener)
     : context_(context), listener_(listener), slices_(context.loop), run_(context, slices_, *this), round_(context.world, *this) {
-  round_.follow(peers_of(context.replica.configuration(), context.replica.identity().member));
+  round_.follow(node::peers_of(context.replica.configuration(), context.replica.identity().member));
 }
 
 void InitialCheck::start() {
@@ -29,7 +29,7 @@ void InitialCheck::on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) {
   round_.ask(kPeerHashPath, request.SerializeAsString(), context_.config.request_timeout());
 }
 
-void InitialCheck::on_round_over(std::vector<PeerResponse> answers) {
+void InitialCheck::on_round_over(std::vector<node::PeerResponse> answers) {
   const std::string self = to_text(context_.replica.identity().member);
   bool differs = false;
   for (const PeerHash& other : read_hashes(answers)) {

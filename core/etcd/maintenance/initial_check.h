@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/forwarding/peer_round.h"
 
@@ -24,7 +25,7 @@ class InitialCheckListener {
   ~InitialCheckListener() = default;
 };
 
-class InitialCheck final : private HashRunListener, private PeerRoundListener {
+class InitialCheck final : private HashRunListener, private node::PeerRoundListener {
  public:
   InitialCheck(ServiceContext& context, InitialCheckListener& listener);
 
@@ -37,13 +38,13 @@ class InitialCheck final : private HashRunListener, private PeerRoundListener {
 
  private:
   void on_hash(const tl::expected<mvcc::KvHash, ErrorId>& hash) override;
-  void on_round_over(std::vector<PeerResponse> answers) override;
+  void on_round_over(std::vector<node::PeerResponse> answers) override;
 
   ServiceContext& context_;
   InitialCheckListener& listener_;
-  SliceQueue slices_;
+  node::SliceQueue slices_;
   HashRun run_;
-  PeerRound round_;
+  node::PeerRound round_;
   std::optional<mvcc::KvHash> own_;
 };
 

@@ -15,7 +15,7 @@ namespace etcd {
 
 class MaintenanceService {
  public:
-  MaintenanceService(ServiceContext& context, StoreReaderPool& reader_pool)
+  MaintenanceService(ServiceContext& context, node::StoreReaderPool& reader_pool)
       : slices_(context.loop), defragment_(context), hash_(context, reader_pool), hash_kv_(context, slices_), downgrade_(context) {}
   void add_to(rpc::Server& server);
 
@@ -29,31 +29,31 @@ class MaintenanceService {
       operations_.take(context_, operations_).start(call);
     }
     For who_may_call(const etcdserverpb::DefragmentRequest& /*request*/) const override { return For::admins; }
-    Pool<DefragmentOperation> operations_;
+    node::Pool<DefragmentOperation> operations_;
   };
 
   class Hash final : public TypedHandler<etcdserverpb::HashRequest> {
    public:
-    Hash(ServiceContext& context, StoreReaderPool& reader_pool) : TypedHandler(context), reader_pool_(reader_pool) {}
+    Hash(ServiceContext& context, node::StoreReaderPool& reader_pool) : TypedHandler(context), reader_pool_(reader_pool) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashRequest& /*request*/) override {
       operations_.take(context_, reader_pool_, operations_).start(call);
     }
     For who_may_call(const etcdserverpb::HashRequest& /*request*/) const override { return For::admins; }
-    StoreReaderPool& reader_pool_;
-    Pool<StoreHashOperation> operations_;
+    node::StoreReaderPool& reader_pool_;
+    node::Pool<StoreHashOperation> operations_;
   };
 
   class HashKv final : public TypedHandler<etcdserverpb::HashKVRequest> {
    public:
-    HashKv(ServiceContext& context, SliceQueue& slices) : TypedHandler(context), slices_(slices) {}
+    HashKv(ServiceContext& context, node::SliceQueue& slices) : TypedHandler(context), slices_(slices) {}
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashKVRequest& request) override;
     For who_may_call(const etcdserverpb::HashKVRequest& /*request*/) const override { return For::admins; }
-    SliceQueue& slices_;
-    Pool<HashOperation> operations_;
+    node::SliceQueue& slices_;
+    node::Pool<HashOperation> operations_;
   };
 
   class Downgrade final : public TypedHandler<etcdserverpb::DowngradeRequest> {
@@ -65,11 +65,11 @@ class MaintenanceService {
       operations_.take(context_, writes_, operations_).start(call, request);
     }
     For who_may_call(const etcdserverpb::DowngradeRequest& /*request*/) const override { return For::admins; }
-    Pool<WriteOperation> writes_;
-    Pool<DowngradeOperation> operations_;
+    node::Pool<node::WriteOperation> writes_;
+    node::Pool<DowngradeOperation> operations_;
   };
 
-  SliceQueue slices_;
+  node::SliceQueue slices_;
   Defragment defragment_;
   Hash hash_;
   HashKv hash_kv_;

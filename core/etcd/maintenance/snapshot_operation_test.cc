@@ -76,8 +76,8 @@ TEST_CASE("a snapshot is chunked as in etcd, and contains every acknowledged wri
   CHECK(saving.end(test).code == rpc::StatusCode::ok);
 
   REQUIRE(saving.blobs.size() > 2);
-  REQUIRE(saving.blobs.back() == kChecksumBytes);
-  const std::uint64_t size = saving.file.size() - kChecksumBytes;
+  REQUIRE(saving.blobs.back() == node::kChecksumBytes);
+  const std::uint64_t size = saving.file.size() - node::kChecksumBytes;
   CHECK(size % bbolt::kPageBytes == 0);
   std::uint64_t left = size;
   for (std::size_t i = 0; i + 1 < saving.blobs.size(); ++i) {
@@ -86,7 +86,7 @@ TEST_CASE("a snapshot is chunked as in etcd, and contains every acknowledged wri
     CHECK(saving.remaining[i] == left);
   }
   CHECK(saving.remaining.back() == 0);
-  Sha256 sum;
+  node::Sha256 sum;
   sum.add(std::string_view(saving.file).substr(0, size));
   CHECK(saving.file.substr(size) == sum.value());
   const Buckets buckets = Walk(std::string_view(saving.file).substr(0, size)).read();
@@ -110,7 +110,7 @@ TEST_CASE("writes go on while a snapshot is taken slowly, and are not in it") {
   }
   test.channel->pause_receiving(saving, false);
   CHECK(saving.end(test).code == rpc::StatusCode::ok);
-  const Buckets buckets = Walk(std::string_view(saving.file).substr(0, saving.file.size() - kChecksumBytes)).read();
+  const Buckets buckets = Walk(std::string_view(saving.file).substr(0, saving.file.size() - node::kChecksumBytes)).read();
   CHECK(buckets.at("key").size() == 100);
   test.stop();
 }
@@ -182,7 +182,7 @@ TEST_CASE("a member that crashes while it sends a snapshot restarts with all key
     Saving again;
     again.begin(test);
     REQUIRE(again.end(test).code == rpc::StatusCode::ok);
-    const Buckets buckets = Walk(std::string_view(again.file).substr(0, again.file.size() - kChecksumBytes)).read();
+    const Buckets buckets = Walk(std::string_view(again.file).substr(0, again.file.size() - node::kChecksumBytes)).read();
     CHECK(buckets.at("key").size() == 50);
     test.stop();
   }
@@ -193,11 +193,11 @@ TEST_CASE("the number of concurrent snapshots is limited, and a further client m
   test.start();
   fill_keys(test, 100, 20'000);
   std::vector<std::unique_ptr<Saving>> all;
-  for (unsigned i = 0; i <= StoreReaderPool::kReadersMax; ++i) {
+  for (unsigned i = 0; i <= node::StoreReaderPool::kReadersMax; ++i) {
     all.push_back(std::make_unique<Saving>());
     all.back()->begin(test);
   }
-  for (unsigned i = 0; i < StoreReaderPool::kReadersMax; ++i) {
+  for (unsigned i = 0; i < node::StoreReaderPool::kReadersMax; ++i) {
     CHECK(all[i]->end(test).code == rpc::StatusCode::ok);
     CHECK(all[i]->file == all[0]->file);
   }

@@ -89,7 +89,7 @@ TEST_CASE("a leader with a different state raises the alarm for itself, and with
 
 TEST_CASE("no alarm over restarts, members that come, snapshots, and members of an earlier version") {
   Changing cluster(3);
-  cluster[2].config.understood_level = Level::users;
+  cluster[2].config.understood_level = node::Level::users;
   for (std::size_t member = 0; member < 3; ++member) {
     cluster[member].config.tuning.kept_entries_max = 50;  // a member that was down needs a snapshot
     cluster[member].config.tuning.catch_up_entries = 10;
@@ -113,7 +113,7 @@ TEST_CASE("no alarm over restarts, members that come, snapshots, and members of 
   cluster.sim.run_for(20s);
   CHECK_EQ(alarms_of(cluster, 0), "");
   cluster[2].crash(io::sim::CrashKind::process_kill);
-  cluster[2].config.understood_level = kNewestLevel;
+  cluster[2].config.understood_level = node::kNewestLevel;
   cluster[2].restart();
   REQUIRE(cluster.sim.run_until([&] { return cluster[2].ready; }, 30s));
   work(50);

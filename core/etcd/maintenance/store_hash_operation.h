@@ -16,10 +16,10 @@
 
 namespace etcd {
 
-class StoreHashOperation final : private StoreReading, private rpc::CallCancelled {
+class StoreHashOperation final : private node::StoreReading, private rpc::CallCancelled {
  public:
-  StoreHashOperation(ServiceContext& context, StoreReaderPool& reader_pool, Pool<StoreHashOperation>& pool)
-      : StoreReading(context, reader_pool), context_(context), pool_(pool) {}
+  StoreHashOperation(ServiceContext& context, node::StoreReaderPool& reader_pool, node::Pool<StoreHashOperation>& pool)
+      : node::StoreReading(context, reader_pool), context_(context), pool_(pool) {}
 
   // Answers the call, now or later, and returns to the pool.
   void start(rpc::UnaryCall& call);
@@ -34,7 +34,7 @@ class StoreHashOperation final : private StoreReading, private rpc::CallCancelle
   void on_cancelled() override;
 
   ServiceContext& context_;
-  Pool<StoreHashOperation>& pool_;
+  node::Pool<StoreHashOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle, or the client has gone
   std::optional<BackupRecords> records_;
   RecordsHash hash_;

@@ -9,7 +9,7 @@ namespace etcd {
 
 namespace {
 
-using Kind = MetricsText::Kind;
+using Kind = node::MetricsText::Kind;
 
 // etcd's TestNoMetricsMissing expects these metrics. They are 0 because lockstepd has no such component.
 struct Absent {
@@ -56,14 +56,14 @@ constexpr Absent kOfProxy[] = {
     {Kind::gauge, "etcd_grpc_proxy_watchers_coalescing_total"},
 };
 
-void add_absent_families(MetricsText& text, const ServiceContext& context) {
+void add_absent_families(node::MetricsText& text, const ServiceContext& context) {
   for (const Absent& one : kOfGo) text.add(one.kind, one.name, kNoGo, 0);
   for (const Absent& one : kOfOldStore) text.add(one.kind, one.name, kNoOldStore, 0);
   for (const Absent& one : kOfProxy) text.add(one.kind, one.name, kNoProxy, 0);
   text.gauge("go_info", kNoGo, 1, {{"version", "none"}});
   text.gauge("etcd_server_go_version", kNoGo, 1, {{"server_go_version", "none"}});
   for (const std::string_view quantile : {"0", "0.25", "0.5", "0.75", "1"}) {
-    text.add(MetricsText::Kind::summary, "go_gc_duration_seconds", kNoGo, 0, {{"quantile", std::string(quantile)}});
+    text.add(node::MetricsText::Kind::summary, "go_gc_duration_seconds", kNoGo, 0, {{"quantile", std::string(quantile)}});
   }
   text.end_summary("go_gc_duration_seconds", 0, 0);
   // Go reports the largest number if there is no limit.
@@ -74,7 +74,7 @@ void add_absent_families(MetricsText& text, const ServiceContext& context) {
 
 }  // namespace
 
-void add_etcd_families(MetricsText& text, const ServiceContext& context) {
+void add_etcd_families(node::MetricsText& text, const ServiceContext& context) {
   add_store_families(text, context);
   add_watch_families(text, context);
   add_absent_families(text, context);
@@ -85,7 +85,7 @@ void add_etcd_families(MetricsText& text, const ServiceContext& context) {
     text.times("etcd_server_range_duration_seconds", "Time to read a key range, excluding the wait for the read index.", times,
                std::chrono::seconds(1), {{"success", is_good ? "true" : "false"}});
   }
-  if (const std::optional<Version> cluster = parse_version(context.machine.members().cluster_version())) {
+  if (const std::optional<node::Version> cluster = node::parse_version(context.machine.members().cluster_version())) {
     const std::string version = std::to_string(cluster->major) + "." + std::to_string(cluster->minor);
     text.gauge("etcd_cluster_version", "The cluster version, in the cluster_version label.", 1, {{"cluster_version", version}});
   }

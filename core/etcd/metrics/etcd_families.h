@@ -6,9 +6,9 @@
 
 namespace etcd {
 
-void add_store_families(MetricsText& text, const ServiceContext& context);  // keys and compaction
-void add_watch_families(MetricsText& text, const ServiceContext& context);  // watchers and leases
+void add_store_families(node::MetricsText& text, const ServiceContext& context);  // keys and compaction
+void add_watch_families(node::MetricsText& text, const ServiceContext& context);  // watchers and leases
 // These two, and the rest.
-void add_etcd_families(MetricsText& text, const ServiceContext& context);
+void add_etcd_families(node::MetricsText& text, const ServiceContext& context);
 
 }  // namespace etcd

@@ -37,18 +37,18 @@ TEST_CASE("numbers have the form that Go gives them") {
                         {1e6, "1e+06"},
                         {2147483648, "2.147483648e+09"},
                         {1 / 0.0, "+Inf"}};
-  for (const Case& c : cases) CHECK_EQ(MetricsText::number(c.value), c.text);
+  for (const Case& c : cases) CHECK_EQ(node::MetricsText::number(c.value), c.text);
 }
 
 TEST_CASE("a summary ends with its sum and its count") {
-  MetricsText text;
-  text.add(MetricsText::Kind::summary, "a", "What it is.", 1, {{"quantile", "0.5"}});
+  node::MetricsText text;
+  text.add(node::MetricsText::Kind::summary, "a", "What it is.", 1, {{"quantile", "0.5"}});
   text.end_summary("a", 7, 3);
   CHECK_EQ(text.take(), "# HELP a What it is.\n# TYPE a summary\na{quantile=\"0.5\"} 1\na_sum 7\na_count 3\n");
 }
 
 TEST_CASE("families come by name, each with its help once, and histograms add up") {
-  MetricsText text;
+  node::MetricsText text;
   text.gauge("b", "What it is.", 1, {{"a", "x\"\\\n"}, {"b", "y"}});
   text.gauge("b", "What it is.", 2);
   io::Histogram times(io::Histogram::Bounds{1ms, 14});
@@ -82,13 +82,13 @@ std::string page_at(TestServer& server, std::string_view path) {
 // Whether a sample starts with this text.
 bool has_sample(const std::string& page, std::string_view sample) { return page.find("\n" + std::string(sample)) != std::string::npos; }
 
-class FewDescriptors final : public ProcessMonitor {
+class FewDescriptors final : public node::ProcessMonitor {
  public:
   explicit FewDescriptors(io::sim::Node& node) : node_(node) {}
-  ProcessStats look() override {
+  node::ProcessStats look() override {
     ++looks;
     is_off_loop = is_off_loop && node_.host().is_in_job();
-    ProcessStats figures;
+    node::ProcessStats figures;
     figures.descriptors = used;
     figures.descriptors_max = 100;
     return figures;

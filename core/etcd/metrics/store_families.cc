@@ -11,7 +11,7 @@ namespace {
 constexpr base::Duration kMillisecond = std::chrono::milliseconds(1);
 const io::Histogram kNothing;  // empty, with the default buckets
 
-void add_bbolt(MetricsText& text, const io::Measures& measures) {
+void add_bbolt(node::MetricsText& text, const io::Measures& measures) {
   text.times("etcd_debugging_disk_backend_commit_write_duration_seconds", "Equal to etcd_disk_backend_commit_duration_seconds.",
              measures.of(io::Timed::store_commit));
   text.times("etcd_debugging_disk_backend_commit_rebalance_duration_seconds", "Always empty: lockstepd does not use bbolt.", kNothing);
@@ -24,7 +24,7 @@ void add_bbolt(MetricsText& text, const io::Measures& measures) {
              measures.of(measure::kDefragmentations) > 0);
 }
 
-void add_keys(MetricsText& text, const ServiceContext& context) {
+void add_keys(node::MetricsText& text, const ServiceContext& context) {
   const mvcc::Store& store = context.machine.store();
   const std::optional<mvcc::Revision> compacted = store.compacted();
   text.counter("etcd_mvcc_range_total", "Range operations, including those in transactions.", store.counts.ranges);
@@ -38,7 +38,7 @@ void add_keys(MetricsText& text, const ServiceContext& context) {
              compacted ? mvcc::to_signed(*compacted) : -1);
 }
 
-void add_compaction(MetricsText& text, const ServiceContext& context) {
+void add_compaction(node::MetricsText& text, const ServiceContext& context) {
   const io::Measures& measures = context.world.observer.measures();
   text.times("etcd_mvcc_hash_duration_seconds", "Duration of Hash requests.", measures.of(measure::kHash));
   text.times("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV requests.", measures.of(measure::kHashAtRevision));
@@ -58,13 +58,13 @@ void add_compaction(MetricsText& text, const ServiceContext& context) {
 
 }  // namespace
 
-void add_store_families(MetricsText& text, const ServiceContext& context) {
+void add_store_families(node::MetricsText& text, const ServiceContext& context) {
   add_bbolt(text, context.world.observer.measures());
   add_keys(text, context);
   add_compaction(text, context);
 }
 
-void add_watch_families(MetricsText& text, const ServiceContext& context) {
+void add_watch_families(node::MetricsText& text, const ServiceContext& context) {
   const io::Measures& measures = context.world.observer.measures();
   const std::int64_t watchers = measures.of(measure::kWatchers);
   text.gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams.", measures.of(measure::kWatchStreams));

@@ -74,8 +74,8 @@ std::set<std::string> with_secret(const google::protobuf::Descriptor& type, int 
 
 TEST_CASE("no field of any request keeps a password or a value") {
   int count = 0;
-  for (const GatewayRoute& route : gateway_routes()) {
-    const GatewayMethod method = method_of(route);
+  for (const node::GatewayRoute& route : gateway_routes()) {
+    const node::GatewayMethod method = node::method_of(route);
     CAPTURE(method.rpc_path);
     for (const std::string& message : with_secret(*method.descriptor->input_type())) {
       const std::string call = h2_call(method.rpc_path, grpc_message(message));

@@ -55,7 +55,7 @@ bool Callers::is_ahead(const rpc::CallContext& call) {
   if (!token) return false;
   if (config_.tokens != nullptr) {
     const Users& users = machine_.users();
-    const std::optional<Credential> claimed = find_signed(*token);
+    const std::optional<node::Credential> claimed = find_signed(*token);
     // Disabling raises the revision, and enabling does not.
     return claimed && (claimed->auth_revision > users.revision() || (claimed->auth_revision == users.revision() && !users.is_enabled()));
   }
@@ -63,20 +63,20 @@ bool Callers::is_ahead(const rpc::CallContext& call) {
   return world_.random.replay_hook().verdict(index && *index > machine_.applied());
 }
 
-std::optional<Credential> Callers::find(std::string_view token) {
+std::optional<node::Credential> Callers::find(std::string_view token) {
   if (config_.tokens != nullptr) return find_signed(token);
   std::optional<std::string> user = tokens_.find(token);
   if (!user) return std::nullopt;
-  return Credential{std::move(*user), machine_.users().revision()};
+  return node::Credential{std::move(*user), machine_.users().revision()};
 }
 
-std::optional<Credential> Callers::find_signed(std::string_view token) {
+std::optional<node::Credential> Callers::find_signed(std::string_view token) {
   const base::WallTime now = world_.clock.wall_now();
   const auto known = signed_.find(token);
   const bool is_known = known != signed_.end() && now < known->second.expires;
   io::ReplayHook& replay_hook = world_.random.replay_hook();
   if (!replay_hook.verdict(is_known)) world_.loop.budget().pay(work::kTokenChecked);
-  std::optional<Credential> found = is_known ? known->second.credential : read_signed(token, now);
+  std::optional<node::Credential> found = is_known ? known->second.credential : read_signed(token, now);
   if (!replay_hook.verdict(found.has_value())) return std::nullopt;
   if (!found) found.emplace();
   found->user = replay_hook.text(std::move(found->user));
@@ -84,7 +84,7 @@ std::optional<Credential> Callers::find_signed(std::string_view token) {
   return found;
 }
 
-std::optional<Credential> Callers::read_signed(std::string_view token, base::WallTime now) {
+std::optional<node::Credential> Callers::read_signed(std::string_view token, base::WallTime now) {
   std::optional<TokenClaims> claims = config_.tokens->read(token, now);
   // No token lets a client act as a member.
   if (!claims || claims->credential.auth_revision == kMemberRevision) return std::nullopt;
@@ -92,21 +92,21 @@ std::optional<Credential> Callers::read_signed(std::string_view token, base::Wal
   return signed_.insert_or_assign(std::string(token), std::move(*claims)).first->second.credential;
 }
 
-tl::expected<Credential, ErrorId> Callers::identify(const rpc::CallContext& call) {
-  if (!machine_.users().is_enabled()) return Credential();
+tl::expected<node::Credential, ErrorId> Callers::identify(const rpc::CallContext& call) {
+  if (!machine_.users().is_enabled()) return node::Credential();
   if (const std::optional<std::string_view> token = token_of(call)) {
-    std::optional<Credential> credential = find(*token);
+    std::optional<node::Credential> credential = find(*token);
     if (!credential) return tl::unexpected(ErrorId::invalid_auth_token);
     return std::move(*credential);
   }
   // A gateway's certificate does not identify the gateway's client.
   const bool has_name = config_.has_users_of_certificates && !call.verified_identity().empty() && !call.metadata("grpcgateway-accept");
-  if (has_name) return Credential{std::string(call.verified_identity()), machine_.users().revision()};
-  return Credential();
+  if (has_name) return node::Credential{std::string(call.verified_identity()), machine_.users().revision()};
+  return node::Credential();
 }
 
 tl::expected<Access, ErrorId> Callers::access_of(const rpc::CallContext& call) {
-  tl::expected<Credential, ErrorId> credential = identify(call);
+  tl::expected<node::Credential, ErrorId> credential = identify(call);
   if (!credential) return tl::unexpected(credential.error());
   return access_of(*credential);
 }
@@ -117,8 +117,8 @@ tl::expected<Access, ErrorId> Callers::access_without_waiting(const rpc::CallCon
 }
 
 // A login command names its user itself.
-tl::expected<Credential, ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
-  if (command.front() == static_cast<char>(CommandKind::login)) return Credential();
+tl::expected<node::Credential, node::ErrorId> Callers::author_of(const rpc::CallContext& call, std::string_view command) {
+  if (command.front() == static_cast<char>(CommandKind::login)) return node::Credential();
   return identify(call);
 }
 
@@ -130,12 +130,12 @@ std::optional<rpc::HttpResponse> Callers::refused_over_tls(const rpc::HttpCall& 
   return rpc::http_error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
 }
 
-std::optional<ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
+std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
   const tl::expected<Access, ErrorId> access = access_of(call);
   return access ? access->as_admin() : access.error();
 }
 
-std::optional<ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
+std::optional<node::ErrorId> Callers::refused_as_any_user(const rpc::CallContext& call) {
   const tl::expected<Access, ErrorId> access = access_of(call);
   return access ? access->as_any_user() : access.error();
 }

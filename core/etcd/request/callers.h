@@ -12,17 +12,17 @@
 
 #include "core/base/result.h"
 #include "core/etcd/config.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/simple_tokens.h"
 #include "core/etcd/state/access.h"
 #include "core/etcd/state/state_machine.h"
-#include "core/node/errors.h"
 #include "core/node/request/authenticator.h"
 #include "core/rpc/server.h"
 #include "io/world.h"
 
 namespace etcd {
 
-class Callers final : public Authenticator, private LoginListener {
+class Callers final : public node::Authenticator, private LoginListener {
  public:
   // All references must outlive it. Registers itself as the state machine's login listener.
   Callers(const io::World& world, const ServerConfig& config, StateMachine& machine);
@@ -35,15 +35,15 @@ class Callers final : public Authenticator, private LoginListener {
   bool is_ahead(const rpc::CallContext& call) override;
 
   // Authenticates the caller. Fails if its token is not valid.
-  tl::expected<Credential, ErrorId> identify(const rpc::CallContext& call);
+  tl::expected<node::Credential, ErrorId> identify(const rpc::CallContext& call);
   // The caller's permissions under the current users and roles. Do not keep the result beyond this turn.
-  Access access_of(const Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
+  Access access_of(const node::Credential& credential) const { return {machine_.users(), machine_.leases(), Author{credential, false}}; }
   tl::expected<Access, ErrorId> access_of(const rpc::CallContext& call);
   // The same for a call that does not wait for a read index: `login_not_applied` while its token is ahead.
   tl::expected<Access, ErrorId> access_without_waiting(const rpc::CallContext& call);
-  std::optional<ErrorId> refused_as_admin(const rpc::CallContext& call) override;
-  std::optional<ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
-  tl::expected<Credential, ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
+  std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
+  std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
+  tl::expected<node::Credential, node::ErrorId> author_of(const rpc::CallContext& call, std::string_view command) override;
   // The JSON gateway cannot honour a certificate that names a user.
   std::optional<rpc::HttpResponse> refused_over_tls(const rpc::HttpCall& call) override;
 
@@ -52,9 +52,9 @@ class Callers final : public Authenticator, private LoginListener {
   void on_tokens_void(const std::string& user) override { tokens_.forget_user(user); }
   void on_all_tokens_void() override;
 
-  std::optional<Credential> find(std::string_view token);
-  std::optional<Credential> find_signed(std::string_view token);
-  std::optional<Credential> read_signed(std::string_view token, base::WallTime now);
+  std::optional<node::Credential> find(std::string_view token);
+  std::optional<node::Credential> find_signed(std::string_view token);
+  std::optional<node::Credential> read_signed(std::string_view token, base::WallTime now);
 
   const io::World& world_;
   const AuthConfig& config_;

@@ -5,6 +5,7 @@
 
 #include "core/etcd/auth/jwt.h"
 #include "core/etcd/auth/jwt_samples.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_requests.h"
 #include "core/etcd/testing/test_watch.h"
 
@@ -25,7 +26,7 @@ void add_administrator(const RawClient& client, const std::string& name) {
 }
 
 // The smallest request that reaches the check of the token.
-std::string request_with_key(const GatewayRoute& route) {
+std::string request_with_key(const node::GatewayRoute& route) {
   if (route.method == "etcdserverpb.Watch.Watch") return testing::TestWatch::request_of("k").SerializeAsString();
   etcdserverpb::RangeRequest range;
   range.set_key("k");
@@ -56,10 +57,10 @@ void check_lagging_member(bool uses_jwt, bool knows_of_auth) {
   REQUIRE(!client.token.empty());
 
   client.address = lagging.config.listen_client[0];
-  for (const GatewayRoute& route : RawClient::all_routes()) {
+  for (const node::GatewayRoute& route : RawClient::all_routes()) {
     CAPTURE(route.method);
     testing::RawResponse response;
-    client.call(method_of(route).rpc_path, request_with_key(route), response);
+    client.call(node::method_of(route).rpc_path, request_with_key(route), response);
     CHECK(response.messages.empty());
     REQUIRE(response.status.has_value());
     // As in etcd, Observe reports every failure as Unknown.

@@ -17,7 +17,7 @@ class LocalHandler final : public TypedHandler<Request> {
   void serve(rpc::UnaryCall& call, Request& request) override { operations_.take(this->context_, services_, operations_).start(call, request); }
 
   const LocalServices& services_;
-  Pool<Operation> operations_;
+  node::Pool<Operation> operations_;
 };
 
 }  // namespace etcd

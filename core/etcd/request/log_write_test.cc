@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/api/lease.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_server.h"
-#include "core/node/errors.h"
 
 namespace etcd {
 

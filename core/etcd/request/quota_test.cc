@@ -9,9 +9,9 @@
 
 #include "core/api/auth.pb.h"
 #include "core/api/lease.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/quota_cost.h"
 #include "core/etcd/testing/test_server.h"
-#include "core/node/errors.h"
 
 namespace etcd {
 
@@ -192,7 +192,7 @@ TEST_CASE("a store that exceeded the default quota before there was one stays wr
 
 TEST_CASE("a member that reached the default quota keeps it after a restart") {
   QuotaServer test(0);
-  CHECK_EQ(test.status().dbsizequota(), kQuotaBytesDefault);
+  CHECK_EQ(test.status().dbsizequota(), node::kQuotaBytesDefault);
   test.server.stop();
   test.server.config.tuning.quota_bytes_default = 20 * kPage;
   test.server.start();

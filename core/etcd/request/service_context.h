@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "core/etcd/config.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/state/state_machine.h"
 #include "core/node/request/context.h"
@@ -15,10 +16,10 @@ struct StandbyLag {
   base::Duration time{};
 };
 
-struct ServiceContext : Context {
+struct ServiceContext : node::Context {
   // `parts` refers to the same configuration and machine.
-  ServiceContext(const MemberParts& parts, const ServerConfig& its_config, StateMachine& its_machine, Callers& its_callers)
-      : Context{parts, its_callers}, config(its_config), machine(its_machine), callers(its_callers) {}
+  ServiceContext(const node::MemberParts& parts, const ServerConfig& its_config, StateMachine& its_machine, Callers& its_callers)
+      : node::Context{parts, its_callers}, config(its_config), machine(its_machine), callers(its_callers) {}
 
   // Also before the entry that makes the cluster a standby.
   bool is_standby() const {

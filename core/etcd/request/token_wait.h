@@ -6,6 +6,7 @@
 
 #include <cstdint>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/request/operations.h"
 
@@ -35,7 +36,7 @@ class TokenWait final : private ReadIndexWait {
   void stop() { stop_waiting(); }
 
  private:
-  void on_read_refused(ErrorId why) override { listener_.on_token_undecided(why); }
+  void on_read_refused(node::ErrorId why) override { listener_.on_token_undecided(why); }
   void on_read_allowed() override {
     stage_ = Stage::settled;
     listener_.on_token_settled();

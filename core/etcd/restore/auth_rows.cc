@@ -79,7 +79,7 @@ base::Status AuthRows::add_user(std::string_view name, std::string_view value) {
 }
 
 // In the form that state/users.cc writes. Of permissions for one key etcd's order stays.
-base::Status AuthRows::write(RowConsumer& taker) const {
+base::Status AuthRows::write(node::RowConsumer& taker) const {
   if (is_empty()) return {};
   std::uint64_t row = 0;
   const auto take = [&](const lockstep::records::AuthRecord& record) {

@@ -22,7 +22,7 @@ class AuthRows {
   // There is nothing to write. The auth revision outlives the last user: otherwise old JWTs would be valid for a new user of that name.
   bool is_empty() const { return !is_enabled_ && revision_ == 1 && roles_.empty() && users_.empty(); }
   std::size_t user_count() const { return users_.size(); }
-  base::Status write(RowConsumer& taker) const;
+  base::Status write(node::RowConsumer& taker) const;
 
  private:
   base::Status add_setting(std::string_view key, std::string_view value);

@@ -4,7 +4,6 @@
 #include <array>
 
 #include "core/base/bytes.h"
-#include "core/etcd/node.h"
 #include "core/etcd/restore/revision_key.h"
 #include "core/node/version.h"
 
@@ -69,7 +68,7 @@ base::Result<BackupFile> BackupFile::open(bbolt::Source& source) {
 // A compaction that was scheduled counts as one that is done: etcd goes on with it at its next start.
 base::Status BackupFile::read_meta() {
   return visit("meta", [this](std::string_view key, std::string_view value) -> base::Status {
-    if (key == "storageVersion" && parse_version(value)) storage_version_ = value;
+    if (key == "storageVersion" && node::parse_version(value)) storage_version_ = value;
     if (key != "scheduledCompactRev" && key != "finishedCompactRev") return {};
     const std::optional<RevisionKey> revision = parse_revision_key(value);
     if (!revision) return base::fail(base::Code::damaged, "the backup's compact revision cannot be read");

@@ -13,7 +13,6 @@
 #include <unordered_set>
 
 #include "core/base/result.h"
-#include "core/etcd/node.h"
 #include "core/node/restore/row_consumer.h"
 #include "storage/sqlite/backend.h"
 
@@ -26,7 +25,7 @@ class KeyRows {
  public:
   using LeaseIds = std::unordered_set<std::int64_t>;
   // Both outlive it.
-  KeyRows(const LeaseIds& leases, RowConsumer& taker) : leases_(leases), taker_(taker) {}
+  KeyRows(const LeaseIds& leases, node::RowConsumer& taker) : leases_(leases), taker_(taker) {}
 
   // Of etcd's bucket `key`, in order.
   base::Status add(std::string_view key, std::string_view value);
@@ -44,7 +43,7 @@ class KeyRows {
   base::Status add_row(std::int64_t main, std::int64_t sub, bool is_deletion, std::string_view record);
 
   const LeaseIds& leases_;
-  RowConsumer& taker_;
+  node::RowConsumer& taker_;
   std::int64_t newest_ = 1;  // of an empty store
   std::int64_t last_sub_ = -1;
   std::int64_t last_main_ = 1;  // of a row

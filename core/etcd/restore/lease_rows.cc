@@ -21,7 +21,7 @@ base::Status LeaseRows::add(std::string_view /*key*/, std::string_view value) {
   return {};
 }
 
-base::Result<std::size_t> LeaseRows::write(const KeyRows::Attached& without_lease, RowConsumer& taker) const {
+base::Result<std::size_t> LeaseRows::write(const KeyRows::Attached& without_lease, node::RowConsumer& taker) const {
   std::uint64_t row = 0;
   const auto take = [&](const leasepb::Lease& lease) {
     const std::string value = lease.SerializeAsString();

@@ -19,7 +19,7 @@ class LeaseRows {
 
   // Behind the keys. Of those whose lease is not there it makes one that never runs out: a store knows no key on a lease that is none, and
   // a restore must not lose keys. Returns how many such leases there are.
-  base::Result<std::size_t> write(const KeyRows::Attached& without_lease, RowConsumer& taker) const;
+  base::Result<std::size_t> write(const KeyRows::Attached& without_lease, node::RowConsumer& taker) const;
 
  private:
   std::vector<leasepb::Lease> leases_;

@@ -4,8 +4,8 @@ namespace etcd {
 
 namespace {
 
-BackupRows rows_of(const BackupFile& file, std::uint64_t revision_bump, RestoredRows& restored) {
-  return [&file, revision_bump, &restored](RowConsumer& consumer) -> base::Status {
+node::BackupRows rows_of(const BackupFile& file, std::uint64_t revision_bump, RestoredRows& restored) {
+  return [&file, revision_bump, &restored](node::RowConsumer& consumer) -> base::Status {
     const base::Result<RestoredRows> visited = visit_rows(file, revision_bump, consumer);
     if (!visited) return base::fail(visited.error());
     restored = *visited;
@@ -17,15 +17,15 @@ BackupRows rows_of(const BackupFile& file, std::uint64_t revision_bump, Restored
 
 base::Status check_restorable(const BackupFile& file) {
   RestoredRows ignored;
-  const base::Result<RowTotals> totals = check_rows(rows_of(file, 0, ignored));
+  const base::Result<node::RowTotals> totals = node::check_rows(rows_of(file, 0, ignored));
   return totals ? base::Status() : base::fail(totals.error());
 }
 
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
-                                          RestoreTimeouts& patience) {
+                                          node::RestoreTimeouts& patience) {
   RestoredRows restored;
   const base::Status done =
-      restore_rows(disk, random, rows_of(file, plan.revision_bump, restored), {plan.ids, plan.store, plan.log}, patience);
+      node::restore_rows(disk, random, rows_of(file, plan.revision_bump, restored), {plan.ids, plan.store, plan.log}, patience);
   if (!done) return base::fail(done.error());
   return restored;
 }

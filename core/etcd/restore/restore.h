@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "core/base/result.h"
-#include "core/etcd/node.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/rows.h"
 #include "core/node/ids.h"
@@ -17,7 +16,7 @@
 namespace etcd {
 
 struct RestorePlan {
-  InitialIds ids;
+  node::InitialIds ids;
   std::uint64_t revision_bump = 0;  // visit_rows()
   sqlite::BackendOptions store;
   wal::Options log;
@@ -28,6 +27,6 @@ base::Status check_restorable(const BackupFile& file);
 
 // See node::restore_rows().
 base::Result<RestoredRows> restore_member(io::Disk& disk, io::Random& random, const BackupFile& file, const RestorePlan& plan,
-                                          RestoreTimeouts& patience);
+                                          node::RestoreTimeouts& patience);
 
 }  // namespace etcd

@@ -30,21 +30,21 @@ using testing::TestCluster;
 using testing::TestServer;
 using namespace std::chrono_literals;
 
-struct Patient final : RestoreTimeouts {
+struct Patient final : node::RestoreTimeouts {
   explicit Patient(int looks = -1) : looks_left(looks) {}  // for ever
   bool is_over() override { return looks_left-- == 0; }
   int looks_left;
 };
 
 // Wants to know how far it is.
-struct Curious final : RestoreTimeouts {
+struct Curious final : node::RestoreTimeouts {
   bool is_over() override { return false; }
   void on_rows(std::uint64_t written, std::uint64_t all) override { told.emplace_back(written, all); }
   std::vector<std::pair<std::uint64_t, std::uint64_t>> told;
 };
 
 // Its machine loses power instead.
-struct Unlucky final : RestoreTimeouts {
+struct Unlucky final : node::RestoreTimeouts {
   Unlucky(io::sim::Node& on, int looks) : node(on), looks_left(looks) {}
   bool is_over() override {
     if (looks_left-- == 0) node.crash(io::sim::CrashKind::power_loss);
@@ -55,11 +55,11 @@ struct Unlucky final : RestoreTimeouts {
 };
 
 base::Result<RestoredRows> restore(io::sim::Node& node, const ServerConfig& config, const std::string& bytes, std::uint64_t bump,
-                                   RestoreTimeouts& patience) {
+                                   node::RestoreTimeouts& patience) {
   bbolt::MemorySource source(bytes);
   const base::Result<BackupFile> file = BackupFile::open(source);
   if (!file) return base::fail(file.error());
-  RestorePlan plan{initial_ids(config), bump, store_options(config.tuning), log_options(config.tuning)};
+  RestorePlan plan{node::initial_ids(config), bump, node::store_options(config.tuning), node::log_options(config.tuning)};
   return restore_member(node.world().disk, node.world().random, *file, plan, patience);
 }
 base::Result<RestoredRows> restore(io::sim::Node& node, const ServerConfig& config, const std::string& bytes, std::uint64_t bump = 0) {
@@ -366,7 +366,7 @@ TEST_SUITE("restore") {
       const std::vector<std::string> names = names_in(server.member);
       const auto has = [&](std::string_view name) { return std::find(names.begin(), names.end(), name) != names.end(); };
       CHECK(has("wal") == was_last);
-      CHECK((has("wal") || names.empty() || has(kUnfinishedRestore)));
+      CHECK((has("wal") || names.empty() || has(node::kUnfinishedRestore)));
       if (!was_last) continue;
       server.start();
       CHECK(testing::text_of(server.get("k7").body) == "k7=" + std::string(100, 'v') + "@9/9v1");

@@ -11,7 +11,6 @@
 #include "core/api/maintenance.pb.h"
 #include "core/api/membership.pb.h"
 #include "core/base/assert.h"
-#include "core/etcd/node.h"
 #include "core/etcd/restore/auth_rows.h"
 #include "core/etcd/restore/lease_rows.h"
 #include "core/node/level.h"
@@ -33,8 +32,8 @@ struct SmallThings {
   std::string cluster_version;
 
   base::Status read(const BackupFile& file);
-  base::Status write_members(RowConsumer& taker, const ClusterRows& cluster) const;
-  base::Status write_alarms(RowConsumer& taker) const;
+  base::Status write_members(node::RowConsumer& taker, const ClusterRows& cluster) const;
+  base::Status write_alarms(node::RowConsumer& taker) const;
 };
 
 base::Status SmallThings::read(const BackupFile& file) {
@@ -57,11 +56,11 @@ base::Status SmallThings::read(const BackupFile& file) {
 }
 
 // The level is what the rows need, and no higher: members of the new cluster agree on more by themselves.
-base::Status SmallThings::write_members(RowConsumer& taker, const ClusterRows& cluster) const {
-  const std::optional<Version> version = parse_version(cluster_version);
-  if (version && *version <= *parse_version(kClusterVersion)) {
+base::Status SmallThings::write_members(node::RowConsumer& taker, const ClusterRows& cluster) const {
+  const std::optional<node::Version> version = node::parse_version(cluster_version);
+  if (version && *version <= *node::parse_version(node::kClusterVersion)) {
     membershippb::ClusterVersionSetRequest record;
-    record.set_ver(to_cluster_version(*version));
+    record.set_ver(node::to_cluster_version(*version));
     const std::string value = record.SerializeAsString();
     if (base::Status taken = taker.take({sqlite::Bucket::members, 0, 0, 0, value}); !taken) return taken;
   }
@@ -72,15 +71,17 @@ base::Status SmallThings::write_members(RowConsumer& taker, const ClusterRows& c
     const std::string value = removed.SerializeAsString();
     if (base::Status taken = taker.take({sqlite::Bucket::members, ++row, 0, 0, value}); !taken) return taken;
   }
-  const Level level = std::max(cluster.level, !auth.is_empty() ? Level::users : !alarms.empty() ? Level::alarms : Level::first);
-  if (level == Level::first) return {};
+  const node::Level level = std::max(cluster.level, !auth.is_empty()  ? node::Level::users
+                                                    : !alarms.empty() ? node::Level::alarms
+                                                                      : node::Level::first);
+  if (level == node::Level::first) return {};
   lockstep::FeatureLevel record;
-  record.set_level(to_number(level));
+  record.set_level(node::to_number(level));
   const std::string value = record.SerializeAsString();
-  return taker.take({sqlite::Bucket::members, Members::kLevelRow, 0, 0, value});
+  return taker.take({sqlite::Bucket::members, node::Members::kLevelRow, 0, 0, value});
 }
 
-base::Status SmallThings::write_alarms(RowConsumer& taker) const {
+base::Status SmallThings::write_alarms(node::RowConsumer& taker) const {
   std::uint64_t row = 0;
   for (const etcdserverpb::AlarmMember& alarm : alarms) {
     const std::string value = alarm.SerializeAsString();
@@ -91,7 +92,8 @@ base::Status SmallThings::write_alarms(RowConsumer& taker) const {
 
 }  // namespace
 
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker, const ClusterRows& cluster) {
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, node::RowConsumer& taker,
+                                      const ClusterRows& cluster) {
   SmallThings small;
   if (base::Status read = small.read(file); !read) return base::fail(read.error());
   KeyRows keys(small.leases.ids(), taker);

@@ -25,13 +25,13 @@ struct RestoredRows {
 
 // What a store needs besides, if the old cluster goes on with it.
 struct ClusterRows {
-  Level level = Level::first;  // at least
+  node::Level level = node::Level::first;  // at least
   std::set<base::MemberId> removed = {};
 };
 
 // With `revision_bump` above 0 the revision is raised by that much and marked as compacted. A watcher that has seen a later revision
 // of the old cluster then gets an error instead of waiting.
-base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, RowConsumer& taker,
+base::Result<RestoredRows> visit_rows(const BackupFile& file, std::uint64_t revision_bump, node::RowConsumer& taker,
                                       const ClusterRows& cluster = {});
 
 }  // namespace etcd

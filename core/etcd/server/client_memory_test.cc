@@ -34,10 +34,10 @@ struct SmallServer {
 TEST_CASE("clients may have what the member does not need itself, and a quarter in any case") {
   ServerConfig config;
   config.memory_limit_bytes = std::uint64_t{10} << 30U;
-  const std::uint64_t idle = lent_bytes_max(config, config.tuning, 0, 0);
+  const std::uint64_t idle = node::lent_bytes_max(config, config.tuning, 0, 0);
   CHECK_EQ(idle, config.memory_limit_bytes - (std::uint64_t{384} << 20U));
-  CHECK_EQ(lent_bytes_max(config, config.tuning, 1'000'000, 100), idle - 128'000'000 - 100 * 18 * 1024);
-  CHECK_EQ(lent_bytes_max(config, config.tuning, 1'000'000'000, 0), config.memory_limit_bytes / 4);
+  CHECK_EQ(node::lent_bytes_max(config, config.tuning, 1'000'000, 100), idle - 128'000'000 - 100 * 18 * 1024);
+  CHECK_EQ(node::lent_bytes_max(config, config.tuning, 1'000'000'000, 0), config.memory_limit_bytes / 4);
 }
 
 TEST_CASE("concurrent full reads above the memory limit are all answered, and puts continue") {

@@ -96,7 +96,7 @@ class HostileValues {
                                            std::string(32769, 'n')};
 };
 
-struct NeverInterrupted final : RestoreTimeouts {
+struct NeverInterrupted final : node::RestoreTimeouts {
   bool is_over() override { return false; }
 };
 
@@ -115,8 +115,8 @@ class HostileRun {
   }
 
   void send_request() {
-    const GatewayRoute& route = routes_[values_.below(routes_.size())];
-    const GatewayMethod method = method_of(route);
+    const node::GatewayRoute& route = routes_[values_.below(routes_.size())];
+    const node::GatewayMethod method = node::method_of(route);
     const std::unique_ptr<Message> request = make(*method.descriptor->input_type());
     values_.fill(*request);
     // A second voter that never starts would end the quorum, as it does in etcd.
@@ -186,8 +186,8 @@ class HostileRun {
     std::string json;
     REQUIRE(google::protobuf::util::MessageToJsonString(request, &json).ok());
     check_page(client_.http("POST", "/v3/" + std::string(path), json));
-    const auto route = std::find_if(routes_.begin(), routes_.end(), [&](const GatewayRoute& one) { return one.path == path; });
-    auto response = client_.get<Response>(method_of(*route).rpc_path, request);
+    const auto route = std::find_if(routes_.begin(), routes_.end(), [&](const node::GatewayRoute& one) { return one.path == path; });
+    auto response = client_.get<Response>(node::method_of(*route).rpc_path, request);
     response.clear_header();
     state += response.SerializeAsString();
     return response;
@@ -274,7 +274,8 @@ class HostileRun {
     bbolt::MemorySource source(backup);
     const base::Result<BackupFile> file = BackupFile::open(source);
     REQUIRE_MESSAGE(file.has_value(), file.error().detail);
-    const RestorePlan plan{initial_ids(member.config), 0, store_options(member.config.tuning), log_options(member.config.tuning)};
+    const RestorePlan plan{node::initial_ids(member.config), 0, node::store_options(member.config.tuning),
+                           node::log_options(member.config.tuning)};
     NeverInterrupted never;
     const base::Result<RestoredRows> restored = restore_member(member.node.world().disk, member.node.world().random, *file, plan, never);
     REQUIRE_MESSAGE(restored.has_value(), restored.error().detail);
@@ -294,7 +295,7 @@ class HostileRun {
   testing::Changing cluster_;
   HostileValues values_;
   RawClient client_{cluster_, cluster_[0].config.listen_client[0]};
-  const std::vector<GatewayRoute> routes_ = RawClient::all_routes();
+  const std::vector<node::GatewayRoute> routes_ = RawClient::all_routes();
   const etcdserverpb::StatusRequest empty_;
   std::int64_t revision_ = 0;
 };

@@ -49,7 +49,7 @@ TEST_CASE("the host is the part before the port") {
                             {"[a]b:1", "[a]b:1"}};
   for (const Case& c : cases) {
     CAPTURE(c.header);
-    CHECK_EQ(host_without_port(c.header), c.host);
+    CHECK_EQ(node::host_without_port(c.header), c.host);
   }
 }
 

@@ -31,7 +31,7 @@ struct InstallDone final : io::Completion {
 };
 
 // A member whose store is replaced by a copy of itself, which is as good as any other for whoever reads it.
-class InstallFixture final : replica::ReplicaListener, ReadFailure {
+class InstallFixture final : replica::ReplicaListener, node::ReadFailure {
  public:
   InstallFixture() : node_(sim.add_node("m1")), client_(sim.add_node("client")) {
     config_.tuning.range_slice_keys = 2;
@@ -42,13 +42,13 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
     pace.slice = {8, 2};
     pace.pause = 100ms;
     machine_ = std::make_unique<StateMachine>(node_.world(), sqlite::BackendOptions(), pace);
-    timeouts_ = std::make_unique<RequestTimeouts>(node_.world().clock, config_.request_timeout());
+    timeouts_ = std::make_unique<node::RequestTimeouts>(node_.world().clock, config_.request_timeout());
     replica::ReplicaListener& listener = *this;
     member_ = std::make_unique<peer::Member>(node_.world(), *machine_, listener);
     replica::Options options;
-    const InitialIds ids = initial_ids(config_);
+    const node::InitialIds ids = node::initial_ids(config_);
     options.identity = {ids.cluster, ids.self};
-    options.configuration = initial_configuration(ids);
+    options.configuration = node::initial_configuration(ids);
     member_->start(std::move(options));
     REQUIRE(sim.run_until([&] { return leadership_.leader() != base::MemberId::none; }, 30s));
   }
@@ -120,13 +120,13 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
     const wal::Identity identity = member_->replica().identity();
     machine_->set_identity(identity.cluster, identity.member);
     member_->join({}, true);
-    ReadFailure& failure = *this;
-    const MemberParts parts{node_.world(), config_, config_.tuning, member_->replica(), *machine_, *timeouts_, leadership_, nullptr,
+    node::ReadFailure& failure = *this;
+    const node::MemberParts parts{node_.world(), config_, config_.tuning, member_->replica(), *machine_, *timeouts_, leadership_, nullptr,
                             failure, node_.world().loop};
     running_ = std::make_unique<RunningEtcd>(parts, config_, *machine_, passwords_);
     context_ = &running_->lease_context().context;
     context_->application = running_.get();
-    admin_ = std::make_unique<AdminService>(*context_, readers_);
+    admin_ = std::make_unique<node::AdminService>(*context_, readers_);
     kv_ = std::make_unique<KvService>(*context_);
     maintenance_ = std::make_unique<MaintenanceService>(*context_, readers_);
     watch_ = std::make_unique<WatchService>(*context_);
@@ -146,16 +146,16 @@ class InstallFixture final : replica::ReplicaListener, ReadFailure {
   io::sim::Node& client_;
   io::MemoryLedger memory_{node_.world().loop};
   ServerConfig config_;
-  Leadership leadership_;
+  node::Leadership leadership_;
   std::unique_ptr<StateMachine> machine_;
-  std::unique_ptr<RequestTimeouts> timeouts_;
+  std::unique_ptr<node::RequestTimeouts> timeouts_;
   PasswordQueue passwords_{node_.world().workers, config_.auth.bcrypt_cost};
   std::unique_ptr<peer::Member> member_;
   std::unique_ptr<RunningEtcd> running_;
   ServiceContext* context_ = nullptr;
   std::unique_ptr<KvService> kv_;
-  StoreReaderPool readers_{memory_};
-  std::unique_ptr<AdminService> admin_;
+  node::StoreReaderPool readers_{memory_};
+  std::unique_ptr<node::AdminService> admin_;
   std::unique_ptr<MaintenanceService> maintenance_;
   std::unique_ptr<WatchService> watch_;
   std::unique_ptr<rpc::Server> server_;

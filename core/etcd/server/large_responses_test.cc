@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/api/lease.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/testing/test_watch.h"
 

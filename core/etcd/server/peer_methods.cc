@@ -2,6 +2,7 @@
 
 #include <functional>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/peer_paths.h"
 #include "core/node/parse.h"
 #include "core/node/version.h"
@@ -9,9 +10,9 @@
 
 namespace etcd {
 
-void PeerMethods::add_to(PeerService& peers, Level understood) {
-  peers.add_constant(kPeerVersionPath, kEtcdVersion);
-  if (understood >= Level::downgrades) peers.add(kPeerHashPath, std::bind_front(&PeerMethods::hash_keys, this));
+void PeerMethods::add_to(node::PeerService& peers, node::Level understood) {
+  peers.add_constant(kPeerVersionPath, node::kEtcdVersion);
+  if (understood >= node::Level::downgrades) peers.add(kPeerHashPath, std::bind_front(&PeerMethods::hash_keys, this));
   peers.add(kPeerRenewPath, std::bind_front(&PeerMethods::ask_lease, this, LeaseCall::Kind::renew, kPeerRenewPath));
   peers.add(kPeerTimeToLivePath, std::bind_front(&PeerMethods::ask_lease, this, LeaseCall::Kind::time_to_live, kPeerTimeToLivePath));
   peers.server().add_http("/version", version_page_);
@@ -27,7 +28,7 @@ void PeerMethods::hash_keys(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerHashPath);
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   etcdserverpb::HashKVRequest question;
-  if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
+  if (!node::parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
   hashes_.take(leases_->context, *slices_, hashes_).start(call, question, HashRequester::member);
 }
 
@@ -35,7 +36,7 @@ void PeerMethods::ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::Un
   const std::optional<std::string_view> bytes = peer::unseal(request, path);
   if (!bytes) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
   etcdserverpb::LeaseTimeToLiveRequest question;
-  if (!parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
+  if (!node::parse(question, *bytes)) return call.fail(to_status(ErrorId::unmarshal_failed));
   lease_calls_.take(*leases_, lease_calls_).start(call, kind, LeaseCall::By::member, question);
 }
 

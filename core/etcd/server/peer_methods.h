@@ -20,7 +20,7 @@ namespace etcd {
 
 class PeerMethods {
  public:
-  void add_to(PeerService& peers, Level understood);
+  void add_to(node::PeerService& peers, node::Level understood);
   // The member has opened its files.
   void begin(LeaseContext& leases);
 
@@ -29,9 +29,9 @@ class PeerMethods {
   void ask_lease(LeaseCall::Kind kind, std::string_view path, rpc::UnaryCall& call, std::string_view request);
 
   LeaseContext* leases_ = nullptr;
-  Pool<LeaseCall> lease_calls_;
-  std::optional<SliceQueue> slices_;
-  Pool<HashOperation> hashes_;
+  node::Pool<LeaseCall> lease_calls_;
+  std::optional<node::SliceQueue> slices_;
+  node::Pool<HashOperation> hashes_;
   VersionPage version_page_;
 };
 

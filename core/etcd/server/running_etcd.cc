@@ -36,7 +36,7 @@ std::int32_t first_stream_id(std::uint64_t calls) {
 
 }  // namespace
 
-RunningEtcd::RunningEtcd(const MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords)
+RunningEtcd::RunningEtcd(const node::MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords)
     : passwords_(passwords),
       callers_(parts.world, config, machine),
       context_(parts, config, machine, callers_),
@@ -45,12 +45,12 @@ RunningEtcd::RunningEtcd(const MemberParts& parts, const ServerConfig& config, S
       lease_context_{context_, lessor_, leader_channel_},
       requests_(context_) {}
 
-#define TASK(name) std::unique_ptr<BackgroundTask> make_##name(ServiceContext& context);
+#define TASK(name) std::unique_ptr<node::BackgroundTask> make_##name(ServiceContext& context);
 #include "core/etcd/server/background_tasks.inc"
 #undef TASK
 
-std::vector<std::unique_ptr<BackgroundTask>> RunningEtcd::make_tasks() {
-  std::vector<std::unique_ptr<BackgroundTask>> tasks;
+std::vector<std::unique_ptr<node::BackgroundTask>> RunningEtcd::make_tasks() {
+  std::vector<std::unique_ptr<node::BackgroundTask>> tasks;
 #define TASK(name) tasks.push_back(make_##name(context_));
 #include "core/etcd/server/background_tasks.inc"
 #undef TASK
@@ -60,7 +60,7 @@ std::vector<std::unique_ptr<BackgroundTask>> RunningEtcd::make_tasks() {
   return tasks;
 }
 
-void RunningEtcd::add_to(ClientPort& port) {
+void RunningEtcd::add_to(node::ClientPort& port) {
   port_ = &port;
   rpc::Server& server = port.server();
   auto& kv = port.add<KvService>(context_);
@@ -73,7 +73,7 @@ void RunningEtcd::add_to(ClientPort& port) {
   auto& local = port.make<LocalServices>(kv.range(), kv.txn(), kv.delete_range(), lease.grant(), watch.watch());
   port.add<LockService>(context_, local);
   port.add<ElectionService>(context_, local);
-  if (context_.config.has_json_gateway) port.add<JsonGateway>(context_, server, gateway_routes());
+  if (context_.config.has_json_gateway) port.add<node::JsonGateway>(context_, server, gateway_routes());
 
   auto& version = port.make<VersionPage>();
   version.begin(context_);
@@ -108,23 +108,23 @@ base::Status RunningEtcd::on_serving() {
   return {};
 }
 
-std::optional<ErrorId> RunningEtcd::refused_command(std::uint8_t kind) const {
+std::optional<node::ErrorId> RunningEtcd::refused_command(std::uint8_t kind) const {
   return context_.is_standby() && changes_data(CommandKind{kind}) ? std::optional(ErrorId::standby) : std::nullopt;
 }
 
-void RunningEtcd::add_metrics(MetricsText& text) {
+void RunningEtcd::add_metrics(node::MetricsText& text) {
   add_etcd_families(text, context_);
   if (context_.is_standby()) add_standby_families(text, context_);
 }
 
 void RunningEtcd::add_status(etcdserverpb::StatusResponse& response) {
-  response.set_storageversion(to_storage_version(context_.machine.members().cluster_version()));
-  const std::optional<Version>& downgrade = context_.machine.downgrade().target();
+  response.set_storageversion(node::to_storage_version(context_.machine.members().cluster_version()));
+  const std::optional<node::Version>& downgrade = context_.machine.downgrade().target();
   response.mutable_downgradeinfo()->set_enabled(downgrade.has_value());
-  if (downgrade) response.mutable_downgradeinfo()->set_targetversion(to_cluster_version(*downgrade));
+  if (downgrade) response.mutable_downgradeinfo()->set_targetversion(node::to_cluster_version(*downgrade));
 }
 
-std::unique_ptr<BackupSource> RunningEtcd::make_backup(base::EntryId applied) {
+std::unique_ptr<node::BackupSource> RunningEtcd::make_backup(base::EntryId applied) {
   return std::make_unique<BackupWriter>(context_.machine.backend(), BackupMoment{applied, context_.machine.cleared()},
                                         records_at_once(context_.config.tuning));
 }

@@ -19,25 +19,25 @@ namespace etcd {
 
 class Follower;
 
-class RunningEtcd final : public RunningApplication, private InitialCheckListener {
+class RunningEtcd final : public node::RunningApplication, private InitialCheckListener {
  public:
   // All references outlive it.
-  RunningEtcd(const MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords);
+  RunningEtcd(const node::MemberParts& parts, const ServerConfig& config, StateMachine& machine, PasswordQueue& passwords);
   LeaseContext& lease_context() { return lease_context_; }
 
  private:
-  Context& context() override { return context_; }
-  std::vector<std::unique_ptr<BackgroundTask>> make_tasks() override;
-  RequestObserver& request_observer() override { return requests_; }
-  void add_to(ClientPort& port) override;
+  node::Context& context() override { return context_; }
+  std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override;
+  node::RequestObserver& request_observer() override { return requests_; }
+  void add_to(node::ClientPort& port) override;
   bool begin_initial_check(io::Completion& done) override;
   void on_initially_checked(base::Status status) override { checked_->complete(std::move(status)); }
   base::Status on_serving() override;
-  std::optional<ErrorId> refused_command(std::uint8_t kind) const override;
+  std::optional<node::ErrorId> refused_command(std::uint8_t kind) const override;
   void on_leader(base::MemberId leader) override { lessor_.on_leader(leader); }
-  void add_metrics(MetricsText& text) override;
+  void add_metrics(node::MetricsText& text) override;
   void add_status(etcdserverpb::StatusResponse& response) override;
-  std::unique_ptr<BackupSource> make_backup(base::EntryId applied) override;
+  std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
   void refuse_requests() override { lessor_.stop(); }
   void on_port_closing() override { history_->stop(); }
@@ -46,14 +46,14 @@ class RunningEtcd final : public RunningApplication, private InitialCheckListene
   Callers callers_;
   ServiceContext context_;
   Lessor lessor_;
-  LeaderChannel leader_channel_;
+  node::LeaderChannel leader_channel_;
   LeaseContext lease_context_;
   KvRequestObserver requests_;
   std::optional<InitialCheck> initial_check_;
   io::Completion* checked_ = nullptr;
   History* history_ = nullptr;    // owned by the client port
   Follower* follower_ = nullptr;  // one of the tasks
-  ClientPort* port_ = nullptr;
+  node::ClientPort* port_ = nullptr;
 };
 
 }  // namespace etcd

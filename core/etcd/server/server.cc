@@ -17,41 +17,41 @@ namespace etcd {
 
 namespace {
 
-class Etcd final : public Application {
+class Etcd final : public node::Application {
  public:
   Etcd(const io::World& world, ServerConfig config)
       : world_(world),
         config_(std::move(config)),
-        machine_(world_, store_options(config_.tuning), compaction_pace(config_), config_.understood_level, config_.tuning.slice_steps_max,
-                 config_.tuning.limits),
+        machine_(world_, node::store_options(config_.tuning), compaction_pace(config_), config_.understood_level,
+                 config_.tuning.slice_steps_max, config_.tuning.limits),
         passwords_(world_.workers, config_.auth.bcrypt_cost) {}
 
   std::string_view name() const override { return "etcd"; }
-  const Config& config() const override { return config_; }
+  const node::Config& config() const override { return config_; }
   const node::Tuning& tuning() const override { return config_.tuning; }
-  Machine& machine() override { return machine_; }
+  node::Machine& machine() override { return machine_; }
 
   void on_starting() override {
     world_.observer.log(io::Level::info, "starting an etcd server",
-                        {{"etcd-version", kEtcdVersion}, {"name", std::string_view(config_.name)}});
+                        {{"etcd-version", node::kEtcdVersion}, {"name", std::string_view(config_.name)}});
   }
 
-  void add_to(PeerService& peers) override {
+  void add_to(node::PeerService& peers) override {
     peer_methods_.add_to(peers, config_.understood_level);
     peers.server().add_unary(kPeerImportPath, import_record_);
   }
 
   base::Status check_opened() override {
     const std::string& cluster_version = machine_.members().cluster_version();
-    const std::optional<Version> version = parse_version(cluster_version);
-    if (version && *version > *parse_version(kClusterVersion)) {
+    const std::optional<node::Version> version = node::parse_version(cluster_version);
+    if (version && *version > *node::parse_version(node::kClusterVersion)) {
       return base::fail(base::Code::invalid, "cluster cannot be downgraded: its version is " + cluster_version +
-                                                 ", and this server supports versions up to " + std::string(kClusterVersion));
+                                                 ", and this server supports versions up to " + std::string(node::kClusterVersion));
     }
     return {};
   }
 
-  std::unique_ptr<RunningApplication> run(const MemberParts& parts) override {
+  std::unique_ptr<node::RunningApplication> run(const node::MemberParts& parts) override {
     auto running = std::make_unique<RunningEtcd>(parts, config_, machine_, passwords_);
     peer_methods_.begin(running->lease_context());
     return running;
@@ -75,11 +75,12 @@ class Etcd final : public Application {
 
 }  // namespace
 
-std::unique_ptr<Application> make_application(const io::World& world, ServerConfig config) {
+std::unique_ptr<node::Application> make_application(const io::World& world, ServerConfig config) {
   return std::make_unique<Etcd>(world, std::move(config));
 }
 
-Server::Server(const io::World& world, ServerConfig config, ServerListener& listener, HostNames* names, ClusterFinder* finder)
+Server::Server(const io::World& world, ServerConfig config, node::ServerListener& listener, node::HostNames* names,
+               node::ClusterFinder* finder)
     : node::Server(world, make_application(world, std::move(config)), listener, names, finder) {}
 
 }  // namespace etcd

@@ -11,12 +11,12 @@
 namespace etcd {
 
 // Requires: validate(config) succeeded.
-std::unique_ptr<Application> make_application(const io::World& world, ServerConfig config);
+std::unique_ptr<node::Application> make_application(const io::World& world, ServerConfig config);
 
 class Server : public node::Server {
  public:
-  Server(const io::World& world, ServerConfig config, ServerListener& listener, HostNames* names = nullptr,
-         ClusterFinder* finder = nullptr);
+  Server(const io::World& world, ServerConfig config, node::ServerListener& listener, node::HostNames* names = nullptr,
+         node::ClusterFinder* finder = nullptr);
 };
 
 }  // namespace etcd

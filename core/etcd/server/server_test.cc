@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_server.h"
 #include "core/etcd/testing/txn_texts.h"
 

@@ -73,7 +73,7 @@ void ChangeStream::read_field(standby::Step& step) {
 void ChangeStream::add_event(std::string_view bytes, standby::Step& step) {
   step_bytes_ += bytes.size();
   mvccpb::Event event;
-  if (!parse(event, bytes) || event.kv().key().empty() || event.kv().mod_revision() < main_) return session_.end(kMalformedWatch);
+  if (!node::parse(event, bytes) || event.kv().key().empty() || event.kv().mod_revision() < main_) return session_.end(kMalformedWatch);
   const mvccpb::KeyValue& kv = event.kv();
   if (kv.mod_revision() > main_ + 1) return on_gap_();
   if (kv.mod_revision() == main_) {
@@ -94,7 +94,7 @@ void ChangeStream::add_event(std::string_view bytes, standby::Step& step) {
 
 void ChangeStream::end_response(standby::Step& step) {
   etcdserverpb::WatchResponse response;
-  if (!parse(response, other_fields_)) return session_.end(kMalformedWatch);
+  if (!node::parse(response, other_fields_)) return session_.end(kMalformedWatch);
   if (response.compact_revision() > 0) return on_gap_();
   if (response.canceled()) return session_.end("the source cancelled the watch: " + response.cancel_reason());
   if (!response.fragment()) step.set_publish(main_);

@@ -16,7 +16,7 @@ void Connection::log_in(const std::string& user, const std::string& password, Th
   call_raw("/etcdserverpb.Auth/Authenticate", request, [this, then = std::move(then)](const rpc::Status& status, std::string& bytes) {
     if (status.code != rpc::StatusCode::ok && !is_error(status, ErrorId::auth_not_enabled)) return on_error_(status);
     etcdserverpb::AuthenticateResponse response;
-    if (parse(response, bytes) && !response.token().empty()) add_metadata("token", response.token());
+    if (node::parse(response, bytes) && !response.token().empty()) add_metadata("token", response.token());
     then();
   });
 }

@@ -49,7 +49,7 @@ class Connection {
     auto on_result = [this, then = std::move(then)](const rpc::Status& status, std::string& bytes) {
       if (status.code != rpc::StatusCode::ok) return on_error_(status);
       Response response;
-      parse(response, bytes) ? then(response) : on_error_({rpc::StatusCode::internal, "the response is malformed"});
+      node::parse(response, bytes) ? then(response) : on_error_({rpc::StatusCode::internal, "the response is malformed"});
     };
     call_raw(path, request, std::move(on_result), timeout);
   }

@@ -87,7 +87,7 @@ void Follower::open_port() {
 void Follower::lead() {
   const base::Instant now = context_.world.clock.now();
   context_.standby_lag = {std::max<std::int64_t>(memory_.source_revision - state().revision(), 0), now - memory_.current_at};
-  if (context_.machine.members().level() < Level::standby) return;
+  if (context_.machine.members().level() < node::Level::standby) return;
   if (link_.is_free(now) && (state().report().stopped().empty() || phase_ == standby::FORCING)) follow();
   if (link_.part) link_.part->wake();
   // A snapshot that is being loaded is newer than the standby's data, so a forced promotion waits for it.

@@ -13,7 +13,7 @@
 
 namespace etcd {
 
-class Follower final : public BackgroundTask, private io::EndOfTurn, private io::Timer {
+class Follower final : public node::BackgroundTask, private io::EndOfTurn, private io::Timer {
  public:
   explicit Follower(ServiceContext& context);
   ~Follower() override { stop(); }

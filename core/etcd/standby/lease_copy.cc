@@ -19,7 +19,8 @@ void LeaseCopy::run(bool is_final, Then then) {
                      if (status.code != rpc::StatusCode::ok) return on_error_(status);
                      auto sort = [ids = listed_, list = std::move(bytes)]() -> base::Status {
                        etcdserverpb::LeaseLeasesResponse response;
-                       if (!parse(response, list)) return base::fail(base::Code::invalid, "the source sent a malformed list of leases");
+                       if (!node::parse(response, list))
+                         return base::fail(base::Code::invalid, "the source sent a malformed list of leases");
                        for (const etcdserverpb::LeaseStatus& lease : response.leases()) ids->push_back(lease.id());
                        std::sort(ids->begin(), ids->end());
                        return {};

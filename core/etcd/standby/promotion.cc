@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/standby/standby_service.h"
 #include "io/address.h"
 

@@ -8,7 +8,7 @@
 namespace etcd {
 namespace {
 
-struct SessionJob final : WorkerTask {
+struct SessionJob final : node::WorkerTask {
   void run() override { status = job(); }
   void finished() override { then(status); }
   std::function<base::Status()> job;

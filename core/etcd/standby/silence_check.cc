@@ -42,7 +42,7 @@ void SilenceCheck::probe(const io::Address& address) {
   Connection::Stream& watch = probes_.emplace_back();
   watch.on_data = [this, decide](std::string_view message) {
     etcdserverpb::WatchResponse response;
-    const std::uint64_t cluster = parse(response, message) ? response.header().cluster_id() : 0;
+    const std::uint64_t cluster = node::parse(response, message) ? response.header().cluster_id() : 0;
     decide(cluster == 0 || cluster == session_.state().report().source_cluster());
   };
   watch.on_end = [&connection, decide](const rpc::Status& /*status*/) { decide(connection.is_connected()); };

@@ -32,7 +32,7 @@ SnapshotCopy::~SnapshotCopy() {
 
 void SnapshotCopy::on_chunk(std::string_view message) {
   etcdserverpb::SnapshotResponse response;
-  if (!parse(response, message)) return session_.end("the source sent a malformed snapshot");
+  if (!node::parse(response, message)) return session_.end("the source sent a malformed snapshot");
   if (downloaded_bytes_ == 0 && !session_.context.machine.backend().has_room_for(response.remaining_bytes())) {
     return session_.end("the disk of the standby's leader has no space for a snapshot of " + std::to_string(response.remaining_bytes()) +
                         " bytes");

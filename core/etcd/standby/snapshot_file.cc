@@ -20,7 +20,7 @@ base::Status SnapshotFile::append(std::string_view bytes) {
     if (base::Status removed = disk_.remove(kName); !removed) return removed;
   }
   tail_ += bytes;
-  const std::size_t summed = tail_.size() - std::min(tail_.size(), kChecksumBytes);
+  const std::size_t summed = tail_.size() - std::min(tail_.size(), node::kChecksumBytes);
   sum_.add(std::string_view(tail_).substr(0, summed));
   tail_.erase(0, summed);
   return file_->write(std::exchange(size_, size_ + bytes.size()), base::as_bytes(bytes));
@@ -40,7 +40,7 @@ base::Status SnapshotFile::open() {
 }
 
 base::Status SnapshotFile::read_users() {
-  struct Records final : RowConsumer {
+  struct Records final : node::RowConsumer {
     base::Status take(const sqlite::RowView& row) override {
       constexpr std::size_t kBytesMax = 4U << 20U;  // they are one log entry
       base::wire::append_message(bytes, 1, row.value);

@@ -54,7 +54,7 @@ class SnapshotFile final : private base::Source {
   const std::pair<std::int64_t, std::int64_t> known_;  // the standby's last row
   std::unique_ptr<io::PageFile> file_;
   std::uint64_t size_ = 0;
-  Sha256 sum_;
+  node::Sha256 sum_;
   std::string tail_;  // the last bytes, which are the checksum in the end
   std::optional<BackupFile> backup_;
   std::optional<bbolt::Cursor> cursor_;

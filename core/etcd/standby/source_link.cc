@@ -7,6 +7,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/text.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
 #include "core/node/request/quota.h"
 #include "io/address.h"
@@ -239,7 +240,7 @@ void SourceLink::follow_compaction() {
     compaction_probe_.on_end = on_error_;
     compaction_probe_.on_data = [this](std::string_view message) {
       etcdserverpb::WatchResponse response;
-      if (parse(response, message) && !response.canceled()) return;
+      if (node::parse(response, message) && !response.canceled()) return;
       source_.cancel(compaction_probe_);
       compact(response.compact_revision(), [this] { follow_leases(); });
     };

@@ -20,7 +20,7 @@ class StandbyService final : private TypedHandler<standby::ControlRequest> {
     writes_.take(context_, writes_).start(call, encode_command(CommandKind::standby_control, request));
   }
 
-  Pool<WriteOperation> writes_;
+  node::Pool<node::WriteOperation> writes_;
 };
 
 }  // namespace etcd

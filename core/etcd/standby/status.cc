@@ -26,7 +26,7 @@ double lag_seconds(const ServiceContext& context) { return std::chrono::duration
 
 std::string name_of(standby::Phase phase) { return base::lower(standby::Phase_Name(phase == standby::NONE ? standby::COPYING : phase)); }
 
-void add_standby_families(MetricsText& text, const ServiceContext& context) {
+void add_standby_families(node::MetricsText& text, const ServiceContext& context) {
   const standby::State& state = context.machine.standby().state();
   text.gauge("lockstep_standby_info", "The phase of this standby, and whether this member's client port is open.", 1,
              {{"client_port", context.config.listen_interim.empty() ? "open" : "closed"}, {"phase", name_of(state.phase())}});
@@ -41,7 +41,7 @@ void add_standby_families(MetricsText& text, const ServiceContext& context) {
   if (!context.standby_lag) return;
   text.gauge("lockstep_standby_lag_revisions", "Revisions that the source is known to have and the standby lacks. Only on the leader.",
              context.standby_lag->revisions);
-  text.add(MetricsText::Kind::gauge, "lockstep_standby_lag_seconds",
+  text.add(node::MetricsText::Kind::gauge, "lockstep_standby_lag_seconds",
            "The standby has all that its source had this long ago. Only on the leader.", lag_seconds(context));
 }
 

@@ -12,7 +12,7 @@ namespace etcd {
 std::string name_of(standby::Phase phase);
 
 // Both require: context.is_standby().
-void add_standby_families(MetricsText& text, const ServiceContext& context);
+void add_standby_families(node::MetricsText& text, const ServiceContext& context);
 nlohmann::json standby_json(const ServiceContext& context);
 
 }  // namespace etcd

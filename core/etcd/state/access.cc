@@ -1,5 +1,7 @@
 #include "core/etcd/state/access.h"
 
+#include "core/etcd/errors.h"
+
 namespace etcd {
 
 // --- single checks --------------------------------------------------------------------------------------

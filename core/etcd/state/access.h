@@ -39,7 +39,7 @@ class Access {
   // Passes if the client's auth revision is current or unset, which means that data read since its request may still be returned.
   Refusal is_still_valid() const;
 
-  const Credential& who() const { return author_.credential; }
+  const node::Credential& who() const { return author_.credential; }
 
  private:
   enum class Way : std::uint8_t { read, write };

@@ -2,15 +2,17 @@
 
 #include <algorithm>
 
+#include "core/etcd/errors.h"
+
 namespace etcd {
 
 namespace {
 
-Refusal refused_by_corruption(const Alarms& alarms) {
+Refusal refused_by_corruption(const node::Alarms& alarms) {
   return alarms.is_active(etcdserverpb::CORRUPT) ? Refusal(ErrorId::corrupt) : Refusal();
 }
 
-Refusal refused_as_growth(const Alarms& alarms) {
+Refusal refused_as_growth(const node::Alarms& alarms) {
   if (const Refusal refused = refused_by_corruption(alarms)) return refused;
   return alarms.is_active(etcdserverpb::NOSPACE) ? Refusal(ErrorId::no_space) : Refusal();
 }
@@ -26,19 +28,23 @@ bool has_put(const etcdserverpb::TxnRequest& request) {
 
 }  // namespace
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::PutRequest& /*request*/) { return refused_as_growth(alarms); }
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::PutRequest& /*request*/) { return refused_as_growth(alarms); }
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::DeleteRangeRequest& /*request*/) { return refused_by_corruption(alarms); }
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::DeleteRangeRequest& /*request*/) {
+  return refused_by_corruption(alarms);
+}
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::TxnRequest& request) {
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::TxnRequest& request) {
   if (const Refusal refused = refused_by_corruption(alarms)) return refused;
   return alarms.is_active(etcdserverpb::NOSPACE) && has_put(request) ? Refusal(ErrorId::no_space) : Refusal();
 }
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::CompactionRequest& /*request*/) { return refused_by_corruption(alarms); }
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::CompactionRequest& /*request*/) { return refused_by_corruption(alarms); }
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseGrantRequest& /*request*/) { return refused_as_growth(alarms); }
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::LeaseGrantRequest& /*request*/) { return refused_as_growth(alarms); }
 
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseRevokeRequest& /*request*/) { return refused_by_corruption(alarms); }
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::LeaseRevokeRequest& /*request*/) {
+  return refused_by_corruption(alarms);
+}
 
 }  // namespace etcd

@@ -13,13 +13,13 @@
 namespace etcd {
 
 // CORRUPT rejects every change to keys or leases. NOSPACE rejects those that add data.
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::PutRequest& request);
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::DeleteRangeRequest& request);
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::TxnRequest& request);
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::CompactionRequest& request);
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseGrantRequest& request);
-Refusal refused_by(const Alarms& alarms, const etcdserverpb::LeaseRevokeRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::PutRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::DeleteRangeRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::TxnRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::CompactionRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::LeaseGrantRequest& request);
+Refusal refused_by(const node::Alarms& alarms, const etcdserverpb::LeaseRevokeRequest& request);
 // A checkpoint is the leader's bookkeeping, not a client request.
-inline Refusal refused_by(const Alarms& /*alarms*/, const etcdserverpb::LeaseCheckpointRequest& /*request*/) { return {}; }
+inline Refusal refused_by(const node::Alarms& /*alarms*/, const etcdserverpb::LeaseCheckpointRequest& /*request*/) { return {}; }
 
 }  // namespace etcd

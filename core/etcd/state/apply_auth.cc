@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/rpc/base64.h"
 #include "storage/mvcc/key_range.h"
 

@@ -6,6 +6,7 @@
 
 #include "core/api/membership.pb.h"
 #include "core/etcd/command.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/state/access.h"
 #include "core/etcd/state/apply_alarm.h"
 #include "core/etcd/state/apply_auth.h"
@@ -33,7 +34,7 @@ struct Entry {
   bool is_answered() const { return answer != nullptr; }
   base::Result<bool> refuse(ErrorId why) const {
     run.note_refusal(why);
-    if (answer != nullptr) append_error(*answer, why);
+    if (answer != nullptr) node::append_error(*answer, why);
     return true;
   }
 };
@@ -44,14 +45,14 @@ using Application = base::Result<bool> (*)(OpenStore& store, const Entry& entry)
 Access access_of(const OpenStore& store, const Entry& entry) { return {store.users(), store.leases(), entry.author}; }
 
 ResponseLimit response_limit_of(const OpenStore& store, const Entry& entry) {
-  return {entry.run.limits().write_response_bytes, store.members().level() >= Level::response_limit};
+  return {entry.run.limits().write_response_bytes, store.members().level() >= node::Level::response_limit};
 }
 
 // For the KV and Lease services, where the message is the client's request.
 template <typename Request>
 base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
   Request request;
-  if (!parse(request, entry.command.message)) return false;
+  if (!node::parse(request, entry.command.message)) return false;
   if (const Refusal refused = refused_by(store.alarms(), request)) return entry.refuse(*refused);
   if (const Refusal refused = refused_by(access_of(store, entry), request)) return entry.refuse(*refused);
   const base::Result<Refusal> refused = apply(store.store(), store.leases(), request, entry.header, entry.answer);
@@ -64,7 +65,7 @@ base::Result<bool> apply_request(OpenStore& store, const Entry& entry) {
 template <typename Request>
 base::Result<bool> begin_request(OpenStore& store, const Entry& entry) {
   Request request;
-  if (!parse(request, entry.command.message)) return false;
+  if (!node::parse(request, entry.command.message)) return false;
   if (const Refusal refused = refused_by(store.alarms(), request)) return entry.refuse(*refused);
   if (const Refusal refused = refused_by(access_of(store, entry), request)) return entry.refuse(*refused);
   if constexpr (std::is_same_v<Request, etcdserverpb::DeleteRangeRequest>) {
@@ -83,7 +84,7 @@ base::Result<bool> begin_txn(OpenStore& store, const Entry& entry) {
     return true;
   }
   etcdserverpb::TxnRequest request;
-  if (!parse(request, message)) return false;
+  if (!node::parse(request, message)) return false;
   if (const Refusal refused = refused_by(store.alarms(), request)) return entry.refuse(*refused);
   entry.run.begin(store.store(),
                   make_entry(store, request, access_of(store, entry), entry.header, entry.is_answered(), response_limit_of(store, entry)));
@@ -98,9 +99,9 @@ base::Result<bool> apply_compaction(OpenStore& store, const Entry& entry) {
 
 base::Result<bool> apply_cluster_version(OpenStore& store, const Entry& entry) {
   membershippb::ClusterVersionSetRequest request;
-  if (!parse(request, entry.command.message) || !parse_version(request.ver())) return false;
+  if (!node::parse(request, entry.command.message) || !node::parse_version(request.ver())) return false;
   store.members().set_cluster_version(request, store.downgrade().target());
-  if (entry.answer != nullptr) begin_ok(*entry.answer);
+  if (entry.answer != nullptr) node::begin_ok(*entry.answer);
   return true;
 }
 
@@ -112,20 +113,20 @@ Header current_header(const OpenStore& store, const Entry& entry) {
 
 base::Result<bool> apply_downgrade(OpenStore& store, const Entry& entry) {
   membershippb::DowngradeInfoSetRequest request;
-  if (!parse(request, entry.command.message)) return false;
-  const std::optional<Version> target = parse_version(request.ver());
+  if (!node::parse(request, entry.command.message)) return false;
+  const std::optional<node::Version> target = node::parse_version(request.ver());
   if (request.enabled() && !target) return false;
   const std::string& cluster_version = store.members().cluster_version();
   if (request.enabled()) {
-    if (const Refusal refused = refused_downgrade(parse_version(cluster_version), store.downgrade(), *target))
+    if (const Refusal refused = refused_downgrade(node::parse_version(cluster_version), store.downgrade(), *target))
       return entry.refuse(*refused);
   }
   store.downgrade().set(request);
   if (entry.answer == nullptr) return true;
-  begin_ok(*entry.answer);
+  node::begin_ok(*entry.answer);
   append_header(*entry.answer, current_header(store, entry));
   etcdserverpb::DowngradeResponse response;
-  response.set_version(to_major_minor(cluster_version));
+  response.set_version(node::to_major_minor(cluster_version));
   response.AppendToString(entry.answer);
   return true;
 }
@@ -136,25 +137,25 @@ base::Result<bool> apply_for_node(OpenStore& store, const Entry& entry) {
   header.set_member_id(entry.header.member.value());
   header.set_revision(to_signed(store.store().current()));
   header.set_raft_term(entry.header.term.value());
-  return apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, header, entry.answer);
+  return node::apply_node_command(store, static_cast<std::uint8_t>(entry.command.kind), entry.command.message, header, entry.answer);
 }
 
 // For the Auth service. The author's permission is checked first.
 template <typename Request>
 base::Result<bool> apply_auth(OpenStore& store, const Entry& entry) {
   Request request;
-  if (!parse(request, entry.command.message)) return false;
+  if (!node::parse(request, entry.command.message)) return false;
   if (const Refusal refused = access_of(store, entry).as_admin()) return entry.refuse(*refused);
   if (const Refusal refused = change(store.users(), request)) return entry.refuse(*refused);
   if (entry.answer == nullptr) return true;
-  begin_ok(*entry.answer);
+  node::begin_ok(*entry.answer);
   append_header(*entry.answer, current_header(store, entry));
   return true;
 }
 
 base::Result<bool> begin_role_removal(OpenStore& store, const Entry& entry) {
   etcdserverpb::AuthRoleDeleteRequest request;
-  if (!parse(request, entry.command.message)) return false;
+  if (!node::parse(request, entry.command.message)) return false;
   if (const Refusal refused = access_of(store, entry).as_admin()) return entry.refuse(*refused);
   if (const Refusal refused = refused_by(store.users(), request)) return entry.refuse(*refused);
   entry.run.begin(store.store(), make_entry(store, request, entry.header, entry.is_answered()));
@@ -163,11 +164,11 @@ base::Result<bool> begin_role_removal(OpenStore& store, const Entry& entry) {
 
 base::Result<bool> apply_login(OpenStore& store, const Entry& entry) {
   lockstep::records::Login login;
-  if (!parse(login, entry.command.message)) return false;
+  if (!node::parse(login, entry.command.message)) return false;
   etcdserverpb::AuthenticateResponse response;
   if (const Refusal refused = log_in(store.users(), login, entry.id.index, *response.mutable_token())) return entry.refuse(*refused);
   if (entry.answer == nullptr) return true;
-  begin_ok(*entry.answer);
+  node::begin_ok(*entry.answer);
   append_header(*entry.answer, current_header(store, entry));
   response.AppendToString(entry.answer);
   return true;
@@ -175,19 +176,19 @@ base::Result<bool> apply_login(OpenStore& store, const Entry& entry) {
 
 base::Result<bool> apply_standby_step(OpenStore& store, const Entry& entry) {
   standby::Step step;
-  if (!parse(step, entry.command.message)) return false;
+  if (!node::parse(step, entry.command.message)) return false;
   if (!entry.author.is_member || !apply_step(store, step, entry.id.index, entry.run)) return entry.refuse(ErrorId::raft_proposal_dropped);
-  if (entry.answer != nullptr && !entry.run.is_open()) begin_ok(*entry.answer);
+  if (entry.answer != nullptr && !entry.run.is_open()) node::begin_ok(*entry.answer);
   return true;
 }
 
 base::Result<bool> apply_standby_control(OpenStore& store, const Entry& entry) {
   standby::ControlRequest request;
-  if (!parse(request, entry.command.message)) return false;
+  if (!node::parse(request, entry.command.message)) return false;
   if (const Refusal refused = access_of(store, entry).as_admin()) return entry.refuse(*refused);
   apply_control(store.standby(), request);
   if (entry.answer == nullptr) return true;
-  begin_ok(*entry.answer);
+  node::begin_ok(*entry.answer);
   store.standby().state().AppendToString(entry.answer);
   return true;
 }
@@ -229,18 +230,18 @@ Application application_of(CommandKind kind) {
 template <typename Message>
 bool is_message(std::string_view bytes) {
   Message message;
-  return parse(message, bytes);
+  return node::parse(message, bytes);
 }
 
 template <typename Message, typename Test>
 bool is_message(std::string_view bytes, const Test& test) {
   Message message;
-  return parse(message, bytes) && test(message);
+  return node::parse(message, bytes) && test(message);
 }
 
 }  // namespace
 
-bool is_applicable(std::string_view command, Level understood, const Limits& limits) {
+bool is_applicable(std::string_view command, node::Level understood, const Limits& limits) {
   const std::optional<CommandView> view = decode_command(command);
   if (!view || level_of(view->kind) > understood) return false;
   const std::string_view bytes = view->message;
@@ -251,13 +252,13 @@ bool is_applicable(std::string_view command, Level understood, const Limits& lim
     case CommandKind::compact: return is_message<etcdserverpb::CompactionRequest>(bytes);
     case CommandKind::set_cluster_version:
       return is_message<membershippb::ClusterVersionSetRequest>(bytes,
-                                                                [](const auto& set) { return parse_version(set.ver()).has_value(); });
+                                                                [](const auto& set) { return node::parse_version(set.ver()).has_value(); });
     case CommandKind::lease_grant: return is_message<etcdserverpb::LeaseGrantRequest>(bytes);
     case CommandKind::lease_revoke: return is_message<etcdserverpb::LeaseRevokeRequest>(bytes);
     case CommandKind::lease_checkpoint: return is_message<etcdserverpb::LeaseCheckpointRequest>(bytes);
     case CommandKind::publish_member:
     case CommandKind::raise_level:
-    case CommandKind::alarm: return is_applicable_node_command(static_cast<std::uint8_t>(view->kind), bytes, understood);
+    case CommandKind::alarm: return node::is_applicable_node_command(static_cast<std::uint8_t>(view->kind), bytes, understood);
     case CommandKind::auth_enable: return is_message<etcdserverpb::AuthEnableRequest>(bytes);
     case CommandKind::auth_disable: return is_message<etcdserverpb::AuthDisableRequest>(bytes);
     case CommandKind::user_add: return is_message<etcdserverpb::AuthUserAddRequest>(bytes);
@@ -271,16 +272,16 @@ bool is_applicable(std::string_view command, Level understood, const Limits& lim
     case CommandKind::role_revoke_permission: return is_message<etcdserverpb::AuthRoleRevokePermissionRequest>(bytes);
     case CommandKind::login: return is_message<lockstep::records::Login>(bytes);
     case CommandKind::downgrade:
-      return is_message<membershippb::DowngradeInfoSetRequest>(bytes,
-                                                               [](const auto& set) { return !set.enabled() || parse_version(set.ver()); });
+      return is_message<membershippb::DowngradeInfoSetRequest>(
+          bytes, [](const auto& set) { return !set.enabled() || node::parse_version(set.ver()); });
     case CommandKind::standby_step: return is_message<standby::Step>(bytes);
     case CommandKind::standby_control: return is_message<standby::ControlRequest>(bytes);
   }
   return false;
 }
 
-base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
-                           EntryRun& run) {
+base::Status apply_command(OpenStore& store, const replica::Command& command, node::Level understood, const Header& header,
+                           std::string* answer, EntryRun& run) {
   const std::optional<CommandView> view = decode_command(command.bytes);
   Application application = view && level_of(view->kind) <= understood ? application_of(view->kind) : nullptr;
   if (application != nullptr && store.standby().is_active() && changes_data(view->kind)) application = refuse_on_standby;

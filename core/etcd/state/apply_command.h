@@ -16,11 +16,11 @@ namespace etcd {
 // Applies one entry to `store`; apply_kv.h describes `answer` and `header`. An error stops the member. It is a disk error, or `invalid` for
 // an unknown command, which includes those above the level `understood`. A command that may change any number of keys has only started when
 // this returns, and `run` is then open.
-base::Status apply_command(OpenStore& store, const replica::Command& command, Level understood, const Header& header, std::string* answer,
-                           EntryRun& run);
+base::Status apply_command(OpenStore& store, const replica::Command& command, node::Level understood, const Header& header,
+                           std::string* answer, EntryRun& run);
 
 // False: apply_command() would stop every member at this command, so a leader must keep it out of the log. A transaction that is too large
 // to parse in one turn passes, and is refused when it is applied if it is malformed.
-bool is_applicable(std::string_view command, Level understood, const Limits& limits);
+bool is_applicable(std::string_view command, node::Level understood, const Limits& limits);
 
 }  // namespace etcd

@@ -35,22 +35,22 @@ TEST_CASE("names and URLs that are not UTF-8 are repaired before they enter the 
   const std::string command = encode_command(CommandKind::publish_member, member);
   REQUIRE(member.ParseFromString(command.substr(1)));
   CHECK_EQ(member.member_attributes().name(), kRepairedName);
-  CHECK(context_of(configuration_member(base::MemberId(5), {"http://z\xfcrich:2380"}, false)).has_value());
+  CHECK(node::context_of(node::configuration_member(base::MemberId(5), {"http://z\xfcrich:2380"}, false)).has_value());
 }
 
 TEST_CASE("a command that would stop a member is not applicable") {
   const google::protobuf::LogSilencer silencer;
-  CHECK_FALSE(is_applicable(kLatin1Publication, kNewestLevel, {}));
-  CHECK_FALSE(is_applicable("", kNewestLevel, {}));
-  CHECK(is_applicable(encode_command(CommandKind::put, testing::put_of("a", "b")), Level::first, {}));
-  CHECK_FALSE(is_applicable("\x0c", Level::first, {}));  // auth_enable
+  CHECK_FALSE(is_applicable(kLatin1Publication, node::kNewestLevel, {}));
+  CHECK_FALSE(is_applicable("", node::kNewestLevel, {}));
+  CHECK(is_applicable(encode_command(CommandKind::put, testing::put_of("a", "b")), node::Level::first, {}));
+  CHECK_FALSE(is_applicable("\x0c", node::Level::first, {}));  // auth_enable
   testing::MachineFixture test;
   for (char kind = 0; kind < 30; ++kind) {
     for (const std::string_view message : {"", "\xff", "\x08\x01", "\x0a\x01\xfc", "\x12\x01\xfc", "\x0a\x01x", "\x78\x63"}) {
       const std::string command = kind + std::string(message);
       CAPTURE(static_cast<int>(kind));
       CAPTURE(message);
-      const bool is_accepted = is_applicable(command, kNewestLevel, {});
+      const bool is_accepted = is_applicable(command, node::kNewestLevel, {});
       const bool is_applied = test.apply_bytes(command, nullptr).has_value();
       if (kind != static_cast<char>(CommandKind::publish_member)) CHECK_EQ(is_accepted, is_applied);
     }
@@ -77,7 +77,7 @@ TEST_CASE("a malformed transaction that is too large for a leader to check is re
   etcdserverpb::TxnRequest txn;
   for (int i = 0; i < 1000; ++i) *txn.add_success()->mutable_request_put() = testing::put_of(std::to_string(i), "v");
   const std::string command = encode_command(CommandKind::txn, txn) + "\x12\x01\xff";
-  REQUIRE(is_applicable(command, kNewestLevel, {}));
+  REQUIRE(is_applicable(command, node::kNewestLevel, {}));
   testing::MachineFixture test;
   CHECK(test.apply_bytes(command, nullptr).has_value());
   CHECK_EQ(test.machine().store().key_count(), 0);

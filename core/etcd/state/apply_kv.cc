@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/state/apply_alarm.h"
 #include "core/etcd/state/kv_changes.h"
 #include "core/etcd/state/txn.h"
@@ -17,7 +18,7 @@ namespace {
 // Runs `change(answer)` as one entry: all of it, or, when it is refused or the disk fails, nothing.
 template <typename Change>
 base::Result<Refusal> as_entry(mvcc::Store& store, std::string* answer, Change&& change) {
-  if (answer != nullptr) begin_ok(*answer);
+  if (answer != nullptr) node::begin_ok(*answer);
   store.begin_entry();
   base::Result<Refusal> refused = change();
   if (refused && !*refused) {
@@ -27,7 +28,7 @@ base::Result<Refusal> as_entry(mvcc::Store& store, std::string* answer, Change&&
   store.abandon_entry();
   if (answer != nullptr) answer->clear();
   if (!refused) return base::fail(refused.error());
-  if (answer != nullptr) append_error(*answer, **refused);
+  if (answer != nullptr) node::append_error(*answer, **refused);
   return refused;
 }
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/base/proto_wire.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 namespace etcd {
 
@@ -13,14 +13,14 @@ constexpr std::uint32_t kGrantedId = 2;   // etcdserverpb.LeaseGrantResponse
 constexpr std::uint32_t kGrantedTtl = 3;  // etcdserverpb.LeaseGrantResponse
 
 Refusal refuse(std::string* answer, ErrorId why) {
-  if (answer != nullptr) append_error(*answer, why);
+  if (answer != nullptr) node::append_error(*answer, why);
   return why;
 }
 
 void accept(const mvcc::Store& store, Header header, std::string* answer) {
   if (answer == nullptr) return;
   header.revision = store.current();
-  begin_ok(*answer);
+  node::begin_ok(*answer);
   append_header(*answer, header);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/proto_wire.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/work.h"
 
 namespace etcd {

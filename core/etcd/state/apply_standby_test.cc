@@ -4,6 +4,7 @@
 #include <google/protobuf/text_format.h>
 
 #include "core/etcd/author.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_machine.h"
 
 namespace etcd {

@@ -19,10 +19,10 @@
 
 namespace etcd {
 
-class ChangeLog : private ClusterChangeLog {
+class ChangeLog : private node::ClusterChangeLog {
  public:
   ChangeLog(io::Observer& observer, const OpenStore& store, base::ClusterId cluster, base::MemberId self)
-      : ClusterChangeLog(observer, store, cluster, self),
+      : node::ClusterChangeLog(observer, store, cluster, self),
         store_(store),
         version_(store.members().cluster_version()),
         was_auth_enabled_(store.users().is_enabled()) {}
@@ -47,13 +47,13 @@ class ChangeLog : private ClusterChangeLog {
  private:
   void log_version() const {
     if (store_.members().cluster_version() == version_) return;
-    const std::string version = to_major_minor(store_.members().cluster_version());
+    const std::string version = node::to_major_minor(store_.members().cluster_version());
     if (version_.empty()) {
       observer_.log(io::Level::info, "set initial cluster version",
                     {{"cluster-id", cluster_}, {"local-member-id", self_}, {"cluster-version", version}});
     } else {
       observer_.log(io::Level::info, "updated cluster version",
-                    {{"cluster-id", cluster_}, {"local-member-id", self_}, {"from", to_major_minor(version_)}, {"to", version}});
+                    {{"cluster-id", cluster_}, {"local-member-id", self_}, {"from", node::to_major_minor(version_)}, {"to", version}});
     }
     observer_.log(io::Level::info, "enabled capabilities for version", {{"cluster-version", version}});
   }
@@ -79,7 +79,7 @@ class ChangeLog : private ClusterChangeLog {
     for (const Line& line : kLines) {
       if (line.kind != command.kind) continue;
       etcdserverpb::AuthRoleAddRequest named;
-      if (parse(named, command.message)) observer_.log(io::Level::info, line.message, {{line.key, named.name()}});
+      if (node::parse(named, command.message)) observer_.log(io::Level::info, line.message, {{line.key, named.name()}});
     }
   }
 

@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
 #include "core/etcd/measures.h"
-#include "core/etcd/node.h"
 #include "core/node/state/store_size.h"
 
 namespace etcd {
@@ -96,8 +95,8 @@ bool Compactor::run_slice() {
   if (!is_compaction) return true;
   measures.add(measure::kCompaction, took);
   measures.set(measure::kLastCompaction, world_.clock.wall_now().nanoseconds / 1'000'000'000);
-  const std::int64_t size = store_size(backend_);
-  const std::int64_t size_in_use = store_size_in_use(backend_);
+  const std::int64_t size = node::store_size(backend_);
+  const std::int64_t size_in_use = node::store_size_in_use(backend_);
   world_.observer.log(io::Level::info, "finished scheduled compaction",
                       {{"compact-revision", mvcc::to_signed(mark.revision)},
                        {"took", base::duration_text(took)},

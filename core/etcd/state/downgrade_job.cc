@@ -10,13 +10,13 @@ void DowngradeJob::on_row(const sqlite::RowView& row) {
   ASSERT(row.id == kRow);
   membershippb::DowngradeInfoSetRequest record;
   const bool is_record = record.ParseFromArray(row.value.data(), static_cast<int>(row.value.size())) && record.enabled();
-  target_ = is_record ? parse_version(record.ver()) : std::nullopt;
+  target_ = is_record ? node::parse_version(record.ver()) : std::nullopt;
   hash_ = hash(row);
   if (!target_) status_ = base::fail(base::Code::damaged, "the downgrade record in the bucket `members` is not valid");
 }
 
 void DowngradeJob::set(const membershippb::DowngradeInfoSetRequest& request) {
-  const std::optional<Version> named = parse_version(request.ver());
+  const std::optional<node::Version> named = node::parse_version(request.ver());
   ASSERT(named.has_value() || !request.enabled());
   if (!request.enabled()) {
     if (!target_ || (named && named != target_)) return;
@@ -30,9 +30,11 @@ void DowngradeJob::set(const membershippb::DowngradeInfoSetRequest& request) {
   backend_.put(std::move(row), nullptr);
 }
 
-std::optional<ErrorId> refused_downgrade(const std::optional<Version>& cluster, const DowngradeJob& job, const Version& target) {
+std::optional<ErrorId> refused_downgrade(const std::optional<node::Version>& cluster, const DowngradeJob& job,
+                                         const node::Version& target) {
   if (!cluster) return ErrorId::cluster_version_unavailable;
-  if (cluster->minor == 0 || target != Version{cluster->major, cluster->minor - 1, 0}) return ErrorId::invalid_downgrade_target_version;
+  if (cluster->minor == 0 || target != node::Version{cluster->major, cluster->minor - 1, 0})
+    return ErrorId::invalid_downgrade_target_version;
   if (job.target()) return ErrorId::downgrade_in_process;
   return std::nullopt;
 }

@@ -10,8 +10,7 @@
 #include "core/api/membership.pb.h"
 #include "core/base/hash.h"
 #include "core/base/result.h"
-#include "core/etcd/node.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/node/version.h"
 #include "storage/sqlite/backend.h"
 
@@ -28,7 +27,7 @@ class DowngradeJob {
   base::Status loaded() const { return status_; }
 
   // nullopt if no downgrade is in progress.
-  const std::optional<Version>& target() const { return target_; }
+  const std::optional<node::Version>& target() const { return target_; }
 
   // Call it within an entry. A request that ends a downgrade may name a target, and then has no effect on a downgrade to another target.
   // Requires: parse_version() accepts the version that it names.
@@ -36,12 +35,12 @@ class DowngradeJob {
 
  private:
   sqlite::Backend& backend_;
-  std::optional<Version> target_;
+  std::optional<node::Version> target_;
   base::Hash128 hash_;  // of the row, while there is one
   base::Status status_;
 };
 
 // Returns the error if a cluster of this version cannot be downgraded to `target` now. The checks are in etcd's order.
-std::optional<ErrorId> refused_downgrade(const std::optional<Version>& cluster, const DowngradeJob& job, const Version& target);
+std::optional<ErrorId> refused_downgrade(const std::optional<node::Version>& cluster, const DowngradeJob& job, const node::Version& target);
 
 }  // namespace etcd

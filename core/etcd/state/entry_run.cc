@@ -38,7 +38,7 @@ base::Status EntryRun::run(const io::Slice& slice, std::string* answer) {
         break;
       case Stage::abandoning:
         if (!store_->abandon_some(slice.left(io::Work::row_added))) break;
-        if (answer != nullptr) append_error(*answer, *refused_);
+        if (answer != nullptr) node::append_error(*answer, *refused_);
         leave();
         break;
     }
@@ -61,10 +61,10 @@ base::Status EntryRun::change(const io::Slice& slice) {
 
 // The replica needs the response in one string, so copy it there part by part.
 void EntryRun::answer_some(std::string* answer) {
-  if (answer != nullptr && entry_->response.is_dropped()) append_error(*answer, ErrorId::response_dropped);
+  if (answer != nullptr && entry_->response.is_dropped()) node::append_error(*answer, ErrorId::response_dropped);
   if (answer != nullptr && answer->empty()) {
     answer->reserve(entry_->response.size() + 1);
-    begin_ok(*answer);
+    node::begin_ok(*answer);
     parts_ = entry_->response.take();
     next_part_ = 0;
   }

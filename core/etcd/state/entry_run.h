@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/limits.h"
 #include "core/etcd/state/kv_changes.h"
 #include "core/etcd/state/response_parts.h"
@@ -39,7 +40,7 @@ class KeyEntry {
 class EntryRun {
  public:
   // Both outlive it.
-  EntryRun(OffLoop& off_loop, const Limits& limits) : off_loop_(off_loop), limits_(limits) {}
+  EntryRun(node::OffLoop& off_loop, const Limits& limits) : off_loop_(off_loop), limits_(limits) {}
   const Limits& limits() const { return limits_; }
 
   // Does no work until run(). Requires: !is_open().
@@ -62,7 +63,7 @@ class EntryRun {
   void answer_some(std::string* answer);
   void end_some(const io::Slice& slice, bool has_whole_slice);
 
-  OffLoop& off_loop_;
+  node::OffLoop& off_loop_;
   const Limits& limits_;
   mvcc::Store* store_ = nullptr;
   std::unique_ptr<KeyEntry> entry_;

@@ -13,9 +13,9 @@
 #include "core/api/kv.pb.h"
 #include "core/base/result.h"
 #include "core/etcd/answer.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/state/leases.h"
 #include "core/etcd/state/response_parts.h"
-#include "core/node/errors.h"
 #include "io/slice.h"
 #include "storage/mvcc/store.h"
 

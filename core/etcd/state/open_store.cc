@@ -19,7 +19,7 @@ struct RetiredStore {
 }  // namespace
 
 OpenStore::OpenStore(const io::World& world, const sqlite::BackendOptions& options, CompactionPace pace, io::WorkQueue& queue)
-    : Store(world, options, queue),
+    : node::Store(world, options, queue),
       store_(backend()),
       compactor_(world, store_, backend(), pace),
       downgrade_(backend()),
@@ -36,9 +36,9 @@ void OpenStore::on_row(const sqlite::RowView& row) {
       if (const base::Result<mvcc::Record> record = loader_.on_key_row(row)) leases_.follow(mvcc::kind_of(row), *record);
       return;
     case sqlite::Bucket::compaction: return loader_.on_row(row);
-    case sqlite::Bucket::members: return row.id == DowngradeJob::kRow ? downgrade_.on_row(row) : Store::on_row(row);
+    case sqlite::Bucket::members: return row.id == DowngradeJob::kRow ? downgrade_.on_row(row) : node::Store::on_row(row);
     case sqlite::Bucket::lease: return leases_.on_row(row);
-    case sqlite::Bucket::alarm: return Store::on_row(row);
+    case sqlite::Bucket::alarm: return node::Store::on_row(row);
     case sqlite::Bucket::auth: return users_.on_row(row);
   }
 }
@@ -64,7 +64,7 @@ base::Status OpenStore::adopt() {
   base::Result<mvcc::Loaded> loaded = std::move(*loaded_);
   loaded_.reset();
   if (!loaded) return base::fail(std::move(loaded.error()));
-  if (base::Status adopted = Store::adopt(); !adopted) return adopted;
+  if (base::Status adopted = node::Store::adopt(); !adopted) return adopted;
   if (base::Status standby = standby_.loaded(); !standby) return standby;
   if (standby_.is_active()) loaded->current = mvcc::revision_from(standby_.state().revision());  // later rows are staged
   if (base::Status downgrade = downgrade_.loaded(); !downgrade) return downgrade;
@@ -77,10 +77,10 @@ base::Status OpenStore::adopt() {
 
 void OpenStore::close(io::Completion& done) {
   compactor_.stop();
-  Store::close(done);
+  node::Store::close(done);
 }
 
-base::Status OpenStore::take_over(Store& old) {
+base::Status OpenStore::take_over(node::Store& old) {
   auto& before = static_cast<OpenStore&>(old);
   // This is possible only if some member's history has diverged.
   if (store_.current() < before.store_.current() || store_.compacted() < before.store_.compacted()) {

@@ -7,7 +7,6 @@
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
-#include "core/etcd/node.h"
 #include "core/etcd/state/compactor.h"
 #include "core/etcd/state/downgrade_job.h"
 #include "core/etcd/state/leases.h"
@@ -21,13 +20,13 @@
 
 namespace etcd {
 
-class OpenStore final : public Store, private mvcc::ChangeListener {
+class OpenStore final : public node::Store, private mvcc::ChangeListener {
  public:
   // All references outlive it.
   OpenStore(const io::World& world, const sqlite::BackendOptions& options, CompactionPace pace, io::WorkQueue& queue);
 
   void close(io::Completion& done) override;
-  base::Status take_over(Store& old) override;
+  base::Status take_over(node::Store& old) override;
   std::shared_ptr<void> retire() override;
   // The current revision of the store that this one replaced.
   mvcc::Revision replaced_revision() const { return replaced_revision_; }

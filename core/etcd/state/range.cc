@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/etcd/errors.h"
+
 namespace etcd {
 
 using etcdserverpb::RangeRequest;

@@ -5,8 +5,9 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/release.h"
 #include "core/base/proto_wire.h"
+#include "core/base/release.h"
+#include "core/etcd/errors.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {

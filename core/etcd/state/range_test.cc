@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/state/range.h"
 #include "core/etcd/testing/test_machine.h"
 #include "core/etcd/testing/test_server.h"

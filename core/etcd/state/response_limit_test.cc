@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/api/level.pb.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/testing/test_machine.h"
 
 namespace etcd {
@@ -18,11 +19,11 @@ using etcdserverpb::RangeRequest;
 // Holds the keys a to e with 1000 bytes each. Three records fit into the limit, and four do not.
 class LimitedMachine {
  public:
-  LimitedMachine(Level level, std::uint64_t slice_steps_max) : test(slice_steps_max) {
+  LimitedMachine(node::Level level, std::uint64_t slice_steps_max) : test(slice_steps_max) {
     test.limits.write_response_bytes = 3500;
     test.reopen();
     lockstep::FeatureLevel raise;
-    raise.set_level(to_number(level));
+    raise.set_level(node::to_number(level));
     test.apply(CommandKind::raise_level, raise);
     for (const char* const key : {"a", "b", "c", "d", "e"}) test.put(testing::put_of(key, std::string(1000, 'v')));
   }
@@ -32,9 +33,9 @@ class LimitedMachine {
 
 // Applies the command on a proposer, and on followers with and without slices. It changes the store unless it is refused.
 void check_limited_write(const std::string& command, bool is_above_limit, bool has_large_response) {
-  for (const Level level : {Level::downgrades, Level::response_limit}) {
-    CAPTURE(to_number(level));
-    const bool is_refused = is_above_limit && level == Level::response_limit;
+  for (const node::Level level : {node::Level::downgrades, node::Level::response_limit}) {
+    CAPTURE(node::to_number(level));
+    const bool is_refused = is_above_limit && level == node::Level::response_limit;
     LimitedMachine proposer(level, 1);
     const base::Hash128 before = proposer.test.machine().state_hash();
     std::string response;

@@ -7,7 +7,6 @@
 
 #include "core/api/standby.pb.h"
 #include "core/base/result.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 #include "storage/sqlite/backend.h"
 
@@ -24,7 +23,7 @@ class Standby {
   // Called while the store opens. loaded() reports an invalid row.
   void on_row(const sqlite::RowView& row) {
     hash_ = hash(row);
-    if (parse(state_, row.value) && state_.revision() > 0 && state_.revision() <= state_.last_main()) return;
+    if (node::parse(state_, row.value) && state_.revision() > 0 && state_.revision() <= state_.last_main()) return;
     status_ = base::fail(base::Code::damaged, "the standby record in the bucket `members` is not valid");
   }
   base::Status loaded() const { return status_; }

@@ -10,9 +10,9 @@
 
 namespace etcd {
 
-StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, Level understood,
+StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace, node::Level understood,
                            std::uint64_t slice_steps_max, const Limits& limits)
-    : Machine(world, std::move(options), mvcc::bulk_of),
+    : node::Machine(world, std::move(options), mvcc::bulk_of),
       pace_(pace),
       understood_(understood),
       slice_steps_max_(slice_steps_max),
@@ -20,7 +20,7 @@ StateMachine::StateMachine(const io::World& world, sqlite::BackendOptions option
 
 Header StateMachine::header() const { return {cluster(), member(), open_store().store().current(), open_store().backend().applied_term()}; }
 
-std::unique_ptr<Store> StateMachine::make_store() {
+std::unique_ptr<node::Store> StateMachine::make_store() {
   auto store = std::make_unique<OpenStore>(world_, options_, pace_, *queue_);
   store->set_change_listener(*this);
   store->leases().set_listener(lease_listener_);
@@ -30,35 +30,35 @@ std::unique_ptr<Store> StateMachine::make_store() {
 
 void StateMachine::set_lease_listener(AppliedLeaseListener* listener) {
   lease_listener_ = listener;
-  stores_.visit([listener](Store& store) { static_cast<OpenStore&>(store).leases().set_listener(listener); });
+  stores_.visit([listener](node::Store& store) { static_cast<OpenStore&>(store).leases().set_listener(listener); });
 }
 
 void StateMachine::set_login_listener(LoginListener* listener) {
   login_listener_ = listener;
-  stores_.visit([listener](Store& store) { static_cast<OpenStore&>(store).users().set_listener(listener); });
+  stores_.visit([listener](node::Store& store) { static_cast<OpenStore&>(store).users().set_listener(listener); });
 }
 
 // An entry in progress is dropped. No reader has seen its changes, and the log still has it.
 void StateMachine::close(io::Completion& done) {
   run_.leave();
-  Machine::close(done);
+  node::Machine::close(done);
 }
 
 void StateMachine::install(const base::StoreMark& mark, io::Completion& done) {
   run_.leave();
-  Machine::install(mark, done);
+  node::Machine::install(mark, done);
 }
 
 void StateMachine::on_room() {
   open_store().compactor().on_room();
-  Machine::on_room();
+  node::Machine::on_room();
 }
 
 void StateMachine::on_store_replaced() {
   if (follower_ != nullptr) follower_->on_store_replaced(open_store().replaced_revision());
   if (lease_listener_ != nullptr) lease_listener_->on_leases_replaced();
   if (login_listener_ != nullptr) login_listener_->on_all_tokens_void();
-  Machine::on_store_replaced();
+  node::Machine::on_store_replaced();
   notify_standby_listener();
 }
 
@@ -67,7 +67,7 @@ void StateMachine::notify_standby_listener() {
 }
 
 // Reads the first key, without its value.
-base::Result<std::optional<ErrorId>> StateMachine::check_read() {
+base::Result<std::optional<node::ErrorId>> StateMachine::check_read() {
   etcdserverpb::RangeRequest request;
   request.set_key(std::string(1, '\0'));
   request.set_range_end(std::string(1, '\0'));  // all keys from there on
@@ -88,7 +88,7 @@ std::string_view StateMachine::name_of_command(std::uint8_t kind) const {
 // --- applying ---------------------------------------------------------------------------------------
 
 replica::Effect StateMachine::apply_empty(base::EntryId id) {
-  const replica::Effect effect = Machine::apply_empty(id);
+  const replica::Effect effect = node::Machine::apply_empty(id);
   if (lease_listener_ != nullptr) lease_listener_->on_empty_applied(id);
   return effect;
 }

@@ -51,12 +51,12 @@ class AppliedLeaseListener : public LeaseListener {
   ~AppliedLeaseListener() = default;
 };
 
-class StateMachine final : public Machine, private mvcc::ChangeListener {
+class StateMachine final : public node::Machine, private mvcc::ChangeListener {
  public:
   // `understood`: commands of a higher level end the member, as they end one of an earlier version. For tests of upgrades.
   // `slice_steps_max`: of an entry, in one turn (io/slice.h).
-  StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace = {}, Level understood = kNewestLevel,
-               std::uint64_t slice_steps_max = io::Slice::kNoLimit, const Limits& limits = {});
+  StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace = {},
+               node::Level understood = node::kNewestLevel, std::uint64_t slice_steps_max = io::Slice::kNoLimit, const Limits& limits = {});
   // Requires: !is_open(), close() has completed, or the member crashed.
   ~StateMachine() = default;
 
@@ -91,11 +91,11 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
   std::optional<mvcc::Revision> cleared() { return open_store().compactor().cleared(); }
 
   // node::Machine
-  Level level_of_command(std::uint8_t kind) const override { return level_of(CommandKind{kind}); }
+  node::Level level_of_command(std::uint8_t kind) const override { return level_of(CommandKind{kind}); }
   std::string_view name_of_command(std::uint8_t kind) const override;
   std::uint64_t key_count() const override { return open_store().store().key_count(); }
   std::int64_t revision() const override { return to_signed(open_store().store().current()); }
-  base::Result<std::optional<ErrorId>> check_read() override;
+  base::Result<std::optional<node::ErrorId>> check_read() override;
 
   // replica::StateMachine
   bool is_applicable(std::string_view command) const override { return etcd::is_applicable(command, understood_, limits_); }
@@ -109,7 +109,7 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
   OpenStore& open_store() { return static_cast<OpenStore&>(stores_.current()); }
   const OpenStore& open_store() const { return static_cast<const OpenStore&>(stores_.current()); }
 
-  std::unique_ptr<Store> make_store() override;
+  std::unique_ptr<node::Store> make_store() override;
   void on_store_replaced() override;
 
   void on_room() override;
@@ -125,7 +125,7 @@ class StateMachine final : public Machine, private mvcc::ChangeListener {
   void notify_standby_listener();
 
   const CompactionPace pace_;
-  const Level understood_;
+  const node::Level understood_;
   const std::uint64_t slice_steps_max_;
   const Limits limits_;
   StoreFollower* follower_ = nullptr;

@@ -106,7 +106,7 @@ TEST_CASE("the store remembers who was removed, and hears them no more") {
   MachineFixture test;
   const auto group = [](std::initializer_list<std::uint64_t> ids) {
     raft::Configuration configuration;
-    for (const std::uint64_t id : ids) configuration.members.push_back(configuration_member(base::MemberId(id), {"http://m:1"}, false));
+    for (const std::uint64_t id : ids) configuration.members.push_back(node::configuration_member(base::MemberId(id), {"http://m:1"}, false));
     return configuration;
   };
   const auto apply = [&](const raft::Configuration& configuration) {

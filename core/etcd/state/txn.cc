@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/proto_wire.h"
 #include "core/base/varint.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/state/range.h"
 #include "core/etcd/validation.h"
 

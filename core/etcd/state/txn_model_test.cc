@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/kv/txn_validation.h"
 #include "core/etcd/testing/test_machine.h"
 #include "property_tests/property.h"

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 
 namespace etcd {
@@ -15,7 +14,7 @@ namespace etcd {
 void Users::on_row(const sqlite::RowView& row) {
   ASSERT(row.bucket == sqlite::Bucket::auth);
   lockstep::records::AuthRecord record;
-  if (!parse(record, row.value) || row.id == 0) {
+  if (!node::parse(record, row.value) || row.id == 0) {
     is_damaged_ = true;
     return;
   }

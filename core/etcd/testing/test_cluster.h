@@ -22,7 +22,7 @@
 namespace etcd::testing {
 
 // One member, over all its incarnations.
-class TestMember final : public ServerListener, public io::Completion {
+class TestMember final : public node::ServerListener, public io::Completion {
  public:
   TestMember(io::sim::Node& the_node, ServerConfig the_config) : node(the_node), config(std::move(the_config)) {
     node.observation().keeps_log = true;
@@ -68,11 +68,11 @@ class TestMember final : public ServerListener, public io::Completion {
 class TestCluster {
  public:
   explicit TestCluster(std::size_t size, std::uint64_t seed = 1) : sim(seed), client(sim.add_node("client")) {
-    std::vector<InitialMember> all;
+    std::vector<node::InitialMember> all;
     for (std::size_t i = 1; i <= size; ++i) {
       all.push_back({"m" + std::to_string(i), {"http://m" + std::to_string(i) + ":2380"}});
     }
-    for (const InitialMember& one : all) {
+    for (const node::InitialMember& one : all) {
       ServerConfig config;
       config.name = one.name;
       config.listen_client = {{one.name, 2379}};

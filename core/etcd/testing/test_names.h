@@ -6,23 +6,22 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/node.h"
 #include "core/node/cluster/host_names.h"
 #include "io/world.h"
 
 namespace etcd::testing {
 
-class TestNames final : public HostNames, private io::EndOfTurn {
+class TestNames final : public node::HostNames, private io::EndOfTurn {
  public:
   explicit TestNames(const io::World& world) : world_(world) {}
   ~TestNames() override { world_.loop.forget(*this); }
 
-  void look_up(const std::string& host, ResolvedHost& answer) override {
+  void look_up(const std::string& host, node::ResolvedHost& answer) override {
     ++look_ups;
     if (waiting_.empty()) world_.loop.on_next_turn(*this);
     waiting_.emplace_back(&answer, host);
   }
-  void cancel(ResolvedHost& answer) override {
+  void cancel(node::ResolvedHost& answer) override {
     std::erase_if(waiting_, [&answer](const auto& one) { return one.first == &answer; });
   }
 
@@ -39,7 +38,7 @@ class TestNames final : public HostNames, private io::EndOfTurn {
   }
 
   const io::World& world_;
-  std::vector<std::pair<ResolvedHost*, std::string>> waiting_;
+  std::vector<std::pair<node::ResolvedHost*, std::string>> waiting_;
 };
 
 }  // namespace etcd::testing

@@ -25,8 +25,8 @@ struct RawResponse final : rpc::ClientCall {
 // Calls the member at `address` with this token, if it is not empty.
 struct RawClient {
   // Every gRPC method: those of the gateway, and the one that it lacks.
-  static std::vector<GatewayRoute> all_routes() {
-    std::vector<GatewayRoute> routes(gateway_routes().begin(), gateway_routes().end());
+  static std::vector<node::GatewayRoute> all_routes() {
+    std::vector<node::GatewayRoute> routes(gateway_routes().begin(), gateway_routes().end());
     routes.push_back({"", "etcdserverpb.KV.RangeStream"});
     return routes;
   }

@@ -30,7 +30,7 @@ struct Answer {
   bool ok() const { return status.code == rpc::StatusCode::ok; }
 };
 
-class TestServer final : public ServerListener, public io::Completion {
+class TestServer final : public node::ServerListener, public io::Completion {
  public:
   TestServer() : member(sim.add_node("m1")), client(sim.add_node("client")) {
     config.listen_client = {{"m1", 2379}};

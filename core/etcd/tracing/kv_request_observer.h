@@ -9,19 +9,19 @@
 
 namespace etcd {
 
-class KvRequestObserver final : public RequestObserver {
+class KvRequestObserver final : public node::RequestObserver {
  public:
-  using RequestObserver::RequestObserver;
+  using node::RequestObserver::RequestObserver;
 
   unsigned interest(const rpc::CallContext& call) override {
-    const unsigned of_node = RequestObserver::interest(call);
+    const unsigned of_node = node::RequestObserver::interest(call);
     return of_node | (groups_.draws() ? kOfApplication : 0U);
   }
   void on_ended(const rpc::EndedCall& call) override;
   const BusyGroups& groups() const { return groups_; }
 
  private:
-  RequestSummary describe(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) const override {
+  node::RequestSummary describe(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) const override {
     return describe_request(path, bytes, size, answer);
   }
   bool describe_operation(std::string_view path, std::string_view bytes, lockstep::records::Span& span) const override;

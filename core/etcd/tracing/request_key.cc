@@ -15,7 +15,7 @@ using etcdserverpb::RequestOp;
 template <typename Request>
 std::string first_key(std::string_view bytes) {
   Request request;
-  parse(request, bytes);
+  node::parse(request, bytes);
   return std::move(*request.mutable_key());
 }
 
@@ -34,7 +34,7 @@ std::string key_in(const google::protobuf::RepeatedPtrField<RequestOp>& operatio
 
 RequestKey asked_by_txn(std::string_view bytes) {
   etcdserverpb::TxnRequest request;
-  parse(request, bytes);
+  node::parse(request, bytes);
   std::string key = request.compare_size() > 0 ? request.compare(0).key() : key_in(request.success());
   if (key.empty()) key = key_in(request.failure());
   return {std::move(key), !is_read_only(request)};

@@ -132,9 +132,9 @@ std::int64_t size_of(const google::protobuf::RepeatedPtrField<RequestOp>& operat
   return static_cast<std::int64_t>(size);
 }
 
-void describe_txn(const TxnRequest& request, std::string_view answer, RequestSummary& summary) {
+void describe_txn(const TxnRequest& request, std::string_view answer, node::RequestSummary& summary) {
   etcdserverpb::TxnResponse response;
-  const bool has_succeeded = parse(response, answer) && response.succeeded();
+  const bool has_succeeded = node::parse(response, answer) && response.succeeded();
   const auto& operations = has_succeeded ? request.success() : request.failure();
   summary.count = operations.size();
   summary.size = size_of(operations);
@@ -144,15 +144,15 @@ void describe_txn(const TxnRequest& request, std::string_view answer, RequestSum
 
 }  // namespace
 
-RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) {
+node::RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer) {
   constexpr std::string_view kService = "/etcdserverpb.KV/";
-  RequestSummary summary;
+  node::RequestSummary summary;
   if (!path.starts_with(kService)) return summary;
   const std::string_view method = path.substr(kService.size());
   const bool is_whole = bytes.size() == size;
   if (method == "Compact") {
     summary.kind = "compaction";
-    if (etcdserverpb::CompactionRequest request; parse(request, bytes)) {
+    if (etcdserverpb::CompactionRequest request; node::parse(request, bytes)) {
       summary.text = Fields().number("revision", request.revision()).flag("physical", request.physical()).take();
     }
     return summary;
@@ -164,21 +164,21 @@ RequestSummary describe_request(std::string_view path, std::string_view bytes, s
     summary.kind = "put";
     summary.count = 1;
     PutRequest request;
-    summary.text = is_whole && parse(request, bytes) ? shown(request, request.value().size()) : shown_begin_of_put(bytes);
+    summary.text = is_whole && node::parse(request, bytes) ? shown(request, request.value().size()) : shown_begin_of_put(bytes);
   } else if (method == "Range") {
     summary.kind = "range";
     summary.is_read_only = true;
     RangeRequest request;
-    summary.text = is_whole && parse(request, bytes) ? shown(request) : "…";
+    summary.text = is_whole && node::parse(request, bytes) ? shown(request) : "…";
   } else if (method == "DeleteRange") {
     summary.kind = "delete_range";
     DeleteRangeRequest request;
-    summary.text = is_whole && parse(request, bytes) ? shown(request) : "…";
-    if (etcdserverpb::DeleteRangeResponse response; parse(response, answer)) summary.answer_count = response.deleted();
+    summary.text = is_whole && node::parse(request, bytes) ? shown(request) : "…";
+    if (etcdserverpb::DeleteRangeResponse response; node::parse(response, answer)) summary.answer_count = response.deleted();
   } else if (method == "Txn") {
     summary.kind = "txn";
     TxnRequest request;
-    if (is_whole && parse(request, bytes)) describe_txn(request, answer, summary);
+    if (is_whole && node::parse(request, bytes)) describe_txn(request, answer, summary);
     else summary.text = "…";
   }
   return summary;

@@ -10,14 +10,13 @@
 
 #include "core/base/log_text.h"
 #include "core/base/time.h"
-#include "core/etcd/node.h"
 #include "core/node/tracing/request_describer.h"
 #include "core/node/tracing/request_steps.h"
 
 namespace etcd {
 
 // `bytes` is a prefix of a request of `size` bytes, and a truncated request gives a shorter summary. `answer` is empty if it is unknown.
-RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
+node::RequestSummary describe_request(std::string_view path, std::string_view bytes, std::size_t size, std::string_view answer);
 
 using base::duration_text;
 

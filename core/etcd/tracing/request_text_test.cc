@@ -12,7 +12,7 @@ namespace etcd {
 
 namespace {
 
-RequestSummary summary_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
+node::RequestSummary summary_of(std::string_view method, const google::protobuf::Message& request, const std::string& answer = {}) {
   const std::string bytes = request.SerializeAsString();
   return describe_request("/etcdserverpb.KV/" + std::string(method), bytes, bytes.size(), answer);
 }
@@ -46,7 +46,7 @@ TEST_CASE("requests have etcd's texts: keys, and sizes of values") {
   *txn.add_success()->mutable_request_put() = put;
   txn.add_success()->mutable_request_range()->set_key("k");
   txn.add_failure()->mutable_request_delete_range()->set_key("k");
-  const RequestSummary failed = summary_of("Txn", txn);
+  const node::RequestSummary failed = summary_of("Txn", txn);
   CHECK(
       failed.text ==
       "compare:<target:VALUE key:\"k\" value_size:6 > success:<request_put:<key:\"fo%o\\\"\" value_size:6 prev_kv:true > request_range:{key:\"k\"}> "
@@ -65,7 +65,7 @@ TEST_CASE("a truncated put shows its key and the size of its value") {
   put.set_value(std::string(100'000, 'x'));
   put.set_lease(7);
   const std::string bytes = put.SerializeAsString();
-  const RequestSummary summary = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
+  const node::RequestSummary summary = describe_request("/etcdserverpb.KV/Put", std::string_view(bytes).substr(0, 1024), bytes.size(), {});
   CHECK(summary.text == "key:\"key\" value_size:100000 …");
   CHECK(summary.size == static_cast<std::int64_t>(bytes.size()));
   put.set_key(std::string(5000, 'k'));
@@ -78,7 +78,7 @@ TEST_CASE("requests to other services may have passwords in them, and show nothi
   request.set_name("root");
   request.set_password("secret");
   const std::string bytes = request.SerializeAsString();
-  const RequestSummary summary = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
+  const node::RequestSummary summary = describe_request("/etcdserverpb.Auth/UserAdd", bytes, bytes.size(), {});
   CHECK(summary.text.empty());
   CHECK(summary.count == -1);
 }
@@ -98,7 +98,7 @@ TEST_CASE("durations and times have Go's form") {
                             {3'600'000'000'000, "1h0m0s"},
                             {-2'000'000, "-2ms"}};
   for (const Case& c : cases) CHECK(duration_text(base::Duration(c.nanoseconds)) == c.text);
-  CHECK(wall_time_text(base::WallTime{1'136'214'245'000'001'999}) == "2006-01-02T15:04:05.000001Z");
+  CHECK(node::wall_time_text(base::WallTime{1'136'214'245'000'001'999}) == "2006-01-02T15:04:05.000001Z");
 }
 
 }  // namespace etcd

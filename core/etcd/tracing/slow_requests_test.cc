@@ -87,7 +87,7 @@ TEST_CASE("a write that waited for the others before it was proposed has its ste
   const rpc::Status status;
   const rpc::CallSteps steps{7, at(5), at(2), {}, 0};
   const rpc::EndedCall call{nobody, "/etcdserverpb.KV/Put", 0, at(1), at(9), {}, 0, {}, 0, status, steps};
-  CHECK_EQ(steps_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
+  CHECK_EQ(node::steps_text(call, replica::Timeline()), "agreed 1ms, applied 3ms, answered 4ms");
 }
 
 TEST_CASE("fast requests are not logged") {
@@ -110,7 +110,7 @@ TEST_CASE("lines per second are limited, and a later line reports how many were 
   REQUIRE(server.sim.run_until(
       [&] { return std::all_of(calls.begin(), calls.end(), [](const TestServer::Call& call) { return call.status.has_value(); }); }, 30s));
   const std::size_t first = count_of(server, "apply request took too long");
-  CHECK(first >= RequestObserver::kLinesPerSecond);
+  CHECK(first >= node::RequestObserver::kLinesPerSecond);
   CHECK(first < kCount);
   server.sim.run_for(2s);
   REQUIRE(server.put("k", "v").ok());

@@ -200,12 +200,12 @@ TEST_CASE("a collector that is cut off, and one that crashes, change nothing eit
 
 TEST_CASE("the queue of unsent spans is limited") {
   TestServer server;
-  const TracingConfig config{true, {"nobody", 1}, "etcd", "", 1};
-  SpanExporter exporter(server.client.world(), config);
-  for (std::size_t i = 0; i < 3 * SpanExporter::kSpansMax; ++i) exporter.add("span", 1);
-  CHECK_EQ(exporter.dropped(), 2 * SpanExporter::kSpansMax);
-  exporter.add(std::string(SpanExporter::kSpanBytesMax + 1, 'x'), 1);
-  CHECK_EQ(exporter.dropped(), 2 * SpanExporter::kSpansMax + 1);
+  const node::TracingConfig config{true, {"nobody", 1}, "etcd", "", 1};
+  node::SpanExporter exporter(server.client.world(), config);
+  for (std::size_t i = 0; i < 3 * node::SpanExporter::kSpansMax; ++i) exporter.add("span", 1);
+  CHECK_EQ(exporter.dropped(), 2 * node::SpanExporter::kSpansMax);
+  exporter.add(std::string(node::SpanExporter::kSpanBytesMax + 1, 'x'), 1);
+  CHECK_EQ(exporter.dropped(), 2 * node::SpanExporter::kSpansMax + 1);
 }
 
 }  // namespace etcd

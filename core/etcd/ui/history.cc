@@ -66,13 +66,13 @@ void History::stop() {
 
 void History::on_timer() {
   if (context_.config.process == nullptr) return sample();
-  ProcessSampleListener& listener = *this;
-  auto process_sample = std::make_unique<ProcessSample>(context_.config.process, listener);
+  node::ProcessSampleListener& listener = *this;
+  auto process_sample = std::make_unique<node::ProcessSample>(context_.config.process, listener);
   pending_ = process_sample.get();
   context_.machine.off_loop().run(std::move(process_sample));
 }
 
-void History::on_sampled(const ProcessStats& stats) {
+void History::on_sampled(const node::ProcessStats& stats) {
   pending_ = nullptr;
   process_ = stats;
   sample();
@@ -94,7 +94,7 @@ void History::sample() {
   sample.sync_p50 = syncs.percentile(50);
   sample.sync_p99 = syncs.percentile(99);
   sample.leader_changes = all.leader_changes - before_.leader_changes;
-  sample.store_bytes = static_cast<std::uint64_t>(store_size_in_use(context_.machine.backend()));
+  sample.store_bytes = static_cast<std::uint64_t>(node::store_size_in_use(context_.machine.backend()));
   sample.memory_bytes = process_.resident_bytes;
   sample.watchers = measures.of(measure::kWatchers);
   sample.slow_watchers = sample.watchers - measures.of(measure::kSyncedWatchers);

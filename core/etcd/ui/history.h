@@ -51,7 +51,7 @@ struct HistorySample {
   std::int64_t slow_watchers = 0;
 };
 
-class History final : private io::Timer, private ProcessSampleListener {
+class History final : private io::Timer, private node::ProcessSampleListener {
  public:
   static constexpr std::size_t kSamplesMax = 360;
   static constexpr base::Duration kInterval = std::chrono::seconds(10);
@@ -63,7 +63,7 @@ class History final : private io::Timer, private ProcessSampleListener {
   void stop();
 
   const std::deque<HistorySample>& samples() const { return samples_; }  // oldest first
-  const ProcessStats& process() const { return process_; }               // as of the last sample
+  const node::ProcessStats& process() const { return process_; }         // as of the last sample
 
  private:
   struct Totals {
@@ -74,14 +74,14 @@ class History final : private io::Timer, private ProcessSampleListener {
     Durations syncs;
   };
   void on_timer() override;
-  void on_sampled(const ProcessStats& stats) override;
+  void on_sampled(const node::ProcessStats& stats) override;
   void sample();
   Totals totals() const;
 
   ServiceContext& context_;
   const rpc::Server& server_;
-  ProcessSample* pending_ = nullptr;  // the process sample in flight, if any
-  ProcessStats process_;
+  node::ProcessSample* pending_ = nullptr;  // the process sample in flight, if any
+  node::ProcessStats process_;
   base::Instant last_;  // the time of the last sample
   Totals before_;       // the totals at that time
   std::deque<HistorySample> samples_;

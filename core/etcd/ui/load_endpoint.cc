@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/measures.h"
 #include "core/etcd/tracing/key_groups.h"
 #include "core/etcd/ui/json_endpoint.h"
@@ -31,9 +32,9 @@ nlohmann::json busy_groups(const BusyGroups& groups, const Access& access) {
   return list;
 }
 
-nlohmann::json slowest_requests(SlowestRequests& requests, base::Instant now, bool is_root) {
+nlohmann::json slowest_requests(node::SlowestRequests& requests, base::Instant now, bool is_root) {
   nlohmann::json list = nlohmann::json::array();
-  for (const SlowRequest* const one : requests.all(now)) {
+  for (const node::SlowRequest* const one : requests.all(now)) {
     if (list.size() == kRequestsShown) break;
     list.push_back({{"milliseconds_ago", in_milliseconds(now - one->ended)},
                     {"microseconds", std::chrono::duration_cast<std::chrono::microseconds>(one->took).count()},
@@ -62,10 +63,11 @@ nlohmann::json lagging_streams(const std::vector<LaggingStream>& streams) {
 
 void LoadEndpoint::handle(rpc::HttpCall& call) {
   if (call.request().method != "GET") return call.respond(rpc::http_method_not_allowed("GET"));
-  GatewayCaller caller;
+  node::GatewayCaller caller;
   caller.begin(call, std::nullopt);
   const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller);
-  if (const Refusal refused = access ? access->as_any_user() : access.error()) return call.respond(gateway_error(to_status(*refused)));
+  if (const Refusal refused = access ? access->as_any_user() : access.error())
+    return call.respond(node::gateway_error(to_status(*refused)));
   const bool is_root = !access->as_admin();
   const io::Measures& measures = context_.world.observer.measures();
   nlohmann::json page;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/tracing/key_groups.h"
 #include "core/etcd/ui/json_endpoint.h"
@@ -39,7 +40,7 @@ void SizesWalk::start(rpc::HttpCall& call) {
 bool SizesWalk::is_refused() {
   const tl::expected<Access, ErrorId> access = context_.callers.access_without_waiting(caller_);
   const Refusal refused = access ? access->reads(begin_, end_) : access.error();
-  if (refused) finish().respond(gateway_error(to_status(*refused)));
+  if (refused) finish().respond(node::gateway_error(to_status(*refused)));
   return refused.has_value();
 }
 
@@ -66,7 +67,7 @@ bool SizesWalk::read_some(const io::Slice& slice) {
     }
     const base::Result<std::string_view> record = store.read(one.version);
     if (!record) {
-      finish().respond(gateway_error(to_status(ErrorId::stopped)));
+      finish().respond(node::gateway_error(to_status(ErrorId::stopped)));
       context_.failure.on_read_failed(record.error());
       return false;
     }
@@ -96,7 +97,7 @@ void SizesWalk::respond() {
 
 rpc::HttpCall& SizesWalk::finish() {
   rpc::HttpCall& call = *std::exchange(call_, nullptr);
-  Sliced::unlink();
+  node::Sliced::unlink();
   sizes_ = {};
   pool_.give_back(*this);
   return call;

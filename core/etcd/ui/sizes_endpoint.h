@@ -17,9 +17,10 @@
 namespace etcd {
 
 // One scan. States: idle -> reading (any number of turns) -> idle.
-class SizesWalk final : private Sliced, private rpc::CallCancelled {
+class SizesWalk final : private node::Sliced, private rpc::CallCancelled {
  public:
-  SizesWalk(ServiceContext& context, SliceQueue& queue, Pool<SizesWalk>& pool) : context_(context), queue_(queue), pool_(pool) {}
+  SizesWalk(ServiceContext& context, node::SliceQueue& queue, node::Pool<SizesWalk>& pool)
+      : context_(context), queue_(queue), pool_(pool) {}
   void start(rpc::HttpCall& call);
 
  private:
@@ -32,10 +33,10 @@ class SizesWalk final : private Sliced, private rpc::CallCancelled {
   rpc::HttpCall& finish();  // returns this object to the pool; the caller must respond to the call
 
   ServiceContext& context_;
-  SliceQueue& queue_;
-  Pool<SizesWalk>& pool_;
+  node::SliceQueue& queue_;
+  node::Pool<SizesWalk>& pool_;
   rpc::HttpCall* call_ = nullptr;  // null while idle
-  GatewayCaller caller_;
+  node::GatewayCaller caller_;
   std::string begin_;  // the range to scan,
   std::string end_;    // encoded as in mvcc::KeyRange
   std::string next_;   // the key at which the next slice starts
@@ -49,8 +50,8 @@ class SizesEndpoint final : public rpc::HttpHandler {
 
  private:
   ServiceContext& context_;
-  SliceQueue queue_;
-  Pool<SizesWalk> walks_;
+  node::SliceQueue queue_;
+  node::Pool<SizesWalk> walks_;
 };
 
 }  // namespace etcd

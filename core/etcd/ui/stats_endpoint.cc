@@ -52,11 +52,11 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   const base::Instant now = context_.world.clock.now();
   nlohmann::json page;
   page["has_leader"] = context_.leadership.leader() != base::MemberId::none;
-  page["store_bytes"] = store_size_in_use(context_.machine.backend());
+  page["store_bytes"] = node::store_size_in_use(context_.machine.backend());
   page["quota_bytes"] = context_.quota == nullptr ? 0 : context_.quota->bytes();
   if (context_.repairs != nullptr) {
     for (const node::RepairRecord& repair : context_.repairs->records()) {
-      if (is_recent(repair, context_.world.clock.wall_now())) page["repairs"].push_back(to_text(repair.cause));
+      if (node::is_recent(repair, context_.world.clock.wall_now())) page["repairs"].push_back(to_text(repair.cause));
     }
   }
   if (context_.is_standby()) page["standby"] = standby_json(context_);

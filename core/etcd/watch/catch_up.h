@@ -47,10 +47,10 @@ class CatchUpListener {
   ~CatchUpListener() = default;
 };
 
-class CatchUp final : private Sliced {
+class CatchUp final : private node::Sliced {
  public:
   // The watchers are in `index`, and no other batch uses the same `to`.
-  CatchUp(ServiceContext& context, WatchIndex& index, Listening to, SliceQueue& queue, CatchUpListener& listener)
+  CatchUp(ServiceContext& context, WatchIndex& index, Listening to, node::SliceQueue& queue, CatchUpListener& listener)
       : context_(context), index_(index), to_(to), queue_(queue), listener_(listener) {}
 
   // Takes over these watchers, which stay in the waiting state until they have joined. Each needs the revisions from its `next` on. The
@@ -75,7 +75,7 @@ class CatchUp final : private Sliced {
   ServiceContext& context_;
   WatchIndex& index_;
   const Listening to_;
-  SliceQueue& queue_;
+  node::SliceQueue& queue_;
   CatchUpListener& listener_;
   base::IntrusiveList<WatchTurn> joining_;
   base::IntrusiveList<WatchTurn> members_;

@@ -65,7 +65,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void leave_to_history(mvcc::Revision first, mvcc::Revision first_told);
 
   // The queue for long work of watchers and their streams.
-  SliceQueue& slices() { return slices_; }
+  node::SliceQueue& slices() { return slices_; }
 
  private:
   // The changes of one log entry to watched keys.
@@ -82,7 +82,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
     std::deque<Entry> entries;  // not yet sent to all of them; their notes refer to these
     base::IntrusiveList<WatchTurn> watchers;
   };
-  class Mover final : public Sliced {
+  class Mover final : public node::Sliced {
    public:
     explicit Mover(WatchHub& hub) : hub_(hub) {}
     void run_slice() override { hub_.move_outdated(); }
@@ -121,7 +121,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   void catch_up_waiting();
 
   ServiceContext& context_;
-  SliceQueue slices_;
+  node::SliceQueue slices_;
   WatchIndex index_;  // of all watchers
   base::IntrusiveList<WatchTurn> synced_;
   mvcc::Revision first_told_;  // on_changes() has received every change from this revision on

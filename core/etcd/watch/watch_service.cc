@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/etcd/errors.h"
 #include "core/etcd/work.h"
 #include "io/slice.h"
 
 namespace etcd {
 
 rpc::StreamReceiver* WatchService::open(rpc::StreamCall& call) {
-  std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : check_gates(context_, call);
+  std::optional<ErrorId> refused =
+      context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
   if (!refused) refused = context_.refused_by_standby(true);
   if (refused) {
     call.finish(to_status(*refused));

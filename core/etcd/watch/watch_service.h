@@ -31,7 +31,7 @@ class WatchService final : private rpc::StreamHandler, private WatchStreamOwner 
   void on_over(std::uint64_t number) override { streams_.erase(number); }
 
   ServiceContext& context_;
-  LedStreams led_;
+  node::LedStreams led_;
   WatchHub hub_;
   std::uint64_t opened_ = 0;
   std::map<std::uint64_t, std::unique_ptr<WatchStream>> streams_;  // by number, the open ones

@@ -32,7 +32,7 @@ std::string go_status_text(ErrorId refused) {
 
 }  // namespace
 
-WatchStream::WatchStream(ServiceContext& context, WatchHub& hub, LedStreams& led, rpc::StreamCall& call, std::uint64_t number,
+WatchStream::WatchStream(ServiceContext& context, WatchHub& hub, node::LedStreams& led, rpc::StreamCall& call, std::uint64_t number,
                          WatchStreamOwner& owner)
     : context_(context), hub_(hub), call_(&call), number_(number), owner_(owner), token_wait_(context, *this) {
   if (call.metadata("hasleader") == "true") led.add(*this);
@@ -70,7 +70,7 @@ void WatchStream::serve_some() {
 bool WatchStream::serve(std::string_view message) {
   io::Measures& measures = context_.world.observer.measures();
   const base::Instant began = context_.world.clock.moment();
-  if (!parse(request_, message)) {
+  if (!node::parse(request_, message)) {
     measures.add(measure::kStreamFailures, {"receive", "watch"});
     finish(ErrorId::unmarshal_failed);
     return false;
@@ -210,7 +210,7 @@ void WatchStream::notify_some() {
 // --- long work --------------------------------------------------------------------------------------
 
 void WatchStream::want_slice() {
-  if (!Sliced::is_linked()) hub_.slices().add(*this);
+  if (!node::Sliced::is_linked()) hub_.slices().add(*this);
 }
 
 void WatchStream::run_slice() {
@@ -305,8 +305,8 @@ void WatchStream::finish(ErrorId id) {
 void WatchStream::end() {
   call_ = nullptr;
   requests_.clear();
-  LedStream::unlink();
-  Sliced::unlink();
+  node::LedStream::unlink();
+  node::Sliced::unlink();
   token_wait_.stop();
   context_.world.clock.disarm(*this);
   // Thousands of streams may end in one turn.

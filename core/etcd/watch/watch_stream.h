@@ -18,6 +18,7 @@
 
 #include "core/api/watch.pb.h"
 #include "core/base/intrusive_list.h"
+#include "core/etcd/errors.h"
 #include "core/etcd/request/service_context.h"
 #include "core/etcd/request/token_wait.h"
 #include "core/etcd/watch/lagging_stream.h"
@@ -39,13 +40,13 @@ class WatchStreamOwner {
 
 class WatchStream final : public rpc::StreamReceiver,
                           private WatchSink,
-                          private LedStream,
-                          private Sliced,
+                          private node::LedStream,
+                          private node::Sliced,
                           private io::Timer,
                           private TokenWaitListener {
  public:
   // `number` is unique among this member's streams.
-  WatchStream(ServiceContext& context, WatchHub& hub, LedStreams& led, rpc::StreamCall& call, std::uint64_t number,
+  WatchStream(ServiceContext& context, WatchHub& hub, node::LedStreams& led, rpc::StreamCall& call, std::uint64_t number,
               WatchStreamOwner& owner);
   ~WatchStream();
 

@@ -281,7 +281,7 @@ void AuthClient::send(const ScheduledAuthLine& scheduled, AuthRequest request, C
     rpc::Status said = status;
     if (asked.request.path.ends_with("Watch/Watch") && status.code == rpc::StatusCode::ok) {
       etcdserverpb::WatchResponse response;
-      if (::etcd::parse(response, answer) && response.canceled()) said = {rpc::StatusCode::permission_denied, response.cancel_reason()};
+      if (node::parse(response, answer) && response.canceled()) said = {rpc::StatusCode::permission_denied, response.cancel_reason()};
     }
     if (!is_reported_elsewhere) tell_ended(scheduled, said);
     if (said.code == rpc::StatusCode::ok) {
@@ -394,7 +394,7 @@ void AuthClient::ask_lease(const ScheduledAuthLine& scheduled, AuthRequest reque
     if (status.code == rpc::StatusCode::permission_denied) return oracles_.leases.on_refused(question);
     if (status.code != rpc::StatusCode::ok) return oracles_.leases.on_error(question, status);
     const auto read = [&](auto response, const auto& judge) {
-      if (!::etcd::parse(response, answer))
+      if (!node::parse(response, answer))
         return oracles_.leases.accuse(question, LeaseGuarantee::answered, "the response cannot be parsed");
       judge(response);
     };

@@ -22,7 +22,7 @@ namespace {
 using ::etcd::Author;
 using ::etcd::CommandKind;
 using ::etcd::ErrorId;
-using ::etcd::parse;
+using node::parse;
 
 constexpr std::string_view kAnyKey("\0", 1);
 

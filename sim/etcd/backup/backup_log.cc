@@ -17,7 +17,7 @@ namespace sim::etcd {
 namespace {
 
 using ::etcd::CommandKind;
-using ::etcd::parse;
+using node::parse;
 
 template <typename List>
 std::vector<std::string> texts_of(const List& list) {
@@ -53,7 +53,7 @@ void BackupLog::follow(std::string_view bytes, BackedUpGroup& group) {
   if (!configuration) return;  // another oracle reports this
   std::map<std::uint64_t, BackedUpMember> members;
   for (const raft::Member& one : configuration->members) {
-    const base::Result<membershippb::Member> context = ::etcd::context_of(one);
+    const base::Result<membershippb::Member> context = node::context_of(one);
     if (!context || group.removed.count(one.id.value()) > 0) continue;
     BackedUpMember& member = members[one.id.value()];
     const auto known = group.members.find(one.id.value());
@@ -77,7 +77,7 @@ void BackupLog::on_command(std::string_view bytes, BackedUpGroup& group) const {
   } else if (command->kind == CommandKind::set_cluster_version) {
     membershippb::ClusterVersionSetRequest version;
     const bool is_read = parse(version, command->message);
-    if (is_read && (group.cluster_version.empty() || ::etcd::parse_version(group.cluster_version) < ::etcd::parse_version(version.ver()))) {
+    if (is_read && (group.cluster_version.empty() || node::parse_version(group.cluster_version) < node::parse_version(version.ver()))) {
       group.cluster_version = version.ver();
     }
   } else if (command->kind == CommandKind::alarm) {

@@ -23,7 +23,7 @@ namespace sim::etcd {
 namespace {
 
 using ::etcd::BackupFile;
-using ::etcd::parse;
+using node::parse;
 using Json = nlohmann::json;
 using Texts = std::map<std::string, std::string>;
 
@@ -69,11 +69,11 @@ void BackupOracle::at_end() {
 }
 
 std::string BackupOracle::difference(std::string bytes, std::int64_t floor) {
-  if (bytes.size() % ::etcd::kChecksumAlignment != ::etcd::kChecksumBytes)
+  if (bytes.size() % node::kChecksumAlignment != node::kChecksumBytes)
     return "its " + std::to_string(bytes.size()) + " bytes are not a whole number of pages plus a checksum";
-  const std::string checksum = bytes.substr(bytes.size() - ::etcd::kChecksumBytes);
-  bytes.resize(bytes.size() - ::etcd::kChecksumBytes);
-  ::etcd::Sha256 sum;
+  const std::string checksum = bytes.substr(bytes.size() - node::kChecksumBytes);
+  bytes.resize(bytes.size() - node::kChecksumBytes);
+  node::Sha256 sum;
   sum.add(bytes);
   if (sum.value() != checksum) return "its checksum does not match its pages";
   bbolt::MemorySource source(bytes);

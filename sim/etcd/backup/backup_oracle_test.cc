@@ -43,7 +43,7 @@ std::string written(const Buckets& buckets) {
     }
     shape = writer->finish();
   }
-  ::etcd::Sha256 sum;
+  node::Sha256 sum;
   sum.add(out);
   return out + sum.value();
 }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "core/api/membership.pb.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/replica/command.h"
 
 namespace sim::etcd {

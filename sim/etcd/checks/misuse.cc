@@ -10,7 +10,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/text.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/rpc/client.h"
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/node/client/http_response.h"

@@ -31,7 +31,7 @@ void VersionClients::ask(Caller& caller, const std::string& text, const std::fun
              [this, line, since, done](const rpc::Status& status, std::string_view answer) {
                etcdserverpb::DowngradeResponse response;
                if (status.code != rpc::StatusCode::ok) oracle_.on_error(line, since, status);
-               else if (::etcd::parse(response, answer)) oracle_.on_answer(line, since, response);
+               else if (node::parse(response, answer)) oracle_.on_answer(line, since, response);
                done();
              });
 }

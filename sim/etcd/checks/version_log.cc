@@ -24,13 +24,13 @@ bool VersionLog::replay(const ::etcd::CommandView& command, base::LogIndex index
   VersionState next = newest();
   if (command.kind == ::etcd::CommandKind::set_cluster_version) {
     membershippb::ClusterVersionSetRequest request;
-    if (!::etcd::parse(request, command.message)) return false;
+    if (!node::parse(request, command.message)) return false;
     const std::optional<int> minor = minor_of(request.ver());
     if (!minor) return false;
     if (next.target ? *minor == *next.target : !next.cluster || *minor > *next.cluster) next.cluster = minor;
   } else if (command.kind == ::etcd::CommandKind::downgrade) {
     membershippb::DowngradeInfoSetRequest request;
-    if (!::etcd::parse(request, command.message)) return false;
+    if (!node::parse(request, command.message)) return false;
     const std::optional<int> minor = minor_of(request.ver());
     if (request.enabled() && !minor) return false;
     if (request.enabled() && !refusal_of(next, *minor)) {

@@ -24,7 +24,7 @@ constexpr std::string_view kJoinWord = "join";
 constexpr std::string_view kTurnedAway = "discovery: cluster is full";
 
 // One process, from its start until it is killed.
-class Newcomer final : public Process, private ::etcd::FoundClusterListener {
+class Newcomer final : public Process, private node::FoundClusterListener {
  public:
   Newcomer(Machine& machine, FoundClusters& clusters) : machine_(machine), clusters_(clusters), kv_(machine) {
     self_.name = "p" + std::to_string(machine.number());
@@ -41,14 +41,14 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
  private:
   // Writes the cluster size, as an operator would. Every process repeats this write with the same value.
   void write_size() {
-    kv_.put(put_request(::etcd::register_size_key(token()), std::to_string(job_.size)), [this](const auto& answer) {
+    kv_.put(put_request(node::register_size_key(token()), std::to_string(job_.size)), [this](const auto& answer) {
       if (answer.is_done()) return find();
       machine_.after(milliseconds(100), [this] { write_size(); });
     });
   }
 
   void find() {
-    ::etcd::RegisterConfig config;
+    node::RegisterConfig config;
     config.token = token();
     config.endpoints = machine_.servers();
     // Processes start with different endpoints. In the recovery phase they start with the server that accepted the size. Otherwise the
@@ -59,15 +59,15 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
     config.longest_rest = std::chrono::seconds(2);
     // Some processes send a user name and password, which a discovery cluster without users does not need.
     if (job_.token % 2 == 1) config.user = config.password = self_.name;
-    const std::string key = ::etcd::register_member_key(token(), ::etcd::member_id(self_.initial_advertise_peer_urls, token()));
-    const std::string text = ::etcd::registered_text(self_.name, self_.initial_advertise_peer_urls);
+    const std::string key = node::register_member_key(token(), node::member_id(self_.initial_advertise_peer_urls, token()));
+    const std::string text = node::registered_text(self_.name, self_.initial_advertise_peer_urls);
     machine_.oracle().expect_write(put_request(key, text).SerializeAsString());
-    finder_ = std::make_unique<::etcd::RegisterClient>(machine_.world(), std::move(config));
-    ::etcd::FoundClusterListener& listener = *this;
+    finder_ = std::make_unique<node::RegisterClient>(machine_.world(), std::move(config));
+    node::FoundClusterListener& listener = *this;
     finder_->find(self_, listener);
   }
 
-  void on_cluster_found(base::Result<::etcd::FoundCluster> found) override {
+  void on_cluster_found(base::Result<node::FoundCluster> found) override {
     if (found) {
       judge(clusters_.on_found(job_, self_.name, found->members));
     } else if (found.error().detail.starts_with(kTurnedAway)) {
@@ -88,7 +88,7 @@ class Newcomer final : public Process, private ::etcd::FoundClusterListener {
   Kv kv_;
   ::etcd::ServerConfig self_;
   JoinJob job_;
-  std::unique_ptr<::etcd::RegisterClient> finder_;
+  std::unique_ptr<node::RegisterClient> finder_;
 };
 
 class Newcomers final : public Application {
@@ -132,18 +132,18 @@ std::optional<JoinJob> parse_join(const std::string& text) {
   return is_one && job.size > 0 ? std::optional(job) : std::nullopt;
 }
 
-std::string FoundClusters::on_found(const JoinJob& job, const std::string& name, const std::vector<::etcd::InitialMember>& members) {
+std::string FoundClusters::on_found(const JoinJob& job, const std::string& name, const std::vector<node::InitialMember>& members) {
   std::vector<std::string> texts;
   texts.reserve(members.size());
-  for (const ::etcd::InitialMember& one : members) texts.push_back(::etcd::registered_text(one.name, one.peer_urls));
+  for (const node::InitialMember& one : members) texts.push_back(node::registered_text(one.name, one.peer_urls));
   std::sort(texts.begin(), texts.end());
   Cluster& cluster = clusters_[job.token];
   if (texts.size() != job.size) return "discovery returned a cluster of the wrong size";
-  const auto is_self = [&name](const ::etcd::InitialMember& one) { return one.name == name; };
+  const auto is_self = [&name](const node::InitialMember& one) { return one.name == name; };
   if (std::none_of(members.begin(), members.end(), is_self)) return "discovery returned a cluster that lacks the new member";
   if (cluster.members.empty()) cluster.members = texts;
   if (cluster.members != texts) return "two members of one cluster discovered different member lists";
-  for (const ::etcd::InitialMember& one : members) {
+  for (const node::InitialMember& one : members) {
     if (cluster.turned_away.count(one.name) > 0) return "the discovered cluster includes a member that was rejected";
   }
   return "";

@@ -17,7 +17,6 @@
 #include <string>
 #include <vector>
 
-#include "core/etcd/node.h"
 #include "core/node/discovery/cluster_finder.h"
 #include "sim/etcd/application/application.h"
 #include "sim/plan/plan.h"
@@ -34,7 +33,7 @@ std::optional<JoinJob> parse_join(const std::string& text);
 class FoundClusters {
  public:
   // Each method returns what is wrong, or an empty string.
-  std::string on_found(const JoinJob& job, const std::string& name, const std::vector<::etcd::InitialMember>& members);
+  std::string on_found(const JoinJob& job, const std::string& name, const std::vector<node::InitialMember>& members);
   std::string on_turned_away(const JoinJob& job, const std::string& name);
 
  private:

@@ -8,8 +8,8 @@ namespace sim::etcd {
 
 namespace {
 
-std::vector<::etcd::InitialMember> members_named(const std::vector<std::string>& names) {
-  std::vector<::etcd::InitialMember> members;
+std::vector<node::InitialMember> members_named(const std::vector<std::string>& names) {
+  std::vector<node::InitialMember> members;
   members.reserve(names.size());
   for (const std::string& name : names) members.push_back({name, {"http://" + name + ":1"}});
   return members;

@@ -6,7 +6,6 @@
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 #include "sim/etcd/text/wire_field.h"
 
@@ -18,7 +17,7 @@ using etcdserverpb::RangeRequest;
 using etcdserverpb::RequestOp;
 using etcdserverpb::TxnRequest;
 
-using ::etcd::parse;
+using node::parse;
 
 // --- requests ---------------------------------------------------------------------------------------
 

@@ -6,7 +6,6 @@
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 #include "sim/etcd/model/model.h"
 #include "sim/etcd/model/txn_model.h"
@@ -20,7 +19,7 @@ constexpr std::int64_t kStepNs = 1000;  // between the moments at which two oper
 // What this program has written itself.
 template <typename Message>
 void parse_own(Message& message, std::string_view bytes) {
-  const bool is_read = ::etcd::parse(message, bytes);
+  const bool is_read = node::parse(message, bytes);
   ASSERT(is_read);
 }
 

@@ -7,7 +7,6 @@
 #include "core/api/kv.pb.h"
 #include "core/base/assert.h"
 #include "core/base/hash.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 #include "sim/etcd/kv/operation.h"
 
@@ -145,7 +144,7 @@ class LoadDrawer {
   std::uint32_t part_ = 0;
 };
 
-using ::etcd::parse;
+using node::parse;
 
 }  // namespace
 

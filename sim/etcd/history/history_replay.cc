@@ -4,7 +4,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/etcd/node.h"
 #include "core/node/parse.h"
 #include "sim/etcd/model/txn_model.h"
 
@@ -14,7 +13,7 @@ namespace {
 
 constexpr std::size_t kMessageShownBytes = 600;  // of a message
 
-using ::etcd::parse;
+using node::parse;
 
 template <typename Message>
 std::string short_text(const Message& message) {

@@ -7,7 +7,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "sim/etcd/model/alarm_rules.h"
@@ -41,7 +41,7 @@ std::string_view words_of(ModelRefusal why) {
   return why == ModelRefusal::revision ? "it reads a compacted or future revision" : "it names a lease that does not exist";
 }
 
-using ::etcd::parse;
+using node::parse;
 
 }  // namespace
 

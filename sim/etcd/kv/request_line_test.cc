@@ -36,7 +36,7 @@ struct LineAnswer final : rpc::ClientCall {
 };
 
 // A member, and two lines to it.
-struct Lines final : ::etcd::ServerListener {
+struct Lines final : node::ServerListener {
   Lines() {
     ::etcd::ServerConfig config;
     config.listen_client = {place};

@@ -49,7 +49,7 @@ void StoredRows::on_row(const sqlite::RowView& row) {
 // docs/formats/store.md
 void StoredRows::on_lease_row(const sqlite::RowView& row) {
   leasepb::Lease lease;
-  if (!::etcd::parse(lease, row.value)) {
+  if (!node::parse(lease, row.value)) {
     malformed_ = "row " + std::to_string(row.id) + " of the bucket `lease` is not a valid lease";
     return;
   }
@@ -61,7 +61,7 @@ void StoredRows::on_lease_row(const sqlite::RowView& row) {
 void StoredRows::on_user_row(const sqlite::RowView& row) {
   using Record = lockstep::records::AuthRecord;
   Record record;
-  if (!::etcd::parse(record, row.value) || record.record_case() == Record::RECORD_NOT_SET) {
+  if (!node::parse(record, row.value) || record.record_case() == Record::RECORD_NOT_SET) {
     malformed_ = "row " + std::to_string(row.id) + " of the bucket `auth` is not a valid user, role or permission";
   } else if (record.has_settings()) {
     users_.is_enabled = record.settings().enabled();
@@ -77,7 +77,7 @@ void StoredRows::on_user_row(const sqlite::RowView& row) {
 
 void StoredRows::on_alarm_row(const sqlite::RowView& row) {
   etcdserverpb::AlarmMember alarm;
-  const bool is_alarm = ::etcd::parse(alarm, row.value) && alarms_.emplace(alarm.alarm(), alarm.memberid()).second;
+  const bool is_alarm = node::parse(alarm, row.value) && alarms_.emplace(alarm.alarm(), alarm.memberid()).second;
   if (!is_alarm) malformed_ = "row " + std::to_string(row.id) + " of the bucket `alarm` is not a valid alarm, or is a duplicate";
 }
 

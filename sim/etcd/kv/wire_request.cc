@@ -57,7 +57,7 @@ class Builder {
   }
 
   void fill(const KvOperation& operation, etcdserverpb::MoveLeaderRequest& move) {
-    move.set_targetid(::etcd::member_id({peer_url(operation.member)}, ::etcd::ServerConfig().initial_cluster_token).value());
+    move.set_targetid(node::member_id({peer_url(operation.member)}, ::etcd::ServerConfig().initial_cluster_token).value());
   }
 
   void fill(const KvOperation& operation, etcdserverpb::DeleteRangeRequest& erase) {

@@ -144,7 +144,7 @@ void Lessee::ask(const ScheduledLeaseLine& scheduled, LeaseAsked what, std::int6
       return on_error(scheduled, status);
     }
     Response response;
-    if (!::etcd::parse(response, answer)) return oracle_.accuse(question, LeaseGuarantee::answered, "the response cannot be parsed");
+    if (!node::parse(response, answer)) return oracle_.accuse(question, LeaseGuarantee::answered, "the response cannot be parsed");
     judge(question, response);
     if (scheduled.line.kind != LeaseLineKind::lock) finish(scheduled.number, OperationEnd::answered, answer_words(path, answer));
   });

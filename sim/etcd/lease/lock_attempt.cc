@@ -28,7 +28,7 @@ KvOperation all_in_line(const std::string& name) {
 template <typename Response>
 std::optional<Response> good_answer(const rpc::Status& status, std::string_view answer) {
   Response response;
-  return status.code == rpc::StatusCode::ok && ::etcd::parse(response, answer) ? std::optional(std::move(response)) : std::nullopt;
+  return status.code == rpc::StatusCode::ok && node::parse(response, answer) ? std::optional(std::move(response)) : std::nullopt;
 }
 
 }  // namespace
@@ -92,7 +92,7 @@ void LockAttempt::queue() {
   client_.ask_kv(txn, [this](const rpc::Status& status, std::string_view answer) {
     etcdserverpb::TxnResponse response;
     if (status.code == rpc::StatusCode::not_found) return end();  // the lease has ended
-    if (status.code != rpc::StatusCode::ok || !::etcd::parse(response, answer) || response.responses_size() != 2)
+    if (status.code != rpc::StatusCode::ok || !node::parse(response, answer) || response.responses_size() != 2)
       return look_soon(Stage::queueing);
     on_line(response.responses(1).response_range());
   });
@@ -101,7 +101,7 @@ void LockAttempt::queue() {
 void LockAttempt::look() {
   client_.ask_kv(all_in_line(line_.key), [this](const rpc::Status& status, std::string_view answer) {
     etcdserverpb::RangeResponse response;
-    if (status.code != rpc::StatusCode::ok || !::etcd::parse(response, answer)) return look_soon(Stage::waiting);
+    if (status.code != rpc::StatusCode::ok || !node::parse(response, answer)) return look_soon(Stage::waiting);
     on_line(response);
   });
 }
@@ -129,7 +129,7 @@ void LockAttempt::ask_service() {
   const auto then = [this, question = lines_.ask(lease_)](const rpc::Status& status, std::string_view answer) {
     v3lockpb::LockResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
-    if (!::etcd::parse(response, answer) || response.key() != key_) {
+    if (!node::parse(response, answer) || response.key() != key_) {
       oracle_.accuse(lease_, "the client acquired the lock with the key " + base::escaped(response.key()) + " instead of " + key_);
       return end();
     }
@@ -151,7 +151,7 @@ void LockAttempt::campaign() {
   const auto then = [this, question = lines_.ask(lease_)](const rpc::Status& status, std::string_view answer) {
     v3electionpb::CampaignResponse response;
     if (status.code != rpc::StatusCode::ok) return leave();
-    if (!::etcd::parse(response, answer) || response.leader().key() != key_) {
+    if (!node::parse(response, answer) || response.leader().key() != key_) {
       oracle_.accuse(lease_, "the client was elected with the key " + base::escaped(response.leader().key()) + " instead of " + key_);
       return end();
     }

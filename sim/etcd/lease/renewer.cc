@@ -112,7 +112,7 @@ void Renewer::on_message(std::string_view message) {
   sent_.pop_front();
   server_.on_heard();
   etcdserverpb::LeaseKeepAliveResponse response;
-  if (!::etcd::parse(response, message)) return oracle_.accuse(sent.question, LeaseGuarantee::answered, "the response cannot be parsed");
+  if (!node::parse(response, message)) return oracle_.accuse(sent.question, LeaseGuarantee::answered, "the response cannot be parsed");
   const auto kept = kept_.find(sent.lease);
   const bool is_kept = kept != kept_.end();
   if (is_kept && response.ttl() > 0) {

@@ -33,7 +33,7 @@ ModelNo refused_by(const AlarmLog& alarms, const ::etcd::CommandView& command, b
   if (command.kind == CommandKind::put || command.kind == CommandKind::lease_grant) return ErrorId::no_space;
   if (command.kind != CommandKind::txn) return {};
   etcdserverpb::TxnRequest txn;
-  is_read = ::etcd::parse(txn, command.message);
+  is_read = node::parse(txn, command.message);
   return is_read && adds_pairs(txn) ? ModelNo(ErrorId::no_space) : ModelNo();
 }
 

@@ -16,13 +16,13 @@ std::int64_t LeaseLife::remaining_ttl(base::LogIndex index) const {
 bool LeaseLog::replay(const ::etcd::CommandView& command, base::LogIndex index, Model& model) {
   if (command.kind == ::etcd::CommandKind::lease_grant) {
     etcdserverpb::LeaseGrantRequest grant;
-    if (!::etcd::parse(grant, command.message)) return false;
+    if (!node::parse(grant, command.message)) return false;
     if (model.grant(grant.id(), grant.ttl())) lives_[grant.id()].push_back({index, grant.ttl()});
     return true;
   }
   if (command.kind == ::etcd::CommandKind::lease_revoke) {
     etcdserverpb::LeaseRevokeRequest revoke;
-    if (!::etcd::parse(revoke, command.message)) return false;
+    if (!node::parse(revoke, command.message)) return false;
     const ModelLease* const lease = model.lease(revoke.id());
     if (lease == nullptr) return true;
     const auto keys = static_cast<std::int64_t>(lease->keys.size());
@@ -32,7 +32,7 @@ bool LeaseLog::replay(const ::etcd::CommandView& command, base::LogIndex index, 
   }
   ASSERT(command.kind == ::etcd::CommandKind::lease_checkpoint);
   etcdserverpb::LeaseCheckpointRequest checkpoint;
-  if (!::etcd::parse(checkpoint, command.message)) return false;
+  if (!node::parse(checkpoint, command.message)) return false;
   for (const etcdserverpb::LeaseCheckpoint& one : checkpoint.checkpoints()) {
     if (model.lease(one.id()) != nullptr) lives_.at(one.id()).back().checkpoints.emplace_back(index, one.remaining_ttl());
   }

@@ -10,7 +10,7 @@
 namespace sim::etcd {
 
 using ::etcd::CommandKind;
-using ::etcd::parse;
+using node::parse;
 
 ModelNo UserLog::replay(const AuthoredCommand& command, base::LogIndex index, const Model& model, bool& is_read) {
   if (command.kind < CommandKind::auth_enable || command.kind > CommandKind::login)

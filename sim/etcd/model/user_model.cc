@@ -16,7 +16,7 @@ namespace {
 using ::etcd::Author;
 using ::etcd::CommandKind;
 using ::etcd::ErrorId;
-using ::etcd::parse;
+using node::parse;
 
 constexpr std::string_view kRootName = "root";
 constexpr std::string_view kNoEnd("\0", 1);

@@ -16,7 +16,7 @@
 #include "core/api/kv.pb.h"
 #include "core/etcd/author.h"
 #include "core/etcd/command.h"
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 namespace sim::etcd {
 

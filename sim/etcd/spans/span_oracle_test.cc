@@ -5,7 +5,6 @@
 #include <functional>
 #include <string>
 
-#include "core/etcd/node.h"
 #include "core/node/tracing/trace_parent.h"
 #include "sim/etcd/scenario/single.h"
 #include "sim/etcd/spans/etcd_spans.h"
@@ -39,7 +38,7 @@ struct SpanJudge {
     add_text(*batch.mutable_resource(), "service.instance.id", "m1");
     auto& scope = *batch.add_scope_spans();
     TracedSpan& server = *scope.add_spans();
-    const ::etcd::TraceParent parent = ::etcd::parse_trace_parent(oracle.trace_parent(call)).value();
+    const node::TraceParent parent = node::parse_trace_parent(oracle.trace_parent(call)).value();
     server.set_trace_id(parent.trace_id);
     server.set_start_time_unix_nano(10);
     server.set_end_time_unix_nano(20);

@@ -17,7 +17,7 @@ using ::etcd::ErrorId;
 template <typename Message>
 Message message_of(const std::string& bytes) {
   Message message;
-  const bool is_parsed = ::etcd::parse(message, bytes);
+  const bool is_parsed = node::parse(message, bytes);
   ASSERT(is_parsed);
   return message;
 }

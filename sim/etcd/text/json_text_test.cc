@@ -5,7 +5,6 @@
 #include <set>
 
 #include "core/api/kv.pb.h"
-#include "core/etcd/node.h"
 #include "core/node/gateway/json.h"
 
 namespace sim::etcd {
@@ -25,7 +24,7 @@ TEST_CASE("all spellings of a request differ, and the server parses them identic
     CAPTURE(json);
     texts.insert(json);
     etcdserverpb::RangeRequest read;
-    REQUIRE(read.ParseFromString(::etcd::from_json(type, json).value()));
+    REQUIRE(read.ParseFromString(node::from_json(type, json).value()));
     CHECK_EQ(read.SerializeAsString(), range.SerializeAsString());
   }
   CHECK_EQ(texts.size(), kJsonSpellings);

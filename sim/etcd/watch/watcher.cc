@@ -233,7 +233,7 @@ void Watcher::on_gateway_fault(const std::string& what) { oracle_.accuse(options
 
 void Watcher::on_message(std::string_view message) {
   etcdserverpb::WatchResponse response;
-  if (!::etcd::parse(response, message)) {
+  if (!node::parse(response, message)) {
     return oracle_.accuse(options_.client, std::nullopt, {}, {WatchGuarantee::written, "a response cannot be parsed"});
   }
   stream_->on_response(response);

@@ -1,11 +1,11 @@
-#include "core/node/errors.h"
+#include "core/etcd/errors.h"
 
 #include <doctest/doctest.h>
 
 #include <set>
 #include <string>
 
-namespace node {
+namespace etcd {
 namespace {
 
 TEST_CASE("what this server can say now is said in etcd's words") {  // behaviour reference §1.2, §1.4
@@ -36,8 +36,7 @@ TEST_CASE("what this server can say now is said in etcd's words") {  // behaviou
 
 TEST_CASE("clients tell errors apart by their text, so no two are alike, and none is OK") {
   std::set<std::string> texts;
-  for (std::size_t i = 0; i < kErrorCount; ++i) {
-    const WireError& error = wire_error(static_cast<ErrorId>(i));
+  for (const WireError& error : all_errors()) {
     CAPTURE(error.text);
     CHECK(texts.insert(std::string(error.text)).second);
     CHECK(error.code != rpc::StatusCode::ok);
@@ -49,5 +48,24 @@ TEST_CASE("two errors lose their code on the way, as etcd's do") {  // §1.1
   CHECK(wire_error(ErrorId::request_too_many_requests).code == rpc::StatusCode::unknown);
 }
 
+TEST_CASE("errors keep the positions that released flight recordings store") {
+  CHECK(all_errors()[34] == ErrorId::auth_failed);
+  CHECK(all_errors()[69] == ErrorId::verify_only_key);
+  CHECK(all_errors()[79] == ErrorId::unmarshal_failed);
+}
+
+TEST_CASE("errors of the node and of etcd are labels of one switch") {
+  const auto number_of = [](ErrorId error) {
+    switch (error) {
+      case ErrorId::no_leader: return 1;
+      case ErrorId::lease_not_found: return 2;
+      default: return 0;
+    }
+  };
+  CHECK_EQ(number_of(node::ErrorId::no_leader), 1);
+  CHECK_EQ(number_of(ErrorId::lease_not_found), 2);
+  CHECK_EQ(number_of(ErrorId::lease_exist), 0);
+}
+
 }  // namespace
-}  // namespace node
+}  // namespace etcd
