@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "core/base/assert.h"
+#include "io/work_list.h"
 
 namespace io {
 

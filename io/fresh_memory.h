@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "io/budget.h"
+#include "io/work_list.h"
 
 namespace io {
 

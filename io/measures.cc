@@ -1,5 +1,7 @@
 #include "io/measures.h"
 
+#include "io/measure_list.h"
+
 namespace io {
 
 namespace {
@@ -35,8 +37,12 @@ void Transfers::end(bool is_complete, base::Instant now) {
   began_.reset();
 }
 
-Measures::Measures() {
+Measures::Measures() : counts_(kCountCount), times_(kTimedCount), tallies_(kTalliedCount), by_kind_(kTimedByKindCount) {
   for (std::size_t what = 0; what < kTimedCount; ++what) times_[what] = Histogram(bounds_of(static_cast<Timed>(what)));
+}
+
+void Measures::note_apply(base::Duration duration) {
+  if (duration > slow_apply_) add(Count::slow_applies);
 }
 
 void Measures::add(TimedByKind what, std::uint8_t kind, bool is_good, base::Duration duration) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
@@ -19,44 +20,11 @@
 
 namespace io {
 
-// Counters.
-enum class Count : std::uint8_t {
-  log_bytes,            // written to the WAL
-  failed_proposals,     // proposals that returned an error to the client after they were proposed
-  late_heartbeats,      // sent late by this leader, counted once per follower
-  failed_read_indexes,  // the leader changed before the response
-  slow_read_indexes,    // retried or abandoned
-  slow_applies,         // above the configured threshold
-  healthy_answers,      // of /health
-  unhealthy_answers,
-  promotions,  // of learners, decided by this member
-};
-inline constexpr std::size_t kCountCount = static_cast<std::size_t>(Count::promotions) + 1;
-
-enum class Timed : std::uint8_t {
-  log_write,         // writing a batch to the WAL
-  log_sync,          // syncing that batch
-  store_commit,      // a batch of the store
-  store_checkpoint,  // making the store's commits durable
-  store_backup,      // a snapshot for a client, from the request to the last byte
-  snapshot_arrival,  // receiving a leader's snapshot, from its first byte until it is durable
-  snapshot_sync,     // the final part of that, after the last byte
-  turn,              // of the loop
-};
-inline constexpr std::size_t kTimedCount = static_cast<std::size_t>(Timed::turn) + 1;
-
-// Counters with labels. A client may choose the labels after the first one or two.
-enum class Tallied : std::uint8_t {
-  client_requests,     // `unary` or `stream`, and the version that the client reports
-  health_checks,       // `livez` or `readyz`, the check, `success` or `error`
-  health,              // the first two of those labels: whether the last check succeeded
-  refused_promotions,  // the reason
-};
-inline constexpr std::size_t kTalliedCount = static_cast<std::size_t>(Tallied::refused_promotions) + 1;
-
-// Durations by a kind that the service defines, and by success or failure.
-enum class TimedByKind : std::uint8_t { request, apply };
-inline constexpr std::size_t kTimedByKindCount = 2;
+// measure_list.h
+enum class Count : std::uint8_t;
+enum class Timed : std::uint8_t;
+enum class Tallied : std::uint8_t;
+enum class TimedByKind : std::uint8_t;
 
 // Measures that an application defines. It gives those of each type distinct slots below kOwnSlots.
 inline constexpr std::size_t kOwnSlots = 16;
@@ -129,9 +97,7 @@ class Measures {
   void go(OwnGauge what) { --own_gauges_[what.slot]; }
   void set(OwnGauge what, std::int64_t value) { own_gauges_[what.slot] = value; }
   // Counts a slow apply if a log entry or a read took too long.
-  void note_apply(base::Duration duration) {
-    if (duration > slow_apply_) add(Count::slow_applies);
-  }
+  void note_apply(base::Duration duration);
   void set_slow_apply(base::Duration above) { slow_apply_ = above; }
   // Also kept for former members. The reference stays valid.
   PeerMeasures& peer(base::MemberId member) { return peers_[member]; }
@@ -147,10 +113,12 @@ class Measures {
   const std::map<base::MemberId, PeerMeasures>& peers() const { return peers_; }
 
  private:
-  std::array<std::uint64_t, kCountCount> counts_{};
-  std::array<Histogram, kTimedCount> times_;
-  std::array<LabelCounts, kTalliedCount> tallies_;
-  std::array<ByKind, kTimedByKindCount> by_kind_;
+  // One element for each enumerator.
+  std::vector<std::uint64_t> counts_;
+  std::vector<Histogram> times_;
+  std::vector<LabelCounts> tallies_;
+  std::vector<ByKind> by_kind_;
+
   std::array<std::uint64_t, kOwnSlots> own_counts_{};
   std::array<std::int64_t, kOwnSlots> own_gauges_{};
   std::array<LabelCounts, kOwnSlots> own_tallies_;

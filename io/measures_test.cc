@@ -1,5 +1,5 @@
 // The counters and histograms of a member.
-#include "io/measures.h"
+#include "io/measure_list.h"
 
 #include <doctest/doctest.h>
 

@@ -39,7 +39,8 @@ class Slice {
     return true;
   }
   // How many steps of this kind still fit, at least one.
-  std::uint64_t left(Work kind) const {
+  template <typename Kind>
+  std::uint64_t left(const Kind& kind) const {
     const std::int64_t in_time = (end_ - budget_.spent()).count() / price_of(kind);
     const std::uint64_t in_steps = steps_max_ - std::min(steps_max_, steps());
     return std::max<std::uint64_t>(1, std::min(in_time < 1 ? 1 : static_cast<std::uint64_t>(in_time), in_steps));

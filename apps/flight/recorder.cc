@@ -9,6 +9,7 @@
 
 #include "apps/flight/recording_directory.h"
 #include "core/node/metrics/process_stats.h"
+#include "io/measure_list.h"
 
 namespace flight {
 

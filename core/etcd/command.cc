@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "core/node/level_list.h"
+
 namespace etcd {
 
 namespace {

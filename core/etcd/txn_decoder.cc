@@ -8,6 +8,7 @@
 #include "core/base/proto_wire.h"
 #include "core/base/varint.h"
 #include "core/node/parse.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

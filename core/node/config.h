@@ -96,7 +96,7 @@ struct Config {
   std::string build;  // identifies the executable; a divergence between different builds is not repaired
 
   // No flag says so: a lower one makes this member take part as an earlier version would, for tests of upgrades.
-  Level understood_level = kNewestLevel;
+  Level understood_level = newest_level();
 
   // Behaviour reference §9: how long a request may wait for its answer.
   base::Duration request_timeout() const { return std::chrono::seconds(5) + 2 * election_timeout; }

@@ -3,7 +3,11 @@
 #include <charconv>
 #include <system_error>
 
+#include "core/node/level_list.h"
+
 namespace node {
+
+Level newest_level() { return kNewestLevel; }
 
 std::optional<Level> parse_level(std::string_view text) {
   std::uint32_t number = 0;

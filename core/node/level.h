@@ -14,19 +14,11 @@
 
 namespace node {
 
-enum class Level : std::uint32_t {
-  first = 1,              // the first release, whose members report no level
-  alarms = 2,             // raise_level, alarm
-  secure_members = 3,     // members with https peer URLs, which earlier versions cannot dial
-  users = 4,              // users, roles, and the author of each command
-  downgrades = 5,         // downgrade, and lowering the cluster version
-  response_limit = 6,     // a write that returns or copies too much is refused (state/response_limit.h)
-  self_repair = 7,        // members repair themselves (repair/self_repair.h), and WAL segments have anchors
-  volumes = 8,            // stores keep large values in volumes, which earlier versions cannot open
-  standby = 9,            // the commands of a standby cluster
-  planned_restarts = 10,  // voters agree on a restart (restart/planned_restart.h)
-};
-inline constexpr Level kNewestLevel = Level::planned_restarts;
+enum class Level : std::uint32_t;  // level_list.h
+inline constexpr Level kFirstLevel{1};
+// The newest level that this build supports.
+Level newest_level();
+
 constexpr std::uint32_t to_number(Level level) { return static_cast<std::uint32_t>(level); }
 
 // Parses a decimal number. The result may be above kNewestLevel if a newer member sent it.

@@ -9,6 +9,7 @@
 #include "core/base/mark.h"
 #include "core/base/overloaded.h"
 #include "core/peer/acceptor.h"
+#include "io/measure_list.h"
 
 namespace peer {
 

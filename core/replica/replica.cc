@@ -8,6 +8,7 @@
 #include "core/base/log_text.h"
 #include "core/base/mark.h"
 #include "core/replica/command.h"
+#include "io/measure_list.h"
 
 namespace replica {
 

@@ -13,6 +13,7 @@
 #include "core/rpc/server_core.h"
 #include "core/rpc/status_wire.h"
 #include "core/rpc/timeout.h"
+#include "io/work_list.h"
 
 namespace rpc {
 namespace {

@@ -11,6 +11,7 @@
 #include "core/rpc/protocol.h"
 #include "core/rpc/server_core.h"
 #include "io/slice.h"
+#include "io/work_list.h"
 
 namespace rpc {
 namespace {

@@ -9,6 +9,7 @@
 #include "core/rpc/connection.h"
 #include "core/rpc/server_core.h"
 #include "io/slice.h"
+#include "io/work_list.h"
 
 namespace rpc {
 namespace {

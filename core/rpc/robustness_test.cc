@@ -3,6 +3,7 @@
 
 #include "core/base/mark.h"
 #include "core/rpc/test_programs.h"
+#include "io/work_list.h"
 #include "property_tests/property.h"
 
 namespace rpc::testing {

@@ -8,6 +8,7 @@
 
 #include "core/rpc/health.h"
 #include "core/rpc/test_programs.h"
+#include "io/work_list.h"
 
 namespace rpc::testing {
 

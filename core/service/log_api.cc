@@ -8,6 +8,7 @@
 #include "core/base/codec.h"
 #include "core/service/call_context.h"
 #include "core/service/protocol.h"
+#include "io/work_list.h"
 
 namespace service {
 

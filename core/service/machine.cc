@@ -6,11 +6,13 @@
 #include "core/base/log_text.h"
 #include "core/node/answer.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/state/cluster_change_log.h"
 #include "core/node/state/node_commands.h"
 #include "core/node/state/response_header.h"
 #include "core/service/protocol.h"
 #include "core/service/sessions.h"
+#include "io/work_list.h"
 #include "lockstep/sessions.pb.h"
 
 namespace service {

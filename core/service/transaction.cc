@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
+#include "io/work_list.h"
 #include "lockstep/encoding.h"
 
 namespace service {

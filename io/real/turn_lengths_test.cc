@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "io/work_list.h"
+
 namespace io::real {
 
 using namespace std::chrono_literals;

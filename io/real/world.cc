@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "io/measure_list.h"
 #include "io/real/signals.h"
 
 namespace io::real {

@@ -14,6 +14,7 @@
 
 #include "io/real/signals.h"
 #include "io/real/test_directory.h"
+#include "io/work_list.h"
 
 namespace io::real {
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "io/work_list.h"
+
 namespace io::recording {
 
 namespace {
@@ -23,6 +25,8 @@ Loop::Loop(Context& context) : context_(context) {
 Loop::~Loop() {
   if (context_.inner != nullptr) context_.inner->loop.forget(*this);
 }
+
+std::uint64_t Loop::paid() { return budget().count(Work::kilobyte); }
 
 void Loop::pay_up_to(std::uint64_t kilobytes) {
   if (kilobytes > paid()) budget().pay(Work::kilobyte, kilobytes - paid());

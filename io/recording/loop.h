@@ -26,7 +26,7 @@ class Loop final : public io::Loop, private io::EndOfTurn {
   base::Instant now() const { return now_; }       // of the turn
   bool is_in_turn() const { return is_in_turn_; }  // while recording
   // The inner world also charges kilobytes to the budget, for TLS. A replay charges the same amount.
-  std::uint64_t paid() { return budget().count(Work::kilobyte); }
+  std::uint64_t paid();
   void pay_up_to(std::uint64_t kilobytes);
 
   // For recording. The first input of a turn begins the turn.

@@ -7,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
+#include "io/work_list.h"
 
 namespace io::recording {
 

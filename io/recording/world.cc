@@ -6,6 +6,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/overloaded.h"
+#include "io/measure_list.h"
 
 namespace io::recording {
 

@@ -14,6 +14,7 @@
 #include "io/results.h"
 #include "io/sim/simulation.h"
 #include "io/sim/test_programs.h"
+#include "io/work_list.h"
 
 namespace io::recording {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "io/sim/simulation.h"
 #include "io/slice.h"
+#include "io/work_list.h"
 
 namespace io::sim {
 

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/release.h"
+#include "io/work_list.h"
 
 namespace io::tls {
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/work_list.h"
 #include "property_tests/property.h"
 #include "storage/mvcc/hash.h"
 #include "storage/mvcc/key_sorter.h"

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/work_list.h"
 #include "storage/mvcc/row_key.h"
 
 namespace mvcc {

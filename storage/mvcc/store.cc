@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/work_list.h"
 #include "storage/mvcc/compacted_row.h"
 #include "storage/mvcc/record.h"
 
@@ -44,6 +45,8 @@ std::uint64_t Store::find(const KeyRange& range, Revision at, std::uint64_t limi
   budget().pay(io::Work::key_seen, seen);
   return count;
 }
+
+void Store::pay_for_keys(std::uint64_t count) const { budget().pay(io::Work::key_seen, count); }
 
 std::optional<std::string> Store::count_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, std::uint64_t& count) const {
   std::uint64_t seen = 0;

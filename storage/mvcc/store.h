@@ -105,7 +105,7 @@ class Store {
   std::optional<std::string> visit_slice(const KeyRange& range, Revision at, std::uint64_t keys_max, Visit&& visit) const {
     std::uint64_t seen = 0;
     std::optional<std::string> next = index_.visit_slice(range, at, keys_max, seen, std::forward<Visit>(visit));
-    budget().pay(io::Work::key_seen, seen);
+    pay_for_keys(seen);
     return next;
   }
   // For RangeCount; as KeyIndex::count_slice().
@@ -172,6 +172,7 @@ class Store {
   std::size_t live_key_count() const { return live_key_count_; }  // keys that exist at current()
 
  private:
+  void pay_for_keys(std::uint64_t count) const;
   void add_row(RowKind kind, Revision revision, std::string record);
   void collect_changes(std::size_t count);
   void keep_rows(std::size_t count);

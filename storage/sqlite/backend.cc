@@ -7,7 +7,9 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "io/measure_list.h"
 #include "io/slice.h"
+#include "io/work_list.h"
 #include "storage/sqlite/cold_rows.h"
 #include "storage/sqlite/jobs.h"
 #include "storage/sqlite/page.h"

@@ -6,6 +6,7 @@
 #include <array>
 #include <string>
 
+#include "io/work_list.h"
 #include "storage/sqlite/test_member.h"
 
 namespace sqlite {

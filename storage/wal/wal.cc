@@ -7,6 +7,7 @@
 #include "core/base/log_text.h"
 #include "core/base/mark.h"
 #include "core/base/release.h"
+#include "io/measure_list.h"
 #include "storage/wal/archive.h"
 #include "storage/wal/housekeeping.h"
 #include "storage/wal/scrub.h"

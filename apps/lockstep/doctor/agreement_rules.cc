@@ -3,7 +3,7 @@
 
 #include "apps/lockstep/client/format.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "core/node/level.h"
+#include "core/node/level_list.h"
 
 namespace lockstep {
 

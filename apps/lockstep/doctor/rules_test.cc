@@ -10,7 +10,7 @@
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/test_facts.h"
 #include "apps/runs/shell_word.h"
-#include "core/node/level.h"
+#include "core/node/level_list.h"
 
 namespace lockstep {
 

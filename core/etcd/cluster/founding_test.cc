@@ -6,6 +6,7 @@
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/testing/test_cluster.h"
+#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {

@@ -16,6 +16,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/state/apply_command.h"
 #include "core/etcd/state/users.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/version.h"
 #include "core/replica/command.h"

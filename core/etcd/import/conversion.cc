@@ -10,6 +10,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/rows.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/server/options.h"
 

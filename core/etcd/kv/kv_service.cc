@@ -12,6 +12,7 @@
 #include "core/etcd/state/txn.h"
 #include "core/etcd/txn_decoder.h"
 #include "core/etcd/validation.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

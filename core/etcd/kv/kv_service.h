@@ -73,7 +73,7 @@ class KvService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::CompactionRequest& request) override;
-    For who_may_call(const etcdserverpb::CompactionRequest& /*request*/) const override { return For::admins; }
+    node::For who_may_call(const etcdserverpb::CompactionRequest& /*request*/) const override { return node::For::admins; }
     node::Pool<CompactOperation> operations_;
   };
 

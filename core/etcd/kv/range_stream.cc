@@ -41,7 +41,7 @@ std::optional<rpc::Status> validate_stream(const RangeRequest& request) {
 // --- before the first key ---------------------------------------------------------------------------
 
 rpc::StreamReceiver* RangeStreamHandler::open(rpc::StreamCall& call) {
-  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
+  const std::optional<ErrorId> refused = context_.is_learner ? ErrorId::not_supported_for_learner : node::check_gates(context_, call);
   if (refused) {
     call.finish(to_status(*refused));
     return nullptr;

@@ -62,8 +62,7 @@ std::string KeptLease::response() const {
 
 rpc::StreamReceiver* KeepAliveHandler::open(rpc::StreamCall& call) {
   const ServiceContext& context = context_.context;
-  std::optional<ErrorId> refused =
-      context.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context, call);
+  std::optional<ErrorId> refused = context.is_learner ? ErrorId::not_supported_for_learner : node::check_gates(context, call);
   if (!refused) refused = context.refused_by_standby();
   if (refused) {
     call.finish(to_status(*refused));

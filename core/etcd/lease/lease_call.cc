@@ -8,6 +8,7 @@
 #include "core/etcd/peer_paths.h"
 #include "core/node/state/response_header.h"
 #include "core/peer/sealed.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/proto_wire.h"
 #include "core/base/varint.h"
 #include "core/etcd/peer_paths.h"
 #include "core/node/parse.h"
 #include "io/slice.h"
+#include "io/work_list.h"
 #include "storage/mvcc/overtaken.h"
+#include "core/base/proto_wire.h"
 
 namespace etcd {
 
@@ -51,11 +52,11 @@ void LeaseQuestion::ask(Kind kind, By by, const etcdserverpb::LeaseTimeToLiveReq
 // Everything that is touched here outlives a server that goes with its calls still open.
 void LeaseQuestion::stop() {
   RenewalWait::unlink();
-  node::Expiring::unlink();
-  node::Sliced::unlink();
+  Expiring::unlink();
+  Sliced::unlink();
   next_key_.reset();
   keys_ = ResponseParts();
-  if (node::LeaderAsk::is_linked()) lease_context_.leader.give_up(*this);
+  if (LeaderAsk::is_linked()) lease_context_.leader.give_up(*this);
   catch_up_.stop_waiting();
   world_.clock.disarm(*this);
   is_catching_up_ = false;
@@ -65,12 +66,12 @@ void LeaseQuestion::look() {
   if (context_.is_stopped) return refuse(ErrorId::stopped);
   if (context_.leadership.leader() == context_.replica.identity().member) return decide();
   if (by_ == By::member) return refuse(ErrorId::not_leader);
-  if (!node::Expiring::is_linked()) context_.timeouts.begin(*this);
+  if (!Expiring::is_linked()) context_.timeouts.begin(*this);
   if (is_caller_ahead() && !has_caught_up_) return catch_up();
   if (const Refusal refused = refused_to_renew()) return refuse(*refused);
   const std::string_view path = kind_ == Kind::renew ? kPeerRenewPath : kPeerTimeToLivePath;
-  node::LeaderAsk& question = *this;
-  if (!lease_context_.leader.ask(question, path, request_.SerializeAsString(), node::Expiring::expires_at)) look_again();
+  LeaderAsk& question = *this;
+  if (!lease_context_.leader.ask(question, path, request_.SerializeAsString(), Expiring::expires_at)) look_again();
 }
 
 void LeaseQuestion::look_again() { world_.clock.arm(*this, world_.clock.now() + kLeaderLookInterval); }
@@ -81,7 +82,9 @@ void LeaseQuestion::on_timer() {
 }
 
 // As in etcd: nobody leads at the end, or whoever does was not heard (behaviour reference §1.2, §5.3).
-void LeaseQuestion::on_expired() { refuse(context_.leadership.leader() == base::MemberId::none ? ErrorId::no_leader : ErrorId::timeout); }
+void LeaseQuestion::on_expired() {
+  refuse(context_.leadership.leader() == base::MemberId::none ? ErrorId::no_leader : ErrorId::timeout);
+}
 
 void LeaseQuestion::on_leader_said(std::string_view bytes) {
   const std::string_view keys = keys_in(bytes);
@@ -136,7 +139,7 @@ void LeaseQuestion::on_renewal(const Renewal& renewal) {
 // It leads no more, or does not know yet that it may.
 void LeaseQuestion::look_elsewhere() {
   if (by_ == By::member) return refuse(ErrorId::not_leader);
-  if (!node::Expiring::is_linked()) context_.timeouts.begin(*this);
+  if (!Expiring::is_linked()) context_.timeouts.begin(*this);
   look_again();
 }
 

@@ -27,7 +27,7 @@ class LeaseService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseGrantRequest& request) override;
-    For who_may_call(const etcdserverpb::LeaseGrantRequest& /*request*/) const override { return For::users; }
+    node::For who_may_call(const etcdserverpb::LeaseGrantRequest& /*request*/) const override { return node::For::users; }
     node::Pool<node::WriteOperation>& operations_;
     std::uint64_t next_;  // of the ids that are chosen here
   };
@@ -38,7 +38,7 @@ class LeaseService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseRevokeRequest& request) override;
-    For who_may_call(const etcdserverpb::LeaseRevokeRequest& /*request*/) const override { return For::users; }
+    node::For who_may_call(const etcdserverpb::LeaseRevokeRequest& /*request*/) const override { return node::For::users; }
     node::Pool<node::WriteOperation>& operations_;
   };
 
@@ -48,7 +48,7 @@ class LeaseService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseTimeToLiveRequest& request) override;
-    For who_may_call(const etcdserverpb::LeaseTimeToLiveRequest& /*request*/) const override { return For::users; }
+    node::For who_may_call(const etcdserverpb::LeaseTimeToLiveRequest& /*request*/) const override { return node::For::users; }
     LeaseContext& lease_context_;
     node::Pool<LeaseCall> operations_;
   };
@@ -60,7 +60,7 @@ class LeaseService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::LeaseLeasesRequest& request) override;
-    For who_may_call(const etcdserverpb::LeaseLeasesRequest& /*request*/) const override { return For::users; }
+    node::For who_may_call(const etcdserverpb::LeaseLeasesRequest& /*request*/) const override { return node::For::users; }
     LeaseContext& lease_context_;
     node::SliceQueue slices_;
     node::Pool<LeaseList> operations_;

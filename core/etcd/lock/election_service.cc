@@ -166,7 +166,7 @@ ElectionService::Observe::Observe(ServiceContext& context, const LocalServices& 
 ElectionService::Observe::~Observe() = default;
 
 rpc::StreamReceiver* ElectionService::Observe::open(rpc::StreamCall& call) {
-  const std::optional<ErrorId> refused = context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
+  const std::optional<ErrorId> refused = context_.is_learner ? ErrorId::not_supported_for_learner : node::check_gates(context_, call);
   if (refused) {
     call.finish(to_status(*refused));
     return nullptr;

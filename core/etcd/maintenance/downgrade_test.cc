@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/etcd/testing/test_cluster.h"
+#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {

@@ -28,7 +28,7 @@ class MaintenanceService {
     void serve(rpc::UnaryCall& call, etcdserverpb::DefragmentRequest& /*request*/) override {
       operations_.take(context_, operations_).start(call);
     }
-    For who_may_call(const etcdserverpb::DefragmentRequest& /*request*/) const override { return For::admins; }
+    node::For who_may_call(const etcdserverpb::DefragmentRequest& /*request*/) const override { return node::For::admins; }
     node::Pool<DefragmentOperation> operations_;
   };
 
@@ -40,7 +40,7 @@ class MaintenanceService {
     void serve(rpc::UnaryCall& call, etcdserverpb::HashRequest& /*request*/) override {
       operations_.take(context_, reader_pool_, operations_).start(call);
     }
-    For who_may_call(const etcdserverpb::HashRequest& /*request*/) const override { return For::admins; }
+    node::For who_may_call(const etcdserverpb::HashRequest& /*request*/) const override { return node::For::admins; }
     node::StoreReaderPool& reader_pool_;
     node::Pool<StoreHashOperation> operations_;
   };
@@ -51,7 +51,7 @@ class MaintenanceService {
 
    private:
     void serve(rpc::UnaryCall& call, etcdserverpb::HashKVRequest& request) override;
-    For who_may_call(const etcdserverpb::HashKVRequest& /*request*/) const override { return For::admins; }
+    node::For who_may_call(const etcdserverpb::HashKVRequest& /*request*/) const override { return node::For::admins; }
     node::SliceQueue& slices_;
     node::Pool<HashOperation> operations_;
   };
@@ -64,7 +64,7 @@ class MaintenanceService {
     void serve(rpc::UnaryCall& call, etcdserverpb::DowngradeRequest& request) override {
       operations_.take(context_, writes_, operations_).start(call, request);
     }
-    For who_may_call(const etcdserverpb::DowngradeRequest& /*request*/) const override { return For::admins; }
+    node::For who_may_call(const etcdserverpb::DowngradeRequest& /*request*/) const override { return node::For::admins; }
     node::Pool<node::WriteOperation> writes_;
     node::Pool<DowngradeOperation> operations_;
   };

@@ -6,6 +6,7 @@
 
 #include "core/etcd/testing/test_changing.h"
 #include "core/etcd/testing/test_forgery.h"
+#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {

@@ -3,6 +3,7 @@
 
 #include "core/etcd/measures.h"
 #include "core/etcd/metrics/etcd_families.h"
+#include "io/measure_list.h"
 
 namespace etcd {
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "core/etcd/request/service_context.h"
+#include "io/measure_list.h"
 
 namespace etcd {
 

@@ -13,7 +13,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/restore/auth_rows.h"
 #include "core/etcd/restore/lease_rows.h"
-#include "core/node/level.h"
+#include "core/node/level_list.h"
 #include "core/node/state/members.h"
 #include "core/node/version.h"
 #include "storage/mvcc/compacted_row.h"

@@ -25,7 +25,7 @@ struct RestoredRows {
 
 // What a store needs besides, if the old cluster goes on with it.
 struct ClusterRows {
-  node::Level level = node::Level::first;  // at least
+  node::Level level = node::kFirstLevel;  // at least
   std::set<base::MemberId> removed = {};
 };
 

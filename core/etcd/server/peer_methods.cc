@@ -4,6 +4,7 @@
 
 #include "core/etcd/errors.h"
 #include "core/etcd/peer_paths.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/version.h"
 #include "core/peer/sealed.h"

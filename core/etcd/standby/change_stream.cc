@@ -4,6 +4,7 @@
 
 #include "core/api/watch.pb.h"
 #include "core/base/proto_wire.h"
+#include "io/work_list.h"
 
 namespace etcd {
 namespace {

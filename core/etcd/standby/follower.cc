@@ -5,6 +5,7 @@
 
 #include "core/etcd/standby/own_rows.h"
 #include "core/etcd/standby/status.h"
+#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "core/api/lease.pb.h"
 #include "core/etcd/work.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

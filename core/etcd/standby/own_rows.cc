@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/work_list.h"
+
 namespace etcd {
 namespace {
 

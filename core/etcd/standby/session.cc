@@ -4,6 +4,7 @@
 
 #include "core/etcd/author.h"
 #include "core/etcd/command.h"
+#include "io/work_list.h"
 
 namespace etcd {
 namespace {

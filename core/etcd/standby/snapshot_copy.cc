@@ -5,6 +5,7 @@
 #include "core/api/maintenance.pb.h"
 #include "core/etcd/standby/own_rows.h"
 #include "core/etcd/standby/snapshot_file.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

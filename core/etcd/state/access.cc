@@ -1,6 +1,7 @@
 #include "core/etcd/state/access.h"
 
 #include "core/etcd/errors.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

@@ -14,6 +14,7 @@
 #include "core/etcd/state/apply_lease.h"
 #include "core/etcd/state/apply_standby.h"
 #include "core/etcd/txn_decoder.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/state/node_commands.h"
 #include "core/node/version.h"

@@ -10,6 +10,7 @@
 #include "core/api/level.pb.h"
 #include "core/etcd/testing/test_machine.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 
 namespace etcd {
 namespace {

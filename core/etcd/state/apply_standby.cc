@@ -8,6 +8,7 @@
 #include "core/base/proto_wire.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/work.h"
+#include "io/work_list.h"
 
 namespace etcd {
 namespace {

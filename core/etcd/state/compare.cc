@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "io/work_list.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {

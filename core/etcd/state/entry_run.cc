@@ -6,6 +6,7 @@
 #include "core/base/release.h"
 #include "core/etcd/answer.h"
 #include "io/fresh_memory.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

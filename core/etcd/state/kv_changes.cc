@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/proto_wire.h"
+#include "io/work_list.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "core/etcd/errors.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

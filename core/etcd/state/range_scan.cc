@@ -8,6 +8,7 @@
 #include "core/base/proto_wire.h"
 #include "core/base/release.h"
 #include "core/etcd/errors.h"
+#include "io/work_list.h"
 #include "storage/mvcc/record.h"
 
 namespace etcd {

@@ -56,7 +56,8 @@ class StateMachine final : public node::Machine, private mvcc::ChangeListener {
   // `understood`: commands of a higher level end the member, as they end one of an earlier version. For tests of upgrades.
   // `slice_steps_max`: of an entry, in one turn (io/slice.h).
   StateMachine(const io::World& world, sqlite::BackendOptions options, CompactionPace pace = {},
-               node::Level understood = node::kNewestLevel, std::uint64_t slice_steps_max = io::Slice::kNoLimit, const Limits& limits = {});
+               node::Level understood = node::newest_level(), std::uint64_t slice_steps_max = io::Slice::kNoLimit,
+               const Limits& limits = {});
   // Requires: !is_open(), close() has completed, or the member crashed.
   ~StateMachine() = default;
 

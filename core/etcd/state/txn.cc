@@ -10,6 +10,7 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/state/range.h"
 #include "core/etcd/validation.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

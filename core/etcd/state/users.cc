@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/parse.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

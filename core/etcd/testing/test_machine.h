@@ -82,7 +82,7 @@ class MachineFixture final : replica::StateMachineListener, io::Completion {
   // At the mark.
   void open() {
     machine_.reset();  // its files first
-    machine_ = std::make_unique<StateMachine>(node_.world(), sqlite::BackendOptions(), CompactionPace(), node::kNewestLevel, slice_steps_max_,
+    machine_ = std::make_unique<StateMachine>(node_.world(), sqlite::BackendOptions(), CompactionPace(), node::newest_level(), slice_steps_max_,
                                               limits);
     machine_->set_identity(base::ClusterId(7), base::MemberId(8));
     done_ = false;

@@ -8,6 +8,7 @@
 
 #include "core/etcd/measures.h"
 #include "core/node/state/store_size.h"
+#include "io/measure_list.h"
 
 namespace etcd {
 namespace {

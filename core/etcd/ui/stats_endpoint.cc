@@ -11,6 +11,7 @@
 #include "core/etcd/ui/json_endpoint.h"
 #include "core/node/request/quota.h"
 #include "core/node/state/store_size.h"
+#include "io/work_list.h"
 
 namespace etcd {
 namespace {

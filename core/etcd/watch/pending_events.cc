@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/etcd/watch/previous_value.h"
 #include "core/etcd/work.h"
+#include "io/work_list.h"
 
 namespace etcd {
 

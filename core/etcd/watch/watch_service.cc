@@ -10,8 +10,7 @@
 namespace etcd {
 
 rpc::StreamReceiver* WatchService::open(rpc::StreamCall& call) {
-  std::optional<ErrorId> refused =
-      context_.is_learner ? std::optional(ErrorId::not_supported_for_learner) : node::check_gates(context_, call);
+  std::optional<ErrorId> refused = context_.is_learner ? ErrorId::not_supported_for_learner : node::check_gates(context_, call);
   if (!refused) refused = context_.refused_by_standby(true);
   if (refused) {
     call.finish(to_status(*refused));

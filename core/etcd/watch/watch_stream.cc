@@ -8,6 +8,7 @@
 #include "core/etcd/measures.h"
 #include "core/etcd/work.h"
 #include "core/node/parse.h"
+#include "io/work_list.h"
 #include "storage/mvcc/key_range.h"
 
 namespace etcd {

@@ -6,6 +6,7 @@
 #include "core/node/cluster/founding.h"
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
+#include "core/node/level_list.h"
 
 namespace node {
 

@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
+#include "core/node/level_list.h"
 
 namespace node {
 

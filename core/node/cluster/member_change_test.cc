@@ -7,6 +7,7 @@
 
 #include "core/node/cluster/cluster_service.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 
 namespace node {
 

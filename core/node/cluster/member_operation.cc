@@ -9,6 +9,7 @@
 #include "core/node/parse.h"
 #include "core/node/state/response_header.h"
 #include "core/peer/sealed.h"
+#include "io/measure_list.h"
 
 namespace node {
 

@@ -8,6 +8,7 @@
 #include "core/node/gateway/gateway_response.h"
 #include "core/node/gateway/json.h"
 #include "core/rpc/timeout.h"
+#include "io/work_list.h"
 
 namespace node {
 

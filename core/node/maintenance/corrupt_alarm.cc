@@ -4,6 +4,7 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 
 namespace node {
 

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/maintenance/read_check.h"
+#include "io/measure_list.h"
 
 namespace node {
 

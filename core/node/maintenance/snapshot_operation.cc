@@ -11,6 +11,7 @@
 #include "core/base/varint.h"
 #include "core/node/request/authenticator.h"
 #include "core/node/request/running_application.h"
+#include "io/measure_list.h"
 
 namespace node {
 

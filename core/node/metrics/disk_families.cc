@@ -1,6 +1,7 @@
 // The metrics of the WAL and the store.
 #include "core/node/metrics/families.h"
 #include "core/node/state/store_size.h"
+#include "io/measure_list.h"
 
 namespace node {
 namespace {

@@ -6,6 +6,7 @@
 #include "core/node/metrics/families.h"
 #include "core/node/request/quota.h"
 #include "core/node/version.h"
+#include "io/measure_list.h"
 
 namespace node {
 

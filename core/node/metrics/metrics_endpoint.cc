@@ -7,6 +7,7 @@
 #include "core/base/release.h"
 #include "core/node/metrics/families.h"
 #include "core/node/request/running_application.h"
+#include "io/work_list.h"
 
 namespace node {
 

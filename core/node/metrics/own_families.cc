@@ -5,6 +5,7 @@
 
 #include "core/node/level.h"
 #include "core/node/metrics/families.h"
+#include "io/measure_list.h"
 #include "io/memory_ledger.h"
 
 namespace node {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
 #include "core/peer/bootstrap_check.h"

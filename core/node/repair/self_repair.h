@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include "core/node/level_list.h"
 #include "core/node/repair/repair_context.h"
 #include "core/node/repair/replacement.h"
 #include "core/node/repair/store_repair.h"

@@ -8,6 +8,7 @@
 #include "core/node/cluster/member_change.h"
 #include "core/node/cluster/published_members.h"
 #include "core/node/forwarding/paths.h"
+#include "core/node/level_list.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
 

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/utf8.h"
+#include "io/measure_list.h"
 
 namespace node {
 

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
+#include "io/measure_list.h"
 
 namespace node {
 

@@ -7,6 +7,7 @@
 #include "core/base/mark.h"
 #include "core/node/request/authenticator.h"
 #include "core/node/request/running_application.h"
+#include "io/measure_list.h"
 
 namespace node {
 

@@ -4,7 +4,9 @@
 
 #include "core/api/maintenance.pb.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/state/store_size.h"
+#include "io/work_list.h"
 
 namespace node {
 

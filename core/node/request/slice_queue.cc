@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/budget.h"
+#include "io/work_list.h"
 
 namespace node {
 

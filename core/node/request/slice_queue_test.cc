@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "io/sim/simulation.h"
+#include "io/work_list.h"
 
 namespace node {
 namespace {

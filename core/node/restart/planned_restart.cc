@@ -6,6 +6,7 @@
 
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 
 namespace node {

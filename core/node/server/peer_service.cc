@@ -5,6 +5,7 @@
 #include "core/api/checks.pb.h"
 #include "core/node/cluster/member_list.h"
 #include "core/node/forwarding/paths.h"
+#include "core/node/level_list.h"
 #include "core/node/maintenance/state_check.h"
 #include "core/node/parse.h"
 #include "core/node/state/response_header.h"

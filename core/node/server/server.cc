@@ -11,6 +11,7 @@
 #include "core/node/cluster/publisher.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
 #include "core/node/restart/planned_restart.h"

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/state/cluster_change_log.h"
+#include "io/measure_list.h"
 
 namespace node {
 

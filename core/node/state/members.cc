@@ -5,6 +5,7 @@
 #include "core/api/level.pb.h"
 #include "core/base/assert.h"
 #include "core/node/group.h"
+#include "core/node/level_list.h"
 #include "core/node/version.h"
 
 namespace node {

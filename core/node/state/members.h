@@ -74,7 +74,7 @@ class Members {
   std::uint64_t last_row_ = 0;
   membershippb::ClusterVersionSetRequest cluster_version_;
   base::Hash128 cluster_version_hash_;
-  Level level_ = Level::first;
+  Level level_ = kFirstLevel;
   base::Hash128 level_hash_;
   base::Status status_;
 };

@@ -5,6 +5,7 @@
 #include "core/api/membership.pb.h"
 #include "core/node/answer.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 
 namespace node {

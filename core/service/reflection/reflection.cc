@@ -10,6 +10,7 @@
 #include "core/base/utf8.h"
 #include "core/service/protocol.h"
 #include "core/service/reflection/reflection.pb.h"
+#include "io/work_list.h"
 #include "lockstep/encoding.h"
 
 namespace service {

@@ -9,6 +9,7 @@
 #include "core/etcd/command.h"
 #include "core/etcd/redaction/redaction.h"
 #include "core/etcd/server/server.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/node/scenario/simulated_tools.h"
 

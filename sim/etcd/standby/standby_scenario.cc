@@ -6,6 +6,7 @@
 
 #include "core/etcd/server/server.h"
 #include "core/etcd/state/apply_standby.h"
+#include "core/node/level_list.h"
 #include "core/node/server/application.h"
 #include "io/sim/tls.h"
 #include "io/tls/secure_network.h"

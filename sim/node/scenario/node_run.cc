@@ -6,6 +6,7 @@
 #include "core/node/command.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/addresses.h"
 #include "sim/node/backup/saver.h"

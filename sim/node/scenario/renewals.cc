@@ -2,6 +2,7 @@
 
 #include "core/api/level.pb.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/node/checks/node_command.h"
 

@@ -1,0 +1,27 @@
+// core/node/level_list.h: the feature levels, and what each one allows (level.h).
+//
+// Only files that name a level include this list, so that a new level does not recompile most of the tree.
+#pragma once
+
+#include <cstdint>
+
+#include "core/node/level.h"
+
+namespace node {
+
+enum class Level : std::uint32_t {
+  first = 1,              // the first release, whose members report no level
+  alarms = 2,             // raise_level, alarm
+  secure_members = 3,     // members with https peer URLs, which earlier versions cannot dial
+  users = 4,              // users, roles, and the author of each command
+  downgrades = 5,         // downgrade, and lowering the cluster version
+  response_limit = 6,     // a write that returns or copies too much is refused (state/response_limit.h)
+  self_repair = 7,        // members repair themselves (repair/self_repair.h), and WAL segments have anchors
+  volumes = 8,            // stores keep large values in volumes, which earlier versions cannot open
+  standby = 9,            // the commands of a standby cluster
+  planned_restarts = 10,  // voters agree on a restart (restart/planned_restart.h)
+};
+inline constexpr Level kNewestLevel = Level::planned_restarts;
+static_assert(Level::first == kFirstLevel);
+
+}  // namespace node
