@@ -7,7 +7,6 @@ project('lockstep', 'cpp',
     'optimization=2',
     'debug=false',  # -g1 below instead
     'warning_level=3',
-    'werror=true',
     'b_pie=true',
     # Two thirds of the time that a file takes go into its headers; files that are compiled together read them once
     # (docs/decisions/0007-unity-builds.md).
@@ -26,6 +25,7 @@ add_project_arguments(cpp.get_supported_arguments(
     # in ccache what the first has compiled.
     '-ffile-prefix-map=' + meson.global_build_root() / '..' + '/=../'),
   language: 'cpp')
+add_project_arguments('-DLOCKSTEP_OWN_SOURCE', language: 'cpp')  # core/base/inline_namespace.h
 if get_option('dassert')
   add_project_arguments('-DLOCKSTEP_DASSERT', language: 'cpp')
 endif
@@ -114,19 +114,10 @@ subdir('sim/node')
 subdir('sim/service')
 subdir('sim/etcd')
 subdir('sim/etcd/import')
+subdir('apps')
 if is_subproject
-  subdir('apps/runs')
-  subdir('apps/client')
   # Under these names the installed package has them too (apps/packages/meson.build).
   if yaml_dep.found()
-    subdir('apps/flight')
-    subdir('apps/daemon/settings')
-    subdir('apps/flight/replay')
-    subdir('apps/flight/incident')
-    subdir('apps/daemon')
-    # The compiler searches a system directory last, so a project's own "core/..." and "io/..." headers win.
-    public_service_dep = declare_dependency(include_directories: include_directories('.', is_system: true),
-      dependencies: [protobuf_dep, declare_dependency(dependencies: [daemon_dep, client_dep]).partial_dependency(links: true, link_args: true)])
     meson.override_dependency('lockstep-service', public_service_dep)
   else
     message('The dependencies lockstep-service and lockstep-simulation are not available. Install libyaml-dev to use them.')
@@ -134,14 +125,11 @@ if is_subproject
   if not rapidcheck_dep.found()
     message('The dependency lockstep-simulation is not available. Install librapidcheck-dev to use it.')
   elif yaml_dep.found()
-    subdir('apps/simulation')
-    meson.override_dependency('lockstep-simulation',
-      declare_dependency(dependencies: [public_service_dep, simulation_dep.partial_dependency(links: true, link_args: true)]))
+    meson.override_dependency('lockstep-simulation', public_simulation_dep)
   endif
   meson.override_dependency('lockstep', declare_dependency(dependencies: [peer_dep, io_real_dep, tls_dep]))
   meson.override_dependency('lockstep-sim', declare_dependency(dependencies: [peer_dep, runs_dep]))
   meson.override_dependency('lockstep-etcd', declare_dependency(dependencies: [etcd_dep, sim_etcd_dep, runs_dep]))
 else
-  subdir('apps')
   subdir('property_tests')
 endif

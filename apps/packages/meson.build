@@ -35,9 +35,21 @@ install_data('lockstep.sysusers', rename: 'lockstep.conf', install_dir: get_opti
 install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep')
 
 # --- the framework ------------------------------------------------------------------------------------
-# Meson copies into an installed static library every uninstalled one that it depends on, directly or not.
-framework_lib = static_library('lockstep', install: true,
-  dependencies: [daemon_dep, client_dep, simulation_dep, peer_dep, io_real_dep, tls_dep, runs_dep, etcd_dep, sim_etcd_dep])
+# One archive with the objects of all these libraries; symbols_test.py finds a missing one. Meson could bundle them itself, but version 1.0
+# miscounts the objects of a unity library whose number of files is a multiple of the unity size.
+framework_lib = custom_target('framework', output: 'liblockstep.a', install: true, install_dir: get_option('libdir'),
+  command: [python, files('merge_archives.py'), find_program('ar'), '@OUTPUT@', '@INPUT@'],
+  input: [
+    base_lib, api_lib, raft_lib, replica_lib, rpc_lib, peer_lib, peer_proto_lib, plain_server_lib, node_lib,
+    io_lib, io_tls_lib, io_real_lib, io_sim_lib, io_recording_lib, tls_lib,
+    wal_lib, sqlite_backend_lib, mvcc_lib, bbolt_lib,
+    public_lib, sessions_lib, service_lib, service_protocol_lib, service_client_lib, reflection_lib, reflection_messages_lib,
+    etcd_lib, redaction_lib,
+    sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib,
+    cli_lib, runs_lib, endpoint_lib, client_lib, flight_files_lib, flight_lib, playback_lib, incident_lib,
+    settings_lib, shell_lib, serve_lib, simulation_lib, property_lib,
+  ])
+test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])
 framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
   'absl_flat_hash_map']
 
@@ -49,7 +61,7 @@ foreach header : run_command(python, files('framework_headers.py'), meson.projec
 endforeach
 install_headers('../../lockstep/sessions.proto', subdir: public_subdir / 'lockstep')
 
-# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their include directories.
+# In a subproject these names select libraries (see the top-level meson.build). Once installed, they differ only in their compiler flags.
 foreach name, what : {
   'lockstep-service': 'the daemon and the client of replicated services',
   'lockstep-simulation': 'the simulator and the property tests of replicated services',
@@ -57,8 +69,9 @@ foreach name, what : {
   'lockstep-sim': 'the simulator of replicated state machines',
   'lockstep-etcd': 'simulated clusters of etcd, and workloads on them',
 }
+  is_low_level = name not in ['lockstep-service', 'lockstep-simulation']
   import('pkgconfig').generate(name: name, description: what, version: version_text, requires: framework_requires,
-    subdirs: [public_subdir] + (name in ['lockstep-service', 'lockstep-simulation'] ? [] : ['lockstep']),
+    subdirs: [public_subdir] + (is_low_level ? ['lockstep'] : []), extra_cflags: is_low_level ? [inline_namespace_flag] : [],
     libraries: ['-L${libdir}', '-llockstep', '-lrapidcheck', '-lresolv', '-pthread'])
 endforeach
 
@@ -71,6 +84,7 @@ foreach name : ['LockstepConfig.cmake', 'LockstepConfigVersion.cmake']
       'libdir': get_option('prefix') / get_option('libdir'),
       'includedir': get_option('prefix') / get_option('includedir'),
       'public_subdir': public_subdir,
+      'inline_namespace_flag': inline_namespace_flag,
     })
 endforeach
 install_data('cmake/LockstepProto.cmake', install_dir: cmake_dir)

@@ -1,4 +1,6 @@
-base_deps = [xxhash_dep]
+# Everything that depends on this library gets the flag. It is one word, because pkg-config and CMake reorder and merge words.
+inline_namespace_flag = '-includecore/base/inline_namespace.h'
+base_deps = [xxhash_dep, declare_dependency(compile_args: inline_namespace_flag)]
 base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
 base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: base_deps)
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: base_deps)

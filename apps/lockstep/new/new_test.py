@@ -60,7 +60,7 @@ class NewTest(unittest.TestCase):
         for message, names in {
                 'must begin with a lower-case letter': ('', '2pc', '_a', 'Tally', '.'), 'only lower-case letters': ('a b', 'a.b', 'café'),
                 'is a path': ('a/b', '../a'), 'longer than': ('a' * 65,), 'two `_`': ('a--b', 'a_-b'),
-                'keyword': ('alignas', 'class', 'co-await', 'xor_eq'), 'Lockstep has': ('lockstep', 'node', 'service'),
+                'keyword': ('alignas', 'class', 'co-await', 'xor_eq'), 'Lockstep has': ('lockstep', 'lockstep-internal', 'mvccpb'),
                 'Lockstep uses': ('std', 'google'), 'system library': ('main', 'linux', 'time', 'log', 'size_t')}.items():
             for name in names:
                 self.check_rejected([name], message)

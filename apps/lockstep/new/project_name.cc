@@ -19,10 +19,9 @@ constexpr std::string_view kCppKeywords =
     " public register reinterpret_cast requires return short signed sizeof static static_assert static_cast struct switch template this"
     " thread_local throw true try typedef typeid typename typeof union unsigned using virtual void volatile while xor xor_eq ";
 
-// The top-level namespaces of liblockstep.a. apps/packages/packages_test.py compares the two.
+// The top-level namespaces of liblockstep.a. apps/packages/symbols_test.py compares the two.
 constexpr std::string_view kLibraryNamespaces =
-    " authpb base bbolt client etcd etcdserverpb flight io leasepb lockstep membershippb mvcc mvccpb node peer raft replica rpc runs"
-    " service shell sim simulation sqlite v3electionpb v3lockpb wal ";
+    " authpb etcdserverpb leasepb lockstep lockstep_internal membershippb mvccpb v3electionpb v3lockpb ";
 
 constexpr std::string_view kDependencyNamespaces = " absl cxxopts doctest google nlohmann posix rc std tl ";
 

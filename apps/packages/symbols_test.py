@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""Checks that the installed library cannot clash with a user's names, and that it lacks none of its own code.
+
+usage: symbols_test.py LIBRARY LOCKSTEP
+"""
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+LIBRARY, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:])
+OURS = {'lockstep', 'lockstep_internal'}
+# The packages of etcd's .proto files.
+GENERATED = {'authpb', 'etcdserverpb', 'leasepb', 'membershippb', 'mvccpb', 'v3electionpb', 'v3lockpb'}
+# Our objects have copies of these libraries' templates and inline functions.
+DEPENDENCIES = {'__gnu_cxx', '__pstl', 'absl', 'cxxopts', 'google', 'nlohmann', 'rc', 'std', 'tl'}
+# jemalloc looks for these two by name. protoc's tables are named after the path of their .proto file.
+GLOBAL_NAMES = re.compile(r'malloc_conf|malloc_message|\w+_2eproto\w*|DW\.ref\..*|__clang_call_terminate')
+
+
+def symbols(*options: str) -> set[str]:
+    listed = subprocess.check_output(['nm', '--extern-only', '--portability', *options, LIBRARY], text=True)
+    return {line.split()[0] for line in listed.splitlines() if line and not line.endswith(':')}
+
+
+def outermost_name(symbol: str) -> str:
+    """The first part of the qualified name: a top-level namespace, or else a global class, function or variable."""
+    # After the Itanium ABI: an optional vtable, type information, thunk or guard, then local and nested scopes with their qualifiers.
+    prefix = re.match(r'_Z(T[VTCISHW]P?K?F?[a-z]?|T[hv][n\d_]+_|G[VR])?(Z|N|K|R|O|V)*', symbol)
+    if prefix is None:
+        return symbol
+    rest = symbol[prefix.end():]
+    if length := re.match(r'\d+', rest):
+        return rest[length.end():length.end() + int(length[0])]
+    # The ABI abbreviates namespace std. Placement new and delete are part of the standard library too.
+    return 'std' if re.match(r'S[tabsiod]|(nw|na|dl|da)\w*Pv', rest) else symbol
+
+
+class SymbolsTest(unittest.TestCase):
+    def test_every_symbol_of_ours_is_in_our_namespaces(self) -> None:
+        names = {outermost_name(symbol) for symbol in symbols('--defined-only')}
+        self.assertLessEqual(OURS | GENERATED, names)
+        others = names - OURS - GENERATED - DEPENDENCIES
+        self.assertEqual(sorted(name for name in others if not GLOBAL_NAMES.fullmatch(name)), [],
+                         'add a new namespace to core/base/inline_namespace.h')
+
+    def test_no_library_is_missing(self) -> None:
+        undefined = symbols('--undefined-only') - symbols('--defined-only')
+        self.assertEqual(sorted(symbol for symbol in undefined if outermost_name(symbol) in OURS | GENERATED), [],
+                         'add their library to framework_lib in apps/packages/meson.build')
+
+    def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            for name in sorted(OURS | GENERATED):
+                done = subprocess.run([LOCKSTEP, 'new', name], cwd=folder, capture_output=True, text=True, check=False)
+                self.assertIn('has a namespace of that name', done.stderr, name)
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1])
