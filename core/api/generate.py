@@ -6,7 +6,7 @@ usage: generate.py PROTOC SOURCE_ROOT BUILD_ROOT FILE.proto   (FILE relative to 
 The pragma keeps our warnings out of code that is not ours, wherever it is included from; an include
 directory of its own could not, because source and build root are searched for our headers too.
 
-Every generated source gives two of its tables the same names; here they get names of their own. The source also turns off the
+Every generated source gives some of its variables the same names; here they get names of their own. The source also turns off the
 warnings that protoc's code causes, because a program compiles it with its own flags.
 """
 import os
@@ -29,5 +29,5 @@ with open(generated + ".cc", "w", encoding="utf-8") as file:
     file.write("#pragma GCC diagnostic push\n")
     for warning in ("conversion", "sign-conversion", "shadow"):
         file.write(f'#pragma GCC diagnostic ignored "-W{warning}"\n')
-    file.write(re.sub(r"\b(schemas|file_default_instances)\b", r"\1_" + own, text))
+    file.write(re.sub(r"\b(schemas|file_default_instances|file_message_globals|_static_init2_)\b", r"\1_" + own, text))
     file.write("#pragma GCC diagnostic pop\n")
