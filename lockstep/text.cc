@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/api/short_text.h"
+
 namespace lockstep::detail {
 
 namespace {
@@ -24,7 +26,7 @@ std::string escaped(std::string_view text, std::string_view special) {
 
 std::string string_text(std::string_view bytes) { return "\"" + escaped(bytes, "()\"\\") + "\""; }
 
-std::string message_text(const google::protobuf::Message& message) { return "{" + escaped(message.ShortDebugString(), "()") + "}"; }
+std::string message_text(const google::protobuf::Message& message) { return "{" + escaped(short_text(message), "()") + "}"; }
 
 std::string duration_text(std::chrono::nanoseconds time) {
   std::string digits = std::to_string(time.count());

@@ -12,6 +12,7 @@
 #include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/text_format.h>
 
+#include "core/api/short_text.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
 #include "sim/probes.h"
@@ -56,7 +57,7 @@ std::optional<std::string> from_text(const Message& prototype, const std::string
 // Protobuf text cannot express every message, such as one with unknown fields.
 void put_message(Json& line, const std::string& key, const Message& prototype, const std::string& bytes) {
   const std::unique_ptr<Message> message = sim::service::parse_as(prototype, bytes);
-  const std::string text = message != nullptr ? message->ShortDebugString() : "";
+  const std::string text = message != nullptr ? lockstep::detail::short_text(*message) : "";
   if (from_text(prototype, text) == bytes) line[key] = text;
   else line[key + "_hex"] = to_hex(bytes);
 }

@@ -37,7 +37,7 @@ node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc
 
 # These test single classes. Tests that need a whole member are in core/etcd and core/service.
 test('node', executable('node_test',
-  'ids_test.cc',
+  '../api/short_text_test.cc', 'ids_test.cc',
   'backup/sha256_test.cc',
   'cluster/join_test.cc', 'cluster/member_change_test.cc',
   'discovery/register_test.cc',

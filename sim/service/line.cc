@@ -7,6 +7,7 @@
 
 #include <google/protobuf/text_format.h>
 
+#include "core/api/short_text.h"
 #include "sim/plan/plan.h"
 
 namespace sim::service {
@@ -17,7 +18,7 @@ std::string to_text(const Line& line) {
   text += " " + std::to_string(call.timeout / std::chrono::milliseconds(1)) + "ms";
   if (call.member) text += " @" + member_name(*call.member);
   if (line.action != nullptr) return text + " #" + std::to_string(line.seed);
-  return line.is_noop() || call.request->ByteSizeLong() == 0 ? text : text + " " + call.request->ShortDebugString();
+  return line.is_noop() || call.request->ByteSizeLong() == 0 ? text : text + " " + lockstep::detail::short_text(*call.request);
 }
 
 base::Result<std::optional<Line>> parse_line(const Workload& workload, std::uint32_t member_count, const std::string& text) {

@@ -12,6 +12,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/api/short_text.h"
 #include "core/base/proto_wire.h"
 #include "core/etcd/gateway/gateway_routes.h"
 #include "core/node/gateway/json_writer.h"
@@ -27,7 +28,7 @@ std::string read(std::string_view json) {
   if (!bytes) return "!" + bytes.error().detail;
   Message message;
   REQUIRE(message.ParseFromString(*bytes));
-  return message.ShortDebugString();
+  return lockstep::detail::short_text(message);
 }
 
 }  // namespace

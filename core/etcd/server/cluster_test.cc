@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/api/short_text.h"
 #include "core/etcd/testing/test_cluster.h"
 
 namespace etcd {
@@ -48,8 +49,8 @@ TEST_CASE("the ids are etcd's, and every member lists all of them") {
       CHECK_FALSE(member.islearner());
     }
     list.body.clear_header();
-    if (first.empty()) first = list.body.ShortDebugString();
-    CHECK_EQ(list.body.ShortDebugString(), first);
+    if (first.empty()) first = lockstep::detail::short_text(list.body);
+    CHECK_EQ(lockstep::detail::short_text(list.body), first);
   }
 }
 

@@ -14,6 +14,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/api/short_text.h"
 #include "core/etcd/restore/restore.h"
 #include "core/etcd/restore/test_backup.h"
 #include "core/etcd/server/server.h"
@@ -188,7 +189,7 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
     for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
       if (!disaster_.is_loss && alarm.memberid() == 0) continue;  // too few members responded to tell which one differs
       disaster_.is_handled = !disaster_.is_loss && alarm.alarm() == etcdserverpb::CORRUPT && alarm.memberid() == diverged.value();
-      if (!disaster_.is_handled) disaster_.findings.safety(kDisasterOracle, "a healthy member has the alarm " + alarm.ShortDebugString());
+      if (!disaster_.is_handled) disaster_.findings.safety(kDisasterOracle, "a healthy member has the alarm " + lockstep::detail::short_text(alarm));
     }
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/short_text.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/node/parse.h"
@@ -17,7 +18,7 @@ using node::parse;
 
 template <typename Message>
 std::string short_text(const Message& message) {
-  std::string text = message.ShortDebugString();
+  std::string text = lockstep::detail::short_text(message);
   return text.size() > kMessageShownBytes ? text.substr(0, kMessageShownBytes) + "…" : text;
 }
 

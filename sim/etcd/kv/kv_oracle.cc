@@ -5,6 +5,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/api/maintenance.pb.h"
+#include "core/api/short_text.h"
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
@@ -480,7 +481,7 @@ void KvOracle::on_txn(const Request& request, std::string_view response) {
   txn.mutable_header()->clear_raft_term();
   if (request.wire.is_write && request.wire.first_value.empty()) {
     const auto same = answers_.find(request.wire.bytes);
-    const std::string shown = txn.ShortDebugString().substr(0, kAnswerShownBytes);
+    const std::string shown = lockstep::detail::short_text(txn).substr(0, kAnswerShownBytes);
     if (same == answers_.end()) return accuse(request, "the transaction was acknowledged, but is not in the log: { " + shown + " }");
     const auto one = same->second.find(txn.SerializeAsString());
     if (one == same->second.end()) return accuse(request, "no identical transaction in the log produces the response { " + shown + " }");
@@ -494,8 +495,8 @@ void KvOracle::on_txn(const Request& request, std::string_view response) {
   const std::string right = answer_words(request.wire.path, expected->SerializeAsString());
   if (answered != right) return accuse(request, "the client received: " + answered + "; expected: " + right);
   // They differ in what those words leave out.
-  accuse(request, "the response is { " + txn.ShortDebugString().substr(0, kAnswerShownBytes) + " } instead of { " +
-                      expected->ShortDebugString().substr(0, kAnswerShownBytes) + " }");
+  accuse(request, "the response is { " + lockstep::detail::short_text(txn).substr(0, kAnswerShownBytes) + " } instead of { " +
+                      lockstep::detail::short_text(*expected).substr(0, kAnswerShownBytes) + " }");
 }
 
 void KvOracle::on_compact(const Request& request, std::string_view response) {

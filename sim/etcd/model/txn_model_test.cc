@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "core/api/short_text.h"
 #include "sim/etcd/kv/wire_request.h"
 
 namespace sim::etcd {
@@ -21,7 +22,7 @@ struct TxnModelFixture {
   }
   std::string run(const std::string& text) {
     const TxnAnswer answer = run_txn(model, request(text));
-    return answer ? answer->ShortDebugString() : "refused";
+    return answer ? lockstep::detail::short_text(*answer) : "refused";
   }
   Model model;
 };

@@ -7,6 +7,7 @@
 #include <ostream>
 #include <string>
 
+#include "core/api/short_text.h"
 #include "core/base/text.h"
 #include "core/etcd/kv/txn_validation.h"
 #include "core/etcd/state/range_scan.h"
@@ -160,7 +161,7 @@ struct ReadRange : StateCommand {
     machine.read(request, {keys_per_slice, 2, 4000}, meanwhile);
   }
   void show(std::ostream& out) const override {
-    out << "Range " << request.ShortDebugString();
+    out << "Range " << lockstep::detail::short_text(request);
     for (const StateEntry& entry : meanwhile) show_entry(entry, out << ", and after its first slice ");
   }
 };
@@ -199,7 +200,7 @@ PROPERTY("a member rejects the same colliding writes as the model") {
   property_tests::property("in a transaction", [&empty] {
     for (int i = 0; i < 10; ++i) {
       const etcdserverpb::TxnRequest request = StateRequests(empty, pick_below).txn_of_writes();
-      RC_LOG() << request.ShortDebugString() << "\n";
+      RC_LOG() << lockstep::detail::short_text(request) << "\n";
       RC_ASSERT(::etcd::validate(request, kTxnOperationsMax).has_value() == invalid_in(request).has_value());
     }
   });

@@ -2,6 +2,7 @@
 
 #include "core/api/kv.pb.h"
 #include "core/api/lease.pb.h"
+#include "core/api/short_text.h"
 #include "core/base/assert.h"
 #include "core/node/parse.h"
 #include "sim/etcd/model/alarm_rules.h"
@@ -26,7 +27,7 @@ template <typename Response>
 std::string text_with_revision(Response response) {
   const std::int64_t revision = response.header().revision();
   response.clear_header();
-  return "revision " + std::to_string(revision) + " " + response.ShortDebugString();
+  return "revision " + std::to_string(revision) + " " + lockstep::detail::short_text(response);
 }
 
 // A put or a delete acts like a transaction of that one operation.
