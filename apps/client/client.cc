@@ -1,7 +1,6 @@
 #include "lockstep/client.h"
 
 #include <google/protobuf/descriptor.h>
-#include <google/protobuf/stubs/logging.h>
 #include <openssl/ssl.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 
 #include "apps/client/client_world.h"
 #include "apps/client/setup.h"
+#include "core/peer/protobuf_log.h"
 #include "core/service/client/client.h"
 #include "core/service/protocol.h"
 
@@ -120,14 +120,14 @@ class Client::Impl {
     if (std::optional<Error> error = client_ == nullptr ? start() : std::nullopt) return error;
     const Result<std::string> bytes = client_->call("/" + service_ + "/" + method, serialize(request), timeout);
     if (!bytes) return bytes.error();
-    const google::protobuf::LogSilencer silencer;
+    const ::peer::ProtobufLogSilencer silencer;
     if (response.ParseFromString(*bytes)) return std::nullopt;
     return client_error(Code::internal, "the call succeeded, but its response is not a valid " + response.GetTypeName());
   }
 
   // Protobuf would log a string that is not UTF-8. The member rejects it.
   static std::string serialize(const Message& request) {
-    const google::protobuf::LogSilencer silencer;
+    const ::peer::ProtobufLogSilencer silencer;
     return request.SerializeAsString();
   }
 

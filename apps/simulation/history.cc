@@ -9,10 +9,10 @@
 #include <string_view>
 #include <utility>
 
-#include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/text_format.h>
 
 #include "core/api/short_text.h"
+#include "core/peer/protobuf_log.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
 #include "sim/probes.h"
@@ -48,7 +48,7 @@ std::optional<std::string> from_hex(std::string_view text) {
 }
 
 std::optional<std::string> from_text(const Message& prototype, const std::string& text) {
-  const google::protobuf::LogSilencer silencer;
+  const ::peer::ProtobufLogSilencer silencer;
   const std::unique_ptr<Message> message(prototype.New());
   if (!google::protobuf::TextFormat::ParseFromString(text, message.get())) return std::nullopt;
   return lockstep::detail::encode(*message);

@@ -1,7 +1,6 @@
 #include "core/peer/message_codec.h"
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/wire_format_lite.h>
 
 #include <limits>
@@ -13,6 +12,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/varint.h"
 #include "core/peer/peer.pb.h"
+#include "core/peer/protobuf_log.h"
 
 namespace peer {
 
@@ -24,10 +24,7 @@ using google::protobuf::internal::WireFormatLite;
 
 // By default libprotobuf writes to stderr, and may block there, for each string that is not UTF-8. The caller of the parser already reports
 // that failure. Every program with a member links this file; its main() may install another handler.
-void on_protobuf_message(google::protobuf::LogLevel level, const char* file, int line, const std::string& message) {
-  if (level == google::protobuf::LOGLEVEL_FATAL) base::assert_failed(message.c_str(), file, line);
-}
-[[maybe_unused]] google::protobuf::LogHandler* const kDefaultLogHandler = google::protobuf::SetLogHandler(on_protobuf_message);
+[[maybe_unused]] const bool kDiscardsProtobufLog = (discard_protobuf_log(), true);
 
 // Terms and indices go no further, so that nobody who counts on from them leaves 64 bits.
 constexpr std::uint64_t kOrdinalMax = std::uint64_t{1} << 62U;

@@ -3,7 +3,6 @@
 // Method: reflection fills the requests of all methods from small pools of extreme values, so that later requests meet what earlier ones
 // stored. They go by gRPC or JSON, some with a damaged byte. `--rand-seed=N` runs the four seeds from N on.
 #include <doctest/doctest.h>
-#include <google/protobuf/stubs/logging.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
@@ -21,6 +20,7 @@
 #include "core/etcd/server/options.h"
 #include "core/etcd/testing/test_changing.h"
 #include "core/etcd/testing/test_requests.h"
+#include "core/peer/protobuf_log.h"
 
 namespace etcd {
 namespace {
@@ -301,7 +301,7 @@ class HostileRun {
 };
 
 TEST_CASE("whatever a member accepts survives a restart, a raft snapshot and a restore, and is listed on every route") {
-  const google::protobuf::LogSilencer silencer;
+  const peer::ProtobufLogSilencer silencer;
   const std::uint64_t first = doctest::getContextOptions()->rand_seed;
   std::set<std::string_view> accepted;
   for (std::uint64_t seed = first; seed < first + 4; ++seed) {

@@ -2,7 +2,6 @@
 #include "core/etcd/state/apply_command.h"
 
 #include <doctest/doctest.h>
-#include <google/protobuf/stubs/logging.h>
 
 #include <string>
 #include <string_view>
@@ -11,6 +10,7 @@
 #include "core/etcd/testing/test_machine.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
+#include "core/peer/protobuf_log.h"
 
 namespace etcd {
 namespace {
@@ -28,7 +28,7 @@ TEST_CASE("a committed name that is not UTF-8 is applied with replacement charac
 }
 
 TEST_CASE("names and URLs that are not UTF-8 are repaired before they enter the log") {
-  const google::protobuf::LogSilencer silencer;
+  const peer::ProtobufLogSilencer silencer;
   membershippb::Member member;
   member.set_id(5);
   member.mutable_member_attributes()->set_name("z\xfcrich");
@@ -40,7 +40,7 @@ TEST_CASE("names and URLs that are not UTF-8 are repaired before they enter the 
 }
 
 TEST_CASE("a command that would stop a member is not applicable") {
-  const google::protobuf::LogSilencer silencer;
+  const peer::ProtobufLogSilencer silencer;
   CHECK_FALSE(is_applicable(kLatin1Publication, node::kNewestLevel, {}));
   CHECK_FALSE(is_applicable("", node::kNewestLevel, {}));
   CHECK(is_applicable(encode_command(CommandKind::put, testing::put_of("a", "b")), node::Level::first, {}));
@@ -74,7 +74,7 @@ TEST_CASE("committed operations that validation would have refused are refused w
 }
 
 TEST_CASE("a malformed transaction that is too large for a leader to check is refused when it is applied") {
-  const google::protobuf::LogSilencer silencer;
+  const peer::ProtobufLogSilencer silencer;
   etcdserverpb::TxnRequest txn;
   for (int i = 0; i < 1000; ++i) *txn.add_success()->mutable_request_put() = testing::put_of(std::to_string(i), "v");
   const std::string command = encode_command(CommandKind::txn, txn) + "\x12\x01\xff";
