@@ -35,15 +35,15 @@ std::optional<Error> check_method(const std::string& name, const std::string& me
   const google::protobuf::MethodDescriptor* const method = service->FindMethodByName(method_name);
   if (method == nullptr) {
     std::string names;
-    for (int i = 0; i < service->method_count(); ++i) names += (i == 0 ? "" : ", ") + service->method(i)->name();
+    for (int i = 0; i < service->method_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(service->method(i)->name());
     return bad_use(name + " has no method \"" + method_name + "\"; its methods are " + names);
   }
   const std::string label = name + "/" + method_name;
   if (method->client_streaming() || method->server_streaming()) return bad_use(label + " streams, and this client makes only unary calls");
   if (method->input_type()->full_name() != request.GetTypeName())
-    return bad_use(label + " takes a " + method->input_type()->full_name() + ", not a " + request.GetTypeName());
+    return bad_use(label + " takes a " + std::string(method->input_type()->full_name()) + ", not a " + std::string(request.GetTypeName()));
   if (method->output_type()->full_name() != response.GetTypeName())
-    return bad_use(label + " returns a " + method->output_type()->full_name() + ", not a " + response.GetTypeName());
+    return bad_use(label + " returns a " + std::string(method->output_type()->full_name()) + ", not a " + std::string(response.GetTypeName()));
   if (!request.IsInitialized()) return bad_use("the request lacks required fields: " + request.InitializationErrorString());
   if (request.ByteSizeLong() > std::numeric_limits<int>::max()) return bad_use("the request is larger than 2 GiB");
   return std::nullopt;
@@ -122,7 +122,7 @@ class Client::Impl {
     if (!bytes) return bytes.error();
     const ::peer::ProtobufLogSilencer silencer;
     if (response.ParseFromString(*bytes)) return std::nullopt;
-    return client_error(Code::internal, "the call succeeded, but its response is not a valid " + response.GetTypeName());
+    return client_error(Code::internal, "the call succeeded, but its response is not a valid " + std::string(response.GetTypeName()));
   }
 
   // Protobuf would log a string that is not UTF-8. The member rejects it.

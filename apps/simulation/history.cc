@@ -103,7 +103,7 @@ class HistoryParser {
   std::string message(const std::string& key, const Message& prototype) {
     if (line_.contains(key + "_hex")) return hex(key + "_hex");
     const std::optional<std::string> bytes = from_text(prototype, text(key));
-    if (!bytes) reject("\"" + key + "\" is not a " + prototype.GetTypeName() + " in protobuf text");
+    if (!bytes) reject("\"" + key + "\" is not a " + std::string(prototype.GetTypeName()) + " in protobuf text");
     return bytes.value_or("");
   }
 
@@ -158,7 +158,7 @@ class HistoryParser {
       return began;
     }
     call.request = sim::service::parse_as(*call.method->request, message("request", *call.method->request));
-    if (call.request == nullptr) reject("the request is not a " + call.method->request->GetTypeName());
+    if (call.request == nullptr) reject("the request is not a " + std::string(call.method->request->GetTypeName()));
     if (!open_.emplace(began.client, call.method).second) reject("the client's previous call has not ended");
     return began;
   }

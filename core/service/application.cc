@@ -27,7 +27,7 @@ class ServiceApplication final : public node::Application {
     observer_.log(io::Level::info, "starting " + std::string(name()) + " server",
                   {{"version", std::int64_t{schema_.definition().version}}, {"name", options_.config.name}});
     for (int i = 0; i < schema_.descriptor().method_count(); ++i) {
-      const std::string& method = schema_.descriptor().method(i)->name();
+      const std::string method(schema_.descriptor().method(i)->name());
       if (!schema_.find_method(method))
         observer_.log(io::Level::warn, "a method has no handler, so its calls will fail", {{"method", method}});
     }

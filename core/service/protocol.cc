@@ -25,7 +25,7 @@ rpc::Status session_expired() {
 }
 
 rpc::Status malformed(const google::protobuf::Descriptor& request) {
-  return failure(rpc::StatusCode::invalid_argument, "the request is not a valid " + request.full_name());
+  return failure(rpc::StatusCode::invalid_argument, "the request is not a valid " + std::string(request.full_name()));
 }
 
 rpc::Status status_of(node::ErrorId id) {

@@ -26,15 +26,15 @@ std::string check_method(const Definition& definition, const google::protobuf::S
   const google::protobuf::MethodDescriptor* const declared = descriptor.FindMethodByName(method.name);
   if (declared == nullptr) {
     std::string names;
-    for (int i = 0; i < descriptor.method_count(); ++i) names += (i == 0 ? "" : ", ") + descriptor.method(i)->name();
-    return "is not in " + descriptor.file()->name() + ", which declares " + names;
+    for (int i = 0; i < descriptor.method_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(descriptor.method(i)->name());
+    return "is not in " + std::string(descriptor.file()->name()) + ", which declares " + names;
   }
   if (declared->client_streaming() || declared->server_streaming()) return "is a stream; only unary methods are supported";
   if (declared->input_type() != method.request->GetDescriptor()) {
-    return "takes " + declared->input_type()->full_name() + ", but its handler takes " + method.request->GetTypeName();
+    return "takes " + std::string(declared->input_type()->full_name()) + ", but its handler takes " + std::string(method.request->GetTypeName());
   }
   if (declared->output_type() != method.response->GetDescriptor()) {
-    return "returns " + declared->output_type()->full_name() + ", but its handler returns " + method.response->GetTypeName();
+    return "returns " + std::string(declared->output_type()->full_name()) + ", but its handler returns " + std::string(method.response->GetTypeName());
   }
   if (method.since > definition.version) {
     return "is new in version " + std::to_string(method.since) + "; pass at least that version to the constructor of lockstep::Service";

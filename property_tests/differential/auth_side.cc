@@ -167,7 +167,7 @@ void AuthSide::begin(const AuthStep& step) {
   rpc::CallOptions options;
   options.deadline = world_.world().clock.now() + kAuthAnswerTimeMax;
   if (!step.caller.header.empty()) options.metadata.emplace_back(step.caller.header, token_of(step.caller));
-  const std::string path = "/" + method.service()->full_name() + "/" + method.name();
+  const std::string path = "/" + std::string(method.service()->full_name()) + "/" + std::string(method.name());
   call_ = std::make_unique<Call>();
   call_->step = step;
   call_->is_endless = step.method == "Watch.Watch";

@@ -84,8 +84,8 @@ std::optional<lockstep::Error> ActionRun::call_into(std::string_view method, con
   if (call.method == nullptr) fail("calls \"" + name + "\", but " + workload_.definition().name + " has no handler of that name");
   if (request.GetDescriptor() != call.method->request->GetDescriptor() ||
       response.GetDescriptor() != call.method->response->GetDescriptor()) {
-    fail("uses the wrong types: " + name + " takes " + call.method->request->GetTypeName() + " and returns " +
-         call.method->response->GetTypeName());
+    fail("uses the wrong types: " + name + " takes " + std::string(call.method->request->GetTypeName()) + " and returns " +
+         std::string(call.method->response->GetTypeName()));
   }
   const std::string bytes = lockstep::detail::encode(request);
   call.request = parse_as(request, bytes);

@@ -53,7 +53,7 @@ base::Result<std::optional<Line>> parse_line(const Workload& workload, std::uint
   std::getline(in, fields);
   std::unique_ptr<google::protobuf::Message> request(line.call.method->request->New());
   if (!google::protobuf::TextFormat::ParseFromString(fields, request.get())) {
-    return invalid("the request is not a " + request->GetTypeName() + " in protobuf text");
+    return invalid("the request is not a " + std::string(request->GetTypeName()) + " in protobuf text");
   }
   line.call.request = std::move(request);
   return std::optional(line);

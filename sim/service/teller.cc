@@ -20,7 +20,7 @@ std::string ServiceTeller::message_words(std::string_view path, bool is_answer, 
   const auto parsed = parse_as(*google::protobuf::MessageFactory::generated_factory()->GetPrototype(type), message);
   if (parsed == nullptr) return {};
   const std::string subject = method->service()->full_name() == "lockstep.Sessions" ? " session " : " ";
-  return (is_answer ? "" : method->name() + subject) + lockstep::detail::message_text(*parsed);
+  return (is_answer ? "" : std::string(method->name()) + subject) + lockstep::detail::message_text(*parsed);
 }
 
 std::string ServiceTeller::state_words(base::LogIndex applied) const {

@@ -55,7 +55,7 @@ std::unique_ptr<Message> example_of(const MethodDescriptor& method) {
 // Calls the method anonymously. Returns the final status, or the error in the first message.
 std::string call_anonymously(TestAuth& test, const MethodDescriptor& method) {
   testing::TestServer::Call call;
-  const std::string path = "/" + method.service()->full_name() + "/" + method.name();
+  const std::string path = "/" + std::string(method.service()->full_name()) + "/" + std::string(method.name());
   const std::string request = example_of(method)->SerializeAsString();
   if (method.server_streaming()) {
     test.server.channel->open_stream(path, {}, call);
@@ -107,7 +107,7 @@ TEST_CASE("CVE-2026-33413: an anonymous client may only log in and find out whet
     for (int i = 0; i < service.method_count(); ++i) {
       const MethodDescriptor& method = *service.method(i);
       CAPTURE(method.full_name());
-      if (open.count(method.full_name()) > 0) continue;
+      if (open.count(std::string(method.full_name())) > 0) continue;
       const std::string answer = call_anonymously(test, method);
       if (answer.find("unknown method") != std::string::npos) continue;  // docs/reference/compatibility.md names those that are missing
       CHECK_NE(answer.find("etcdserver: user name is empty"), std::string::npos);

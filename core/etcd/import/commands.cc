@@ -93,7 +93,7 @@ class Translator {
       const auto* const known = std::find_if(kCommandFields.begin(), kCommandFields.end(), is_field);
       if (known == kCommandFields.end() || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
         return base::fail(base::Code::invalid, "has an operation that this version does not know");
-      return add(entry.id.index, request.header(), known->second, field.length_delimited());
+      return add(entry.id.index, request.header(), known->second, std::string(field.length_delimited()));
     }
     return {};
   }

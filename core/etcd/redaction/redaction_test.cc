@@ -34,7 +34,7 @@ std::string redacted(const std::string& bytes, Scope scope = Scope::secrets, Ori
   return whole;
 }
 
-bool has_text(const std::string& bytes, std::string_view text) { return bytes.find(text) != std::string::npos; }
+bool has_text(std::string_view bytes, std::string_view text) { return bytes.find(text) != std::string::npos; }
 
 std::string four_bytes(std::size_t number) { return {0, 0, static_cast<char>(number >> 8U), static_cast<char>(number)}; }
 std::string h2_frame(char type, char flags, std::size_t stream, const std::string& payload) {

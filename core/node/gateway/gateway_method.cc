@@ -27,7 +27,7 @@ GatewayMethod method_of(const GatewayRoute& route) {
   method.descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(std::string(route.method));
   ASSERT(method.descriptor != nullptr);
   method.waits_for_others = route.waits_for_others;
-  method.rpc_path = "/" + method.descriptor->service()->full_name() + "/" + method.descriptor->name();
+  method.rpc_path = "/" + std::string(method.descriptor->service()->full_name()) + "/" + std::string(method.descriptor->name());
   return method;
 }
 

@@ -52,7 +52,7 @@ void JsonGateway::answer(rpc::HttpCall& call) {
   const Target& target = *found;
   if (target.unary != nullptr) return calls_.take(context_, calls_).start(call, target.method, *target.unary, *target.counts);
   if (target.stream != nullptr) return streams_.take(context_, streams_).start(call, target.method, *target.stream, *target.counts);
-  call.respond(gateway_error({rpc::StatusCode::unimplemented, "unknown method " + target.method.descriptor->name()}));
+  call.respond(gateway_error({rpc::StatusCode::unimplemented, "unknown method " + std::string(target.method.descriptor->name())}));
 }
 
 }  // namespace node

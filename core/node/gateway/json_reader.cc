@@ -88,7 +88,7 @@ class Reader {
       }
       const OneofDescriptor* const group = field->real_containing_oneof();
       if (group != nullptr && !groups.add(group->index()))
-        return fail_at(begin, "error parsing " + std::string(quoted) + ", oneof " + group->full_name() + " is already set");
+        return fail_at(begin, "error parsing " + std::string(quoted) + ", oneof " + std::string(group->full_name()) + " is already set");
       if (field->is_repeated() ? !read_list(*field, message, depth) : !read_value(*field, message, depth)) return false;
     }
     ++at_;
@@ -162,7 +162,7 @@ class Reader {
     if (read_scalar(value, field, message)) return true;
     if (!fault_.empty()) return false;
     return fail_at(begin,
-                   "invalid value for " + std::string(field.type_name()) + " field " + field.json_name() + ": " + std::string(value));
+                   "invalid value for " + std::string(field.type_name()) + " field " + std::string(field.json_name()) + ": " + std::string(value));
   }
 
   bool read_scalar(std::string_view value, const FieldDescriptor& field, Message& message) {
