@@ -26,6 +26,13 @@ std::unique_ptr<Message> make(const Descriptor& type) {
   return std::unique_ptr<Message>(prototype->New());
 }
 
+// Protobuf 26 renamed the option.
+template <typename Options>
+void print_default_values(Options& options) {
+  if constexpr (requires { options.always_print_fields_with_no_presence; }) options.always_print_fields_with_no_presence = true;
+  else options.always_print_primitive_fields = true;
+}
+
 }  // namespace
 
 std::string_view first_json(std::string_view text) {
@@ -72,13 +79,13 @@ base::Result<std::string> from_standard_json(const Descriptor& type, std::string
   const auto status = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message.get());
   if (status.ok()) return message->SerializeAsString();
   return base::fail(base::Code::invalid,
-                    "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(status.message().ToString()));
+                    "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(std::string(status.message())));
 }
 
 base::Result<std::string> to_standard_json(const Descriptor& type, std::string_view message) {
   const std::unique_ptr<Message> parsed = make(type);
   google::protobuf::util::JsonPrintOptions options;
-  options.always_print_primitive_fields = true;
+  print_default_values(options);
   std::string json;
   if (parse(*parsed, message) && google::protobuf::util::MessageToJsonString(*parsed, &json, options).ok()) return json + "\n";
   return base::fail(base::Code::invalid, "the " + std::string(type.full_name()) + " cannot be written as JSON; a string field may not be UTF-8");
