@@ -114,7 +114,7 @@ class LargeTxnEntry final : public KeyEntry {
         is_answered_(is_answered),
         limit_(limit),
         decoder_(piece_bytes),
-        request_(*google::protobuf::Arena::CreateMessage<etcdserverpb::TxnRequest>(&arena_)) {
+        request_(*etcdserverpb::TxnRequest::default_instance().New(&arena_)) {
     decoder_.begin(bytes_, request_);
   }
   base::Result<Refusal> change(const io::Slice& slice) override {
