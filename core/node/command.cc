@@ -31,7 +31,7 @@ std::string with_valid_utf8(const google::protobuf::Descriptor& type, std::strin
     if (known->type() == FieldDescriptor::TYPE_MESSAGE) value = with_valid_utf8(*known->message_type(), value);
   }
   std::string repaired;
-  fields.SerializeToString(&repaired);
+  static_cast<void>(fields.SerializeToString(&repaired));
   return repaired;
 }
 

@@ -91,7 +91,7 @@ void put_with(int alternative, const google::protobuf::MessageLite& head, int re
   base::append_varint(out, size);
   out.reserve(out.size() + size);
   const std::size_t begin = out.size();
-  head.AppendToString(&out);
+  static_cast<void>(head.AppendToString(&out));
   for (std::size_t i = 0; i < elements.size(); ++i) {
     const Payload payload = payload_of(i);
     put_tag(repeated_field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, out);
@@ -352,7 +352,7 @@ void encode(const raft::Message& message, std::string& out) {
                               [&](const auto& small) {
                                 wire::Message filled;
                                 fill(small, filled);
-                                filled.AppendToString(&out);
+                                static_cast<void>(filled.AppendToString(&out));
                               }},
              message);
 }

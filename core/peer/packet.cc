@@ -68,7 +68,7 @@ void PacketWriter::begin(const SnapshotEnd& end) {
   wire::SnapshotEnd filled;
   filled.set_pieces(end.pieces);
   filled.set_bytes(end.bytes);
-  filled.AppendToString(&buffer_);
+  static_cast<void>(filled.AppendToString(&buffer_));
   cut(kEnd);
   stage_ = Stage::whole;  // it is small
 }
@@ -108,11 +108,11 @@ std::string_view PacketWriter::seal(std::size_t body, std::size_t size, int fiel
   auto* const bytes = reinterpret_cast<std::uint8_t*>(buffer_.data());
   if (field != 0) {
     bytes[begin + kSealBytes] = tag_of(field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
-    CodedOutputStream::WriteVarint64ToArray(size, bytes + begin + kSealBytes + 1);
+    static_cast<void>(CodedOutputStream::WriteVarint64ToArray(size, bytes + begin + kSealBytes + 1));
   }
   const std::string_view covered = std::string_view(buffer_).substr(begin + kSealBytes, body + size - begin - kSealBytes);
   bytes[begin] = kChecksumTag;
-  CodedOutputStream::WriteLittleEndian64ToArray(checksum_of(covered, salt_), bytes + begin + 1);
+  static_cast<void>(CodedOutputStream::WriteLittleEndian64ToArray(checksum_of(covered, salt_), bytes + begin + 1));
   return std::string_view(buffer_).substr(begin, body + size - begin);
 }
 

@@ -221,7 +221,7 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
         lockstep::OpenSessionResponse response;
         response.set_id(session_text(*id));
         response.set_timeout_ms(command.number);
-        response.AppendToString(&answer);
+        static_cast<void>(response.AppendToString(&answer));
       } else {
         answer = answer_of(failure(rpc::StatusCode::resource_exhausted, "too many sessions are open; reuse sessions, and close them"));
       }

@@ -98,12 +98,12 @@ std::string_view Load::encode(const Operation& operation, std::uint64_t number) 
       put_.set_key(key_text);
       put_.mutable_value()->assign(value(number));
       if (options_.kind == LoadKind::lease) put_.set_lease(known_[operation.key]);
-      put_.SerializeToString(&request_);
+      static_cast<void>(put_.SerializeToString(&request_));
       break;
     case OperationKind::range:
       range_.set_key(key_text);
       range_.set_serializable(options_.serializable);
-      range_.SerializeToString(&request_);
+      static_cast<void>(range_.SerializeToString(&request_));
       break;
     case OperationKind::txn: {
       if (txn_.compare_size() == 0) {
@@ -117,16 +117,16 @@ std::string_view Load::encode(const Operation& operation, std::uint64_t number) 
       put.set_key(key_text);
       put.mutable_value()->assign(value(number));
       txn_.mutable_failure(0)->mutable_request_range()->set_key(key_text);
-      txn_.SerializeToString(&request_);
+      static_cast<void>(txn_.SerializeToString(&request_));
       break;
     }
     case OperationKind::grant:
       grant_.set_ttl(options_.ttl_seconds);
-      grant_.SerializeToString(&request_);
+      static_cast<void>(grant_.SerializeToString(&request_));
       break;
     case OperationKind::revoke:
       revoke_.set_id(known_[operation.key]);
-      revoke_.SerializeToString(&request_);
+      static_cast<void>(revoke_.SerializeToString(&request_));
       break;
   }
   return request_;

@@ -30,7 +30,7 @@ constexpr std::int64_t kStagedTtlMax = 30;  // seconds: a run is not much longer
 template <typename Message>
 Message parsed_as(const Note& note) {
   Message message;
-  message.ParsePartialFromString(note.bytes);
+  static_cast<void>(message.ParsePartialFromString(note.bytes));
   return message;
 }
 

@@ -46,7 +46,7 @@ class AuthQuery final : private LinearizableRead {
     if (const Refusal refused = fill_response(context_.machine.users(), *asker, request, response)) return call.fail(to_status(*refused));
     std::string bytes;
     append_header(bytes, context_.machine.header());
-    response.AppendToString(&bytes);
+    static_cast<void>(response.AppendToString(&bytes));
     call.respond(bytes);
   }
   void abandoned() override { pool_.give_back(*this); }

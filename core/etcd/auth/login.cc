@@ -86,7 +86,7 @@ void Login::on_checked(rpc::UnaryCall& call, const Check& check) {
   append_header(bytes, context_.machine.header());
   etcdserverpb::AuthenticateResponse response;
   response.set_token(check.token);
-  response.AppendToString(&bytes);
+  static_cast<void>(response.AppendToString(&bytes));
   finish();
   call.respond(bytes);
 }

@@ -66,7 +66,7 @@ void DowngradeOperation::respond(rpc::UnaryCall& call) {
   append_header(answer, context_.machine.header());
   etcdserverpb::DowngradeResponse response;
   response.set_version(node::to_major_minor(context_.machine.members().cluster_version()));
-  response.AppendToString(&answer);
+  static_cast<void>(response.AppendToString(&answer));
   call.respond(answer);
 }
 

@@ -128,7 +128,7 @@ base::Result<bool> apply_downgrade(OpenStore& store, const Entry& entry) {
   append_header(*entry.answer, current_header(store, entry));
   etcdserverpb::DowngradeResponse response;
   response.set_version(node::to_major_minor(cluster_version));
-  response.AppendToString(entry.answer);
+  static_cast<void>(response.AppendToString(entry.answer));
   return true;
 }
 
@@ -171,7 +171,7 @@ base::Result<bool> apply_login(OpenStore& store, const Entry& entry) {
   if (entry.answer == nullptr) return true;
   node::begin_ok(*entry.answer);
   append_header(*entry.answer, current_header(store, entry));
-  response.AppendToString(entry.answer);
+  static_cast<void>(response.AppendToString(entry.answer));
   return true;
 }
 
@@ -190,7 +190,7 @@ base::Result<bool> apply_standby_control(OpenStore& store, const Entry& entry) {
   apply_control(store.standby(), request);
   if (entry.answer == nullptr) return true;
   node::begin_ok(*entry.answer);
-  store.standby().state().AppendToString(entry.answer);
+  static_cast<void>(store.standby().state().AppendToString(entry.answer));
   return true;
 }
 

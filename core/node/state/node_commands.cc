@@ -50,7 +50,7 @@ bool apply_node_command(Store& store, std::uint8_t kind, std::string_view messag
                                                        : kind == kAlarmCommand && apply_alarm(store.alarms(), message, response);
   if (!is_applied || answer == nullptr) return is_applied;
   begin_ok(*answer);
-  response.AppendToString(answer);
+  static_cast<void>(response.AppendToString(answer));
   return true;
 }
 
