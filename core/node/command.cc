@@ -26,9 +26,9 @@ std::string with_valid_utf8(const google::protobuf::Descriptor& type, std::strin
     google::protobuf::UnknownField& field = *fields.mutable_field(i);
     const FieldDescriptor* const known = type.FindFieldByNumber(field.number());
     if (known == nullptr || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED) continue;
-    std::string& value = *field.mutable_length_delimited();
-    if (known->type() == FieldDescriptor::TYPE_STRING) value = base::to_valid_utf8(value);
-    if (known->type() == FieldDescriptor::TYPE_MESSAGE) value = with_valid_utf8(*known->message_type(), value);
+    const std::string_view value = field.length_delimited();
+    if (known->type() == FieldDescriptor::TYPE_STRING) field.set_length_delimited(base::to_valid_utf8(value));
+    if (known->type() == FieldDescriptor::TYPE_MESSAGE) field.set_length_delimited(with_valid_utf8(*known->message_type(), value));
   }
   std::string repaired;
   static_cast<void>(fields.SerializeToString(&repaired));

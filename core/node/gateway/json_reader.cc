@@ -181,10 +181,11 @@ class Reader {
       case FieldDescriptor::CPPTYPE_STRING: {
         std::string text;
         if (!value.starts_with('"') || !take_text(value, text)) return false;
-        if (field.type() != FieldDescriptor::TYPE_BYTES)
-          return put(field, message, &Reflection::SetString, &Reflection::AddString, std::move(text));
+        // Current protobuf overloads SetString().
+        void (Reflection::*const set)(Message*, const FieldDescriptor*, std::string) const = &Reflection::SetString;
+        if (field.type() != FieldDescriptor::TYPE_BYTES) return put(field, message, set, &Reflection::AddString, std::move(text));
         std::optional<std::string> bytes = bytes_in(std::move(text));
-        return bytes && put(field, message, &Reflection::SetString, &Reflection::AddString, std::move(*bytes));
+        return bytes && put(field, message, set, &Reflection::AddString, std::move(*bytes));
       }
       case FieldDescriptor::CPPTYPE_MESSAGE:
       case FieldDescriptor::CPPTYPE_DOUBLE:
