@@ -26,6 +26,16 @@ std::unique_ptr<Message> make(const Descriptor& type) {
   return std::unique_ptr<Message>(prototype->New());
 }
 
+// Current protobuf repeats the spaces of its "invalid JSON" messages at random. The message becomes part of a response, which must be the same
+// when a run or a recording is replayed.
+std::string without_random_spaces(const std::string& message) {
+  std::string collapsed;
+  for (const char c : message) {
+    if (c != ' ' || !collapsed.ends_with(' ')) collapsed += c;
+  }
+  return collapsed.starts_with("invalid JSON") ? collapsed : message;
+}
+
 // Protobuf 26 renamed the option.
 template <typename Options>
 void print_default_values(Options& options) {
@@ -79,7 +89,7 @@ base::Result<std::string> from_standard_json(const Descriptor& type, std::string
   const auto status = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message.get());
   if (status.ok()) return message->SerializeAsString();
   return base::fail(base::Code::invalid,
-                    "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(std::string(status.message())));
+                    "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(without_random_spaces(std::string(status.message()))));
 }
 
 base::Result<std::string> to_standard_json(const Descriptor& type, std::string_view message) {
