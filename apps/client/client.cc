@@ -43,7 +43,8 @@ std::optional<Error> check_method(const std::string& name, const std::string& me
   if (method->input_type()->full_name() != request.GetTypeName())
     return bad_use(label + " takes a " + std::string(method->input_type()->full_name()) + ", not a " + std::string(request.GetTypeName()));
   if (method->output_type()->full_name() != response.GetTypeName())
-    return bad_use(label + " returns a " + std::string(method->output_type()->full_name()) + ", not a " + std::string(response.GetTypeName()));
+    return bad_use(label + " returns a " + std::string(method->output_type()->full_name()) + ", not a " +
+                   std::string(response.GetTypeName()));
   if (!request.IsInitialized()) return bad_use("the request lacks required fields: " + request.InitializationErrorString());
   if (request.ByteSizeLong() > std::numeric_limits<int>::max()) return bad_use("the request is larger than 2 GiB");
   return std::nullopt;

@@ -31,10 +31,12 @@ std::string check_method(const Definition& definition, const google::protobuf::S
   }
   if (declared->client_streaming() || declared->server_streaming()) return "is a stream; only unary methods are supported";
   if (declared->input_type() != method.request->GetDescriptor()) {
-    return "takes " + std::string(declared->input_type()->full_name()) + ", but its handler takes " + std::string(method.request->GetTypeName());
+    return "takes " + std::string(declared->input_type()->full_name()) + ", but its handler takes " +
+           std::string(method.request->GetTypeName());
   }
   if (declared->output_type() != method.response->GetDescriptor()) {
-    return "returns " + std::string(declared->output_type()->full_name()) + ", but its handler returns " + std::string(method.response->GetTypeName());
+    return "returns " + std::string(declared->output_type()->full_name()) + ", but its handler returns " +
+           std::string(method.response->GetTypeName());
   }
   if (method.since > definition.version) {
     return "is new in version " + std::to_string(method.since) + "; pass at least that version to the constructor of lockstep::Service";

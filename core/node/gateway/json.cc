@@ -88,8 +88,8 @@ base::Result<std::string> from_standard_json(const Descriptor& type, std::string
   const std::unique_ptr<Message> message = make(type);
   const auto status = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message.get());
   if (status.ok()) return message->SerializeAsString();
-  return base::fail(base::Code::invalid,
-                    "the body is not a " + std::string(type.full_name()) + " in JSON: " + base::to_valid_utf8(without_random_spaces(std::string(status.message()))));
+  return base::fail(base::Code::invalid, "the body is not a " + std::string(type.full_name()) +
+                                             " in JSON: " + base::to_valid_utf8(without_random_spaces(std::string(status.message()))));
 }
 
 base::Result<std::string> to_standard_json(const Descriptor& type, std::string_view message) {
@@ -98,7 +98,8 @@ base::Result<std::string> to_standard_json(const Descriptor& type, std::string_v
   print_default_values(options);
   std::string json;
   if (parse(*parsed, message) && google::protobuf::util::MessageToJsonString(*parsed, &json, options).ok()) return json + "\n";
-  return base::fail(base::Code::invalid, "the " + std::string(type.full_name()) + " cannot be written as JSON; a string field may not be UTF-8");
+  return base::fail(base::Code::invalid,
+                    "the " + std::string(type.full_name()) + " cannot be written as JSON; a string field may not be UTF-8");
 }
 
 std::string error_as_json(int code, std::string_view message) {

@@ -161,8 +161,8 @@ class Reader {
     const std::string_view value = token();
     if (read_scalar(value, field, message)) return true;
     if (!fault_.empty()) return false;
-    return fail_at(begin,
-                   "invalid value for " + std::string(field.type_name()) + " field " + std::string(field.json_name()) + ": " + std::string(value));
+    return fail_at(begin, "invalid value for " + std::string(field.type_name()) + " field " + std::string(field.json_name()) + ": " +
+                              std::string(value));
   }
 
   bool read_scalar(std::string_view value, const FieldDescriptor& field, Message& message) {

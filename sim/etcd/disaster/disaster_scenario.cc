@@ -189,7 +189,8 @@ class DisasterClient final : public io::sim::Program, private io::Timer, private
     for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
       if (!disaster_.is_loss && alarm.memberid() == 0) continue;  // too few members responded to tell which one differs
       disaster_.is_handled = !disaster_.is_loss && alarm.alarm() == etcdserverpb::CORRUPT && alarm.memberid() == diverged.value();
-      if (!disaster_.is_handled) disaster_.findings.safety(kDisasterOracle, "a healthy member has the alarm " + lockstep::detail::short_text(alarm));
+      if (!disaster_.is_handled)
+        disaster_.findings.safety(kDisasterOracle, "a healthy member has the alarm " + lockstep::detail::short_text(alarm));
     }
   }
 

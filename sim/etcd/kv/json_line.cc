@@ -149,7 +149,8 @@ class JsonRequestLine final : public RequestLine, private io::StreamHandler, pri
     if (answer_.status() != 200) return call.on_status(status_in(answer_.status(), body));
     const std::optional<std::string> message = from_json_text(*method_->output_type(), body);
     if (!message)
-      return call.on_status({rpc::StatusCode::internal, "the response is not a valid " + std::string(method_->output_type()->name()) + ": " + body});
+      return call.on_status(
+          {rpc::StatusCode::internal, "the response is not a valid " + std::string(method_->output_type()->name()) + ": " + body});
     call.on_message(*message);
     call.on_status({});
   }
