@@ -3,6 +3,8 @@
 #include <xxhash.h>
 #if defined(__x86_64__)
 #include <immintrin.h>
+#endif
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
 #include <xxh_x86dispatch.h>  // in its place: the widest vectors that the machine has. The numbers are the same.
 #endif
 
