@@ -48,6 +48,8 @@ IN_BOTH_WORLDS = [CLOCK, TIME_CALL, CHANCE, RAND_CALL, SHUFFLE, THREADS, SLEEP, 
 # Everywhere in C++ of ours.
 LANGUAGE = (re.compile(r'\bco_(?:await|return|yield)\b'), 'no coroutines (docs/decisions/0001-completions-not-coroutines.md)')
 KEPT_BUFFER = (re.compile(r'(?<!\w )\b\w+_?(?:\.\w+)? = std::string\(\);'), 'the buffer stays; base::release() frees it, clear() keeps it')
+DEBUG_STRING = (re.compile(r'\b(?:Short|Utf8)?DebugString\b'), 'current protobuf randomises this text; use core/api/short_text.h')
+ARENA_CREATE = (re.compile(r'\bArena::Create(?:Message)?\b'), 'differs between protobuf releases; use New(&arena) of a message')
 LANGUAGE_HEADERS = {'format': 'Clang 14 has no <format>', 'ranges': 'Clang 14 has no <ranges> views',
                     'source_location': 'Clang 14 has no <source_location>', 'coroutine': 'no coroutines',
                     'random': 'use named draws (io/random.h)'}
@@ -70,6 +72,8 @@ def check(source):
         return
     yield from find(source, LANGUAGE)
     yield from find(source, KEPT_BUFFER)
+    yield from find(source, DEBUG_STRING)
+    yield from find(source, ARENA_CREATE)
     for line, path, is_ours in source.includes():
         if not is_ours and path in LANGUAGE_HEADERS:
             yield Finding(source.path, line, f'<{path}>: {LANGUAGE_HEADERS[path]}')

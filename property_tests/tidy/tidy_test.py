@@ -78,7 +78,7 @@ class Names(Samples):
                      'std::mutex m_;', 'std::atomic<int> n;', 'std::thread t;', 'const char* p = std::getenv("A");', 'usleep(3);', '::sleep(1);',
                      'std::this_thread::yield();', 'std::shuffle(a, b, c);', 'std::uniform_int_distribution<int> d;', 'std::mt19937 g;',
                      'auto t = ::time(nullptr);', 'auto t = std::time(nullptr);', 'time(nullptr);', 'int x = rand();', 'clock_gettime(a, b);',
-                     'throw 3;', 'try { f(); }', 'static thread_local int x;', 'getrandom(p, 8, 0);', 'co_await f();', 'buffer_ = std::string();', '    call.body = std::string();'):
+                     'throw 3;', 'try { f(); }', 'static thread_local int x;', 'getrandom(p, 8, 0);', 'co_await f();', 'f(m.ShortDebugString());', 'Arena::Create<M>(&a);', 'buffer_ = std::string();', '    call.body = std::string();'):
             for folder in ('core/raft', 'storage/wal', 'sim', 'io/sim', 'core/etcd'):
                 with self.subTest(code=code, folder=folder):
                     self.assertGreaterEqual(len(findings(f'{folder}/a.cc', code + '\n')), 1)
