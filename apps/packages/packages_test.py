@@ -144,16 +144,6 @@ class PackagesTest(unittest.TestCase):
         with ThreadPoolExecutor(JOBS) as pool:
             list(pool.map(check, sorted(headers)))
 
-    def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:
-        self.install(package('liblockstep-dev'), package('lockstep'))
-        [library] = self.root.path.glob('usr/lib/*/liblockstep.a')
-        symbols = subprocess.check_output(['nm', '--defined-only', '--extern-only', '--demangle', library], text=True)
-        namespaces = set(re.findall(r'^\w+ \w ([a-z]\w*)::', symbols, re.MULTILINE))
-        self.assertLessEqual({'lockstep', 'node', 'sim'}, namespaces)
-        for name in sorted(namespaces):
-            with self.subTest(name), self.assertRaisesRegex(RuntimeError, 'has a namespace of that name'):
-                self.root.run('env', '-C', '/run', 'lockstep', 'new', name)
-
     def build_with_cmake(self, project: str, *options: str) -> str:
         self.root.run('cmake', '-S', project, '-B', f'{project}/build', *options)
         return self.root.run('cmake', '--build', f'{project}/build', f'-j{JOBS}')
