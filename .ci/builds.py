@@ -1,53 +1,56 @@
-"""A build directory: how it is made, and how much of it is still to be built."""
-import subprocess
+"""A build directory: how it is configured and built, and which tests it has."""
+import json
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-
-import process
+from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
 CONFIGURE = 'root=$1; . "$root/.ci/prepare.sh"; configure "${@:2}"'
 
 
 @dataclass(frozen=True)
-class Build:
-    """A folder in the root of the tree, and what stands in it."""
+class Test:
+    """A test program, as meson knows it."""
     name: str
+    suite: str  # empty for unit tests
+    command: tuple[str, ...] = ()
+    targets: tuple[str, ...] = ()  # what it needs built, as paths in the build directory
+
+
+@dataclass(frozen=True)
+class Build:
+    """A folder in the root of the tree. Several stages share one, and each builds only what it lacks."""
     folder: str
     compiler: str
     options: tuple[str, ...] = ()  # of `meson setup`
-    targets: tuple[str, ...] = ()  # paths in the directory; none means everything
+    launcher: tuple[str, ...] = ()  # precedes every command, to provide another toolchain
+    environment: tuple[str, ...] = ()  # NAME=VALUE, for the tests
+    timeout_factor: int = 4  # timeouts are meant for tests that hang, not for a busy machine
 
     @property
     def directory(self) -> Path:
-        """The folder with its whole path."""
-        return ROOT / self.folder
+        return (ROOT / self.folder).resolve()
 
-    def make(self, until: float) -> bool:
-        """Configures the directory if need be, and builds what is missing. Raises Stopped at `until`."""
-        configure = ['bash', '-euo', 'pipefail', '-c', CONFIGURE, 'configure', str(ROOT)]
-        commands = {
-            'configure.log': [*configure, self.folder, self.compiler, *self.options],
-            'build.log': ['ninja', '-C', str(self.directory), *self.targets],
-        }
-        for log, command in commands.items():
-            if process.run(command, self.directory / log, until) != 0:
-                process.explain(self.directory / log)
-                return False
-        return True
+    def configure_command(self) -> list[str]:
+        return [*self.launcher, 'bash', '-euo', 'pipefail', '-c', CONFIGURE, 'configure', str(ROOT), self.folder, self.compiler,
+                '-Dwerror=true', *self.options]
 
-    def share_left(self) -> float:
-        """How many of the steps from nothing to the targets are still to be done, from 0 to 1."""
-        # A changed meson.build comes first: until it has been read again, ninja knows nothing of the steps behind it.
-        if not (self.directory / 'build.ninja').exists() or self._ninja('build.ninja') is None:
-            return 1.0
-        left, every = self._ninja('-n', *self.targets), self._ninja('-t', 'commands', *self.targets)
-        if left is None or not every:
-            return 1.0
-        return min(1.0, sum(line.startswith('[') for line in left) / len(every))
+    def ninja_command(self, arguments: Iterable[str]) -> list[str]:
+        return [*self.launcher, 'ninja', '-C', str(self.directory), *arguments]
 
-    def _ninja(self, *arguments: str) -> list[str] | None:
-        """The lines that ninja prints, or None if it fails."""
-        command = ['ninja', '-C', str(self.directory), *arguments]
-        result = subprocess.run(command, check=False, capture_output=True, text=True, errors='replace')
-        return result.stdout.splitlines() if result.returncode == 0 else None
+    def test_command(self, arguments: Sequence[str]) -> list[str]:
+        return [*self.launcher, 'env', *self.environment, 'meson', 'test', '-C', str(self.directory), '--no-rebuild',
+                '-t', str(self.timeout_factor), *arguments]
+
+    def introspect(self, what: str) -> Any:
+        """Requires: the directory is configured."""
+        return json.loads((self.directory / f'meson-info/intro-{what}.json').read_text(encoding='utf-8'))
+
+    def tests(self) -> list[Test]:
+        """Requires: the directory is configured."""
+        outputs = {target['id']: [str(Path(name).relative_to(self.directory)) for name in target['filename']]
+                   for target in self.introspect('targets')}
+        return [Test(test['name'], test['suite'][0].partition(':')[2], tuple(test['cmd']),
+                     tuple(output for target in test['depends'] for output in outputs[target]))
+                for test in self.introspect('tests')]

@@ -1,27 +1,28 @@
 #!/usr/bin/python3
-"""One seed is one run, whichever compiler: the digests of simulated runs, compared between build directories.
+"""One seed is one run, whichever compiler: the digests of simulated runs, compared between two builds of the tool.
 
-usage: digests.py BUILD BUILD
+usage: digests.py LOCKSTEP LOCKSTEP SEEDS
 """
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-BUILDS = [Path(name) for name in sys.argv[1:]]
+PROGRAMS = [Path(name) for name in sys.argv[1:3]]
+SEEDS = int(sys.argv[3])
 
 
 class Digests(unittest.TestCase):
     """One test per scenario."""
 
-    def compare(self, scenario: str, seeds: str) -> None:
-        """Runs the seeds with the simulator of each build directory."""
+    def compare(self, scenario: str, seeds: int) -> None:
+        """Runs the seeds with each simulator."""
         digests = []
-        for build in BUILDS:
-            file = build / 'digests'
+        for program in PROGRAMS:
+            file = program.with_name('digests')
             file.unlink(missing_ok=True)
-            subprocess.run([build / 'apps/lockstep/lockstep', 'sim', '--scenario', scenario, '--seeds', seeds, '--jobs', '2',
-                            '--traces', build, '--digests', file], check=True)
+            subprocess.run([program, 'sim', '--scenario', scenario, '--seeds', f'1..{seeds}', '--jobs', '2',
+                            '--traces', program.parent, '--digests', file], check=True)
             digests.append(file.read_text(encoding='utf-8').splitlines())
         self.assertTrue(digests[0])
         for others in digests[1:]:
@@ -29,15 +30,15 @@ class Digests(unittest.TestCase):
 
     def test_one_member(self) -> None:
         """The cheapest runs, so there are more of them."""
-        self.compare('single', '1..200')
+        self.compare('single', 2 * SEEDS)
 
     def test_groups(self) -> None:
         """One to seven members."""
-        self.compare('cluster', '1..100')
+        self.compare('cluster', SEEDS)
 
     def test_groups_that_grow_and_shrink(self) -> None:
         """Members come and go."""
-        self.compare('membership', '1..100')
+        self.compare('membership', SEEDS)
 
 
 if __name__ == '__main__':

@@ -10,10 +10,13 @@ packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
 # Real clients that the tests drive against a real server; and what reads new files (property_tests/lint).
 packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client curl openssl iproute2
   clang-format-14 python3-flake8 python3-mypy)
-# The second compiler, its sanitizer runtimes and its linter; a browser for the pages of `lockstep report` and of servers; what looks at the service's
-# unit; who stands in front of a cluster; and who keeps its leader in etcd. The release a10446b, which an upgrade test builds, needs yaml-cpp.
-# The test of the packages builds a project with CMake, and that of the container image packs, unpacks and runs it.
-packages_all=(clang libclang-rt-14-dev clang-tidy-14 chromium systemd haproxy patroni libyaml-cpp-dev cmake buildah umoci crun)
+# The second compiler and its linter.
+packages_clang=(clang clang-tidy-14)
+# The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake.
+packages_all=(libclang-rt-14-dev systemd cmake)
+# A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
+# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it.
+packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun)
 
 # require_packages NAME...: installs those that dpkg does not know as installed; usually none.
 require_packages() {
@@ -90,20 +93,25 @@ make_etcd_3_7() (  # a shell of its own: it changes the directory
     go build -o "$into/etcdctl" "$module/etcdctl/v3" && go build -o "$into/etcdutl" "$module/etcdutl/v3" && go build -o "$into/etcd" "$module/server/v3"
 )
 
-# configure DIRECTORY COMPILER [MESON OPTION...]: a build directory, made once.
+# configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER
+# stands for $CXX.
 configure() {
   local directory=$root/$1 compiler=$2
   shift 2
-  [ ! -f "$directory/build.ninja" ] || return 0
-  if command -v ccache >/dev/null; then
-    compiler="ccache $compiler"
-  fi
   mkdir -p "$directory"
-  quietly "$directory/setup.log" env CXX="$compiler" meson setup "$directory" "$root" "$@"
+  if [ ! -f "$directory/build.ninja" ]; then
+    if [ -n "$compiler" ] && command -v ccache >/dev/null; then
+      compiler="ccache $compiler"
+    fi
+    quietly "$directory/setup.log" env CXX="${compiler:-$CXX}" meson setup "$directory" "$root" "$@"
+  elif [ $# -gt 0 ] && [ "$*" != "$(cat "$directory/options.txt" 2>/dev/null)" ]; then
+    quietly "$directory/setup.log" meson setup --reconfigure "$directory" "$root" "$@"
+  fi
+  [ $# -eq 0 ] || echo "$*" >"$directory/options.txt"
 }
 
-# Two checkouts of the same source share what was compiled.
-export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1
+# Two checkouts of the same source share what was compiled. So do ./run and ./test, though only ./test makes warnings errors.
+export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
 
 # quietly LOG COMMAND...: the output goes to LOG; on a terminal its newest line is shown in place, and
 # if the command fails, its end is.

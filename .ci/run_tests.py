@@ -1,67 +1,146 @@
-"""What ./test does once Debian's packages are there.
+"""What ./test does once Debian's packages are there. ./test has checked the mode, and its --help describes the arguments.
 
-usage: run_tests.py SECONDS [--quick | --all]
+usage: run_tests.py SECONDS [MODE [ARGUMENT...]]
 
-SECONDS have gone by since ./test began; they count as time of the budget, too.
+SECONDS have gone by since ./test began; they count towards the deadline.
 """
 import io
+import math
 import os
 import signal
 import sys
+import textwrap
 import time
 import traceback
+from collections.abc import Sequence
+from functools import partial
 
-from budget import VARIABLE, Budget, minutes_from, work_through
-from durations import TAKES
-from estimates import Estimates
-from planner import Planner
-from runner import Runner
-from stages import FAST_TESTS, GCC, commit_number, quick_tests, read_tests, stages
-from yardstick import measure
+import changes
+import stages
+from builds import ROOT
+from progress import Progress
+from runner import Ended, Runner
+from stages import GCC, Stage
 
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+DEADLINE_VARIABLE = 'LOCKSTEP_TEST_MINUTES'
+DEADLINE_MINUTES = 80  # CI allows 90
+LINT = (sys.executable, str(ROOT / 'property_tests/lint/lint.py'))
 
 
-def everyday_tests(runner: Runner, is_quick: bool) -> None:
-    if not runner.make(GCC):
-        return
-    tests = read_tests()
-    chosen = quick_tests(tests) if is_quick else [test.name for test in tests if test.suite != 'long']
-    runner.suite('quick tests' if is_quick else 'fast tests', GCC, chosen if is_quick else FAST_TESTS, {})
-    print(f'{len(tests) - len(chosen)} more test programs belong to {"./test and " if is_quick else ""}./test --all')
+class UsageError(Exception):
+    """The text says what to do."""
 
 
-def all_tests(runner: Runner, budget: Budget) -> None:
-    """The fast tests, however long they take, and then the stages that fit into the budget."""
-    estimates = Estimates(measure(), TAKES)
-    planner = Planner(runner, estimates)
-    if planner.make(GCC):
-        runner.suite('fast tests', GCC, FAST_TESTS, {})
-    planned = stages(planner, read_tests(), commit_number())
-    left_out = work_through(planned, budget)
-    runner.skipped += sum(name not in runner.took for stage in planned for name in stage.tests or [stage.name])
-    if measured := estimates.lines():
-        print('Measured, as lines of .ci/durations.py:', *measured, sep='\n')
-    if left_out:
-        print(f'Skipped for lack of time ({VARIABLE} sets the budget):', *left_out, sep='\n    ')
+def deadline_seconds(text: str) -> float:
+    if not text:
+        return DEADLINE_MINUTES * 60
+    if not text.isascii() or not text.isdecimal():
+        raise UsageError(f"{DEADLINE_VARIABLE} is '{text}'. Set it to a whole number of minutes, or unset it for {DEADLINE_MINUTES}.")
+    return int(text) * 60
 
 
-def main(spent: float, *options: str) -> int:
-    """The exit code of ./test."""
-    begin = time.monotonic() - spent
-    is_all = '--all' in options
+def choose(known: Sequence[Stage], names: Sequence[str], mode: str) -> Sequence[Stage]:
+    """The stages with these names, or all if there is no name."""
+    by_name = {stage.name: stage for stage in known}
+    if unknown := [name for name in names if name not in by_name]:
+        raise UsageError(f'./test {mode} has no stage named {unknown[0]}. ./test {mode} --list prints the names.')
+    return [by_name[name] for name in names] or known
+
+
+def print_names(title: str, names: Sequence[str]) -> None:
+    if names:
+        print(title, textwrap.fill(' '.join(names), 120, initial_indent='    ', subsequent_indent='    ', break_on_hyphens=False), sep='\n')
+
+
+def run_all(runner: Runner, names: Sequence[str]) -> None:
+    for stage in choose(stages.ALL, names, '--all'):
+        runner.run(stage)
+    print_names(f'The deadline cut off these stages, which count as skipped ({DEADLINE_VARIABLE} sets it):', runner.cut_off)
+
+
+def run_nightly(runner: Runner, names: Sequence[str]) -> None:
+    chosen = choose(stages.nightly(runner.configure(GCC)), names, '--nightly')
+    progress = Progress(ROOT, GCC.directory / 'nightly-passed.txt')
+    if not names:
+        passed = progress.passed()
+        print_names('These stages have already passed on this tree:', [stage.name for stage in chosen if stage.name in passed])
+        chosen = [stage for stage in chosen if stage.name not in passed]
+    not_passed = []
+    for stage in chosen:
+        if runner.run(stage):
+            progress.note_pass(stage.name)
+        else:
+            not_passed.append(stage.name)
+    print_names('These stages failed or were skipped:', not_passed)
+
+
+def run_changed(runner: Runner, since: str) -> None:
     try:
-        minutes = minutes_from(os.environ.get(VARIABLE) if is_all else None)
+        changed = changes.changed_files(ROOT, since)
+        files = changes.git_paths(ROOT, 'ls-files') | changed
     except ValueError as error:
-        print(error, file=sys.stderr)
-        return 2
+        raise UsageError(f'./test --changed needs a clone and one of its commits. git says: {error}') from None
+    if not changed:
+        print(f'Nothing has changed since {since}.')
+        return
+    tests = runner.configure(GCC)
+    affected = changes.affected(tests, changes.Dependencies(ROOT, GCC.directory, files), changed)
+    # The test `lint` reads all new files. Below, only the changed ones are linted.
+    fast = [test for test in affected if stages.is_fast(test) and test.name != 'lint']
+    print(f'Changed files: {len(changed)}. They can affect {len(fast)} of {sum(map(stages.is_fast, tests))} fast test programs.')
+
+    # The parts come in the order in which they are likely to find a bug. Each part runs only if the earlier ones found nothing.
+    first = changes.nearest(fast, changed)
+    others = [test for test in fast if test not in first]
+    if first:
+        runner.run(Stage('nearest', GCC, first.__contains__))
+    if not runner.failed:
+        lint(runner, sorted(path for path in changed if (ROOT / path).is_file()))
+    if others and not runner.failed:
+        runner.run(Stage('affected', GCC, others.__contains__))
+
+    for mode, known in (('--all', stages.ALL[1:]), ('--nightly', stages.nightly(tests))):
+        covering = [stage.name for stage in known if any(map(stage.selects, affected))]
+        print_names(f'These stages of ./test {mode} cover the changes too:', covering)
+
+
+def lint(runner: Runner, paths: Sequence[str]) -> None:
+    modes: dict[str, list[str]] = {'lint': []} if paths else {}
+    if any(path.endswith(('.h', '.cc')) for path in paths):
+        modes |= {name: [f'--{name}', str(GCC.directory)] for name in ('clang', 'clang-tidy')}
+    for name, options in modes.items():
+        command = [*LINT, *options, '--only', *paths]
+        runner.attempt(name, partial(runner.check, name, command, GCC.directory / f'changed-{name}.log'))
+
+
+def run_mode(runner: Runner, mode: str, arguments: Sequence[str]) -> None:
+    if mode == '--all':
+        run_all(runner, arguments)
+    elif mode == '--nightly':
+        run_nightly(runner, arguments)
+    elif mode == '--changed':
+        run_changed(runner, arguments[0] if arguments else 'HEAD')
+    else:
+        runner.run(stages.QUICK if mode == '--quick' else stages.FAST)
+
+
+def main(spent: str, mode: str = '', *arguments: str) -> int:
+    """The exit code of ./test."""
+    begin = time.monotonic() - float(spent)
     runner = Runner()
     try:
-        if is_all:
-            all_tests(runner, Budget(minutes, spent))
-        else:
-            everyday_tests(runner, '--quick' in options)
-    except Exception:  # pylint: disable=broad-exception-caught  # the last line is printed in any case
+        if arguments == ('--list',):
+            print(*(stage.name for stage in (stages.ALL if mode == '--all' else stages.nightly(runner.configure(GCC)))), sep='\n')
+            return 0
+        runner.deadline = begin + deadline_seconds(os.environ.get(DEADLINE_VARIABLE, '')) if mode == '--all' else math.inf
+        run_mode(runner, mode, arguments)
+    except UsageError as error:
+        print(error, file=sys.stderr)
+        return 2
+    except Ended:
+        pass  # it has been reported and counted
+    except Exception:  # the last line is printed in any case
         traceback.print_exc()
         runner.failed += 1
     print(f'[all: {time.monotonic() - begin:.0f} s]')
@@ -82,4 +161,4 @@ if __name__ == '__main__':
             signal.signal(ending, end)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)
-    sys.exit(main(float(sys.argv[1]), *sys.argv[2:]))
+    sys.exit(main(*sys.argv[1:]))

@@ -1,82 +1,112 @@
-"""Runs builds and tests, says how long each took, and counts the results."""
+"""Runs stages, prints how long each part took, and counts the results."""
 import math
-import re
+import os
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
 import process
-from builds import Build
-from tally import count, tally
-from yardstick import core_count
+from builds import Build, Test
+from stages import GCC, Stage
+from tally import tally
 
 # One test more at a time than there are cores: those of real processes mostly wait.
-SLOTS = core_count() + 1
+SLOTS = len(os.sched_getaffinity(0)) + 1
+# The exit code of a command that needs a program that is not installed.
+SKIPPED = 77
+
+
+class Ended(Exception):
+    """A step has failed or was skipped, and has been counted. The rest of its stage cannot run."""
 
 
 class Runner:
     """What one ./test has done so far."""
 
-    def __init__(self) -> None:
+    def __init__(self, deadline: float = math.inf) -> None:
+        self.deadline = deadline  # a time of time.monotonic()
         self.passed = 0
         self.failed = 0
         self.skipped = 0
-        self.took: dict[str, float] = {}  # seconds, by the name of a build, a suite or a single test program
-        self._made: dict[Build, bool] = {}
+        self.cut_off: list[str] = []  # the stages that did not end before the deadline
 
-    def is_decided(self, build: Build) -> bool:
-        """Whether it stands built, or cannot be."""
-        return build in self._made
+    def run(self, stage: Stage) -> bool:
+        """Returns whether the stage has passed: no test failed, and not all were skipped."""
+        return self.attempt(stage.name, lambda: self._run(stage))
 
-    def make(self, build: Build, until: float = math.inf) -> bool:
-        """Builds it, unless that has been tried before: a failure is counted once."""
-        if build not in self._made:
-            begin = time.monotonic()
-            self._made[build] = build.make(until)
-            self._ended(build.name, begin, self._made[build])
-        return self._made[build]
+    def attempt(self, name: str, steps: Callable[[], object]) -> bool:
+        """Like run(), for any steps."""
+        passed, failed = self.passed, self.failed
+        try:
+            if time.monotonic() >= self.deadline:
+                raise process.Stopped
+            steps()
+        except Ended:
+            return False
+        except process.Stopped:
+            self.cut_off.append(name)
+            self.skipped += 1
+            return False
+        return self.failed == failed and self.passed > passed
 
-    def suite(self, name: str, build: Build, arguments: Sequence[str], environment: Mapping[str, str], until: float = math.inf) -> None:
-        """Runs tests that stand built. `arguments` are options of `meson test`, or names of tests."""
-        file = re.sub('[^A-Za-z0-9]+', '-', name)[:100]
-        programs, log = build.directory / 'meson-logs' / f'{file}.json', build.directory / f'{file}.log'
-        programs.unlink(missing_ok=True)
-        # Time limits are for what hangs, not for a busy machine.
-        command = ['meson', 'test', '-t', '4', '--num-processes', str(SLOTS), '-C', str(build.directory), '--no-rebuild',
-                   '--logbase', file, *arguments]
+    def configure(self, build: Build) -> list[Test]:
+        """Returns the build's tests, as today's meson.build files define them."""
+        log = build.directory / 'configure.log'
+        self._step(f'configure {build.folder}', build.configure_command(), log)
+        self._step(f'configure {build.folder}', build.ninja_command(['build.ninja']), log)
+        return build.tests()
+
+    def check(self, name: str, command: Sequence[str], log: Path) -> None:
+        """Runs a command that counts as one test."""
+        begin = time.monotonic()
+        self._step(name, command, log)
+        self.passed += 1
+        print(f'[{name}: {time.monotonic() - begin:.0f} s]')
+
+    def _run(self, stage: Stage) -> None:
+        if stage.gcc_targets:
+            self.configure(GCC)
+            self._build(stage.name, GCC, stage.gcc_targets)
+        tests = [test for test in self.configure(stage.build) if stage.selects(test)]
+        assert tests, f'the stage {stage.name} selects no test'
+        self._build(stage.name, stage.build, [*stage.targets, *(target for test in tests for target in test.targets)])
+        self._test(stage.name, stage.build, tests)
+
+    def _build(self, name: str, build: Build, targets: Iterable[str]) -> None:
+        begin = time.monotonic()
+        # Without a target, ninja would build everything.
+        self._step(f'{name}: build', build.ninja_command(['build.ninja', *sorted(set(targets))]), build.directory / 'build.log')
+        print(f'[{name}: built in {build.folder}: {time.monotonic() - begin:.0f} s]')
+
+    def _test(self, name: str, build: Build, tests: Sequence[Test]) -> None:
+        results, log = build.directory / 'meson-logs' / f'{name}.json', build.directory / f'{name}.log'
+        results.unlink(missing_ok=True)
+        command = build.test_command(['--num-processes', str(SLOTS), '--logbase', name, *(test.name for test in tests)])
         begin = time.monotonic()
         try:
-            status = process.run(command, log, until, environment)
+            status = process.run(command, log, self.deadline)
         finally:
-            # What has ended before it was stopped counts, too.
-            result = tally(programs, name)
+            # The tests that ended before an interruption count too.
+            result = tally(results, name)
             self.passed += result.passed
             self.failed += result.failed
             self.skipped += result.skipped
-            self.took.update(result.seconds)
-        # meson's exit code says less than its log, but for one thing: that meson itself has failed.
-        is_complete = bool(result.seconds) and (status == 0 or result.failed > 0)
-        if not is_complete:
-            process.explain(log)
-        self._ended(name, begin, is_complete)
+        # The results say more than meson's exit code, unless meson itself has failed.
+        if len(result.seconds) != len(tests) or (status != 0 and result.failed == 0):
+            self._fail(name, log)
+        print(f'[{name}: tested: {time.monotonic() - begin:.0f} s]')
 
-    def program(self, name: str, command: Sequence[str], log: Path, until: float = math.inf) -> None:
-        """Runs a program that counts its tests itself, as Python's unittest does."""
-        begin = time.monotonic()
-        status = process.run(command, log, until)
-        passed, failed, skipped = count('OK' if status == 0 else 'FAIL', log.read_text(errors='replace'))
-        if failed:
-            process.explain(log)
-        print(f'{name}: {passed} passed, {failed} failed, {skipped} skipped')
-        self.passed += passed
-        self.failed += failed
-        self.skipped += skipped
-        self._ended(name, begin, True)
+    def _step(self, name: str, command: Sequence[str], log: Path) -> None:
+        status = process.run(command, log, self.deadline)
+        if status == SKIPPED:
+            print(f'[{name}: skipped] {log.read_text(errors="replace").strip()}')
+            self.skipped += 1
+            raise Ended
+        if status != 0:
+            self._fail(name, log)
 
-    def _ended(self, name: str, begin: float, is_good: bool) -> None:
-        self.took[name] = time.monotonic() - begin
-        if is_good:
-            print(f'[{name}: {self.took[name]:.0f} s]', flush=True)
-        else:
-            print(f'[{name}: FAILED after {self.took[name]:.0f} s]', flush=True)
-            self.failed += 1
+    def _fail(self, name: str, log: Path) -> None:
+        process.explain(log)
+        print(f'[{name}: FAILED]')
+        self.failed += 1
+        raise Ended

@@ -1,99 +1,107 @@
-"""What ./test runs: its build directories, the tests of --quick, and the stages of --all."""
-import json
-import subprocess
-import sys
-from collections.abc import Sequence
+"""What ./test runs: its build directories, and the stages of each mode. No list depends on the commit, the machine or the time."""
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
-from budget import Stage
-from builds import ROOT, Build
-from planner import Planner
+from builds import ROOT, Build, Test
 
-GCC = Build('build with GCC', 'build', 'g++')
-FAST_TESTS = ('--no-suite', 'long')
+GCC = Build('build', 'g++')
+CLANG = Build('build-clang', 'clang++')
+# Only a build file by file finds a missing include (docs/decisions/0007-unity-builds.md). Its programs never run, so it does not optimise.
+FILE_BY_FILE = Build('build-file-by-file', 'clang++', ('-Dunity=off', '-Doptimization=0'))
 
-# --quick runs the unit tests, the fuzzers' corpora and the checks of the tree, except for these. It adds a few seeds and real processes.
-QUICK_SUITES = ('', 'tree', 'corpus')
-NOT_QUICK = ('sim_etcd', 'lint', 'lint_samples')
-ALSO_QUICK = ('clients',)
+SANITIZER_OPTIONS = ('-Db_lundef=false', '-Doptimization=1')
+ASAN_OPTIONS = (*SANITIZER_OPTIONS, '-Db_sanitize=address,undefined', '-Ddassert=true')
+ASAN_ENVIRONMENT = ('ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1',
+                    'UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1')
+ASAN = Build('build-asan', 'clang++', (*ASAN_OPTIONS, '-Dfuzzers=false'), environment=ASAN_ENVIRONMENT, timeout_factor=20)
+FUZZERS = Build('build-fuzz', 'clang++', (*ASAN_OPTIONS, '-Dfuzzers=true'), environment=ASAN_ENVIRONMENT, timeout_factor=10)
+TSAN = Build('build-tsan', 'clang++', (*SANITIZER_OPTIONS, '-Db_sanitize=thread'), environment=('TSAN_OPTIONS=halt_on_error=1',),
+             timeout_factor=10)
+
+
+def conda_build(folder: str, compiler: str) -> Build:
+    """With conda-forge's compiler and libraries. These builds look for changed APIs, so they save the time of optimising."""
+    launcher = (str(ROOT / '.ci/conda.sh'), str(ROOT / 'build-conda'), compiler)
+    return Build(folder, '', ('-Doptimization=0',), launcher, timeout_factor=20)
+
+
+GCC_14 = conda_build('build-gcc14', 'gcc')
+CLANG_18 = conda_build('build-clang18', 'clang')
 
 # The code that parses bytes from clients, peers and disks, or stores them. ASan finds most here.
-ASAN_INNER_TESTS = {'base': 'core/base/base_test', 'tls': 'io/real/tls/tls_test', 'rpc': 'core/rpc/rpc_test', 'peer': 'core/peer/peer_test',
-                    'node': 'core/node/node_test', 'service': 'core/service/service_test', 'etcd': 'core/etcd/etcd_test',
-                    'redaction': 'core/etcd/redaction/redaction_test', 'wal': 'storage/wal/wal_test',
-                    'sqlite_backend': 'storage/sqlite/sqlite_backend_test', 'mvcc': 'storage/mvcc/mvcc_test',
-                    'bbolt': 'storage/bbolt/bbolt_test', 'replica': 'core/replica/replica_test', 'io_real': 'io/real/io_real_test'}
-ASAN_OPTIONS = ('-Db_sanitize=address,undefined', '-Db_lundef=false', '-Ddassert=true', '-Doptimization=1', '-Dfuzzers=true')
-ASAN_INNER = Build('build of the inner tests with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS, tuple(ASAN_INNER_TESTS.values()))
-ASAN = Build('build with ASan and UBSan', 'build-asan', 'clang++', ASAN_OPTIONS)
-# Tests that take 30 s at most may take ten minutes here: two of them at a time on a slow machine did take five.
-ASAN_LIMITS = ('-t', '20')
-ASAN_SUITES = {'unit': ('--no-suite', 'long', '--no-suite', 'tree', '--no-suite', 'preload', '--no-suite', 'fuzz', '--no-suite', 'sim',
-                        '--no-suite', 'process'),
-               'simulation': ('--suite', 'sim'), 'process': ('--suite', 'process')}
-ASAN_ENVIRONMENT = {'ASAN_OPTIONS': 'detect_stack_use_after_return=1:strict_string_checks=1',
-                    'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1'}
-
-CLANG = Build('build with Clang', 'build-clang', 'clang++', (), ('apps/lockstep/lockstep',))
-DIGESTS = Path(__file__).resolve().with_name('digests.py')
-# Only a build file by file finds a missing include (docs/decisions/0007-unity-builds.md). Its programs never run, so it does not optimise.
-FILE_BY_FILE = Build('build file by file', 'build-file-by-file', 'clang++', ('-Dunity=off', '-Doptimization=0'),
-                     ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd'))
-
+ASAN_TESTS = ('base', 'tls', 'rpc', 'peer', 'node', 'service', 'etcd', 'redaction', 'wal', 'sqlite_backend', 'mvcc', 'bbolt', 'replica',
+              'io_real')
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
-TSAN = Build('build with TSan', 'build-tsan', 'clang++', ('-Db_sanitize=thread', '-Db_lundef=false', '-Doptimization=1'),
-             ('io/real/io_real_test', 'storage/sqlite/sqlite_backend_test', 'storage/sqlite/sqlite_shm_stress_test',
-              'property_tests/worlds/worlds_real_test', 'property_tests/worlds/worlds_tls_real_test', 'apps/flight/flight_test'))
-TSAN_TESTS = ('-t', '10', 'io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
+TSAN_TESTS = ('io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
+# What another protobuf could break, beyond the quick tests.
+TOOLCHAIN_TESTS = ('own_project', 'service_trace')
+PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
+SIMULATOR = ('apps/lockstep/lockstep',)
+EVERYTHING = ('all',)
 
-# Long tests that can share the machine run in groups of this size.
-GROUP_SIZE = 6
+Selection = Callable[[Test], bool]
+
+
+def suites(*names: str) -> Selection:
+    return lambda test: test.suite in names
+
+
+def named(*names: str) -> Selection:
+    return lambda test: test.name in names
+
+
+# property_tests/meson.build describes the suites.
+is_fast = suites('', 'tree', 'corpus', 'sim', 'process', 'preload')
+
+
+def is_quick(test: Test) -> bool:
+    """Most unit tests, the fuzzers' corpora, the checks of the tree, and a few real clients."""
+    return test.name == 'clients' or (test.suite in ('', 'tree', 'corpus') and test.name not in ('sim_etcd', 'lint', 'lint_samples'))
+
+
+def is_toolchain_test(test: Test) -> bool:
+    return is_quick(test) or test.name in TOOLCHAIN_TESTS
+
+
+def is_other_unit_test(test: Test) -> bool:
+    return test.suite in ('', 'corpus') and test.name not in ASAN_TESTS
 
 
 @dataclass(frozen=True)
-class Test:
+class Stage:
+    """Tests of one build directory. The stage first builds what they need."""
     name: str
-    suite: str  # empty for unit tests
-    is_parallel: bool
+    build: Build
+    selects: Selection
+    targets: tuple[str, ...] = ()  # built in addition
+    gcc_targets: tuple[str, ...] = ()  # what the tests use from the GCC build
 
 
-def read_tests() -> list[Test]:
-    """The test programs of the GCC build."""
-    file = GCC.directory / 'meson-info/intro-tests.json'
-    tests = json.loads(file.read_text(encoding='utf-8')) if file.exists() else []
-    return [Test(test['name'], test['suite'][0].partition(':')[2], test['is_parallel']) for test in tests]
+FAST = Stage('fast', GCC, is_fast, EVERYTHING)
+QUICK = Stage('quick', GCC, is_quick)
+
+ALL = (
+    FAST,
+    Stage('promises', GCC, suites('promise')),
+    Stage('clang-tidy', GCC, suites('clang_tidy'), EVERYTHING),
+    Stage('tsan', TSAN, named(*TSAN_TESTS)),
+    Stage('asan', ASAN, named(*ASAN_TESTS)),
+    # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
+    Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR),
+)
+
+NIGHTLY_BUILDS = (
+    Stage('asan-unit', ASAN, is_other_unit_test),
+    Stage('asan-sim', ASAN, suites('sim')),
+    Stage('asan-process', ASAN, suites('process')),
+    Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
+    Stage('clang-14', CLANG, lambda test: is_quick(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
+    Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
+    Stage('gcc-14', GCC_14, is_toolchain_test, EVERYTHING),
+    Stage('clang-18', CLANG_18, is_toolchain_test, EVERYTHING),
+)
 
 
-def quick_tests(tests: Sequence[Test]) -> list[str]:
-    return [test.name for test in tests if test.name in ALSO_QUICK or (test.suite in QUICK_SUITES and test.name not in NOT_QUICK)]
-
-
-def commit_number() -> int:
-    """How many commits lead to this one. In a shallow clone the commit's id serves, and without git it is 0."""
-    def git(*arguments: str) -> str:
-        return subprocess.run(['git', *arguments], cwd=ROOT, capture_output=True, text=True, check=True).stdout.strip()
-    try:
-        is_shallow = git('rev-parse', '--is-shallow-repository') == 'true'
-        return int(git('rev-parse', 'HEAD')[:6], 16) if is_shallow else int(git('rev-list', '--count', 'HEAD'))
-    except (OSError, subprocess.CalledProcessError):
-        return 0
-
-
-def stages(planner: Planner, tests: Sequence[Test], commit: int) -> list[Stage]:
-    """The stages that follow the fast tests: two that every commit runs, and then the others, starting at one that depends on `commit`."""
-    compare_digests = [sys.executable, str(DIGESTS), str(GCC.directory), str(CLANG.directory)]
-    always = [planner.suite('inner tests with ASan and UBSan', ASAN_INNER, (*ASAN_LIMITS, *ASAN_INNER_TESTS), ASAN_ENVIRONMENT),
-              planner.program('digests of GCC and Clang', [GCC, CLANG], compare_digests, CLANG.directory / 'digests.log')]
-    alone = [test.name for test in tests if test.suite == 'long' and not test.is_parallel]
-    shared = [test.name for test in tests if test.suite == 'long' and test.is_parallel]
-    others = [*(planner.long_tests([name], GCC) for name in alone),
-              planner.suite('tests with TSan', TSAN, TSAN_TESTS, {'TSAN_OPTIONS': 'halt_on_error=1'}),
-              *(planner.long_tests(shared[at:at + GROUP_SIZE], GCC) for at in range(0, len(shared), GROUP_SIZE)),
-              *(planner.suite(f'{kind} tests with ASan and UBSan', ASAN, (*ASAN_LIMITS, *suites), ASAN_ENVIRONMENT)
-                for kind, suites in ASAN_SUITES.items()),
-              planner.suite('fuzzers', ASAN, ('-t', '10', '--suite', 'fuzz'), ASAN_ENVIRONMENT),
-              planner.suite('headers by themselves', FILE_BY_FILE, ('tidy',))]
-    # Steps of the golden ratio spread the starts evenly, so a few commits in a row already run different stages.
-    first = int(commit * 0.6180339887 % 1 * len(others))
-    return always + others[first:] + others[:first]
+def nightly(tests: Sequence[Test]) -> list[Stage]:
+    """One stage for each long test of the GCC build, and then the other builds."""
+    return [*(Stage(test.name, GCC, named(test.name)) for test in tests if test.suite == 'long'), *NIGHTLY_BUILDS]

@@ -1,40 +1,40 @@
 #!/usr/bin/python3
-"""Tests of stages.py: what every commit runs, and that all other stages get their turn."""
+"""Tests of stages.py, against the tests of a real build directory.
+
+usage: stages_test.py BUILD
+"""
+import sys
 import unittest
+from collections import Counter
 
-from durations import TAKES
-from estimates import Estimates
-from planner import Planner
-from runner import Runner
-from stages import Test, quick_tests, stages
-from yardstick import Yardstick
+import stages
+from builds import Build, Test
 
-LONG = [Test(f'long{number}', 'long', number % 4 != 0) for number in range(80)]
-
-
-def planned(commit: int) -> list[str]:
-    return [stage.name for stage in stages(Planner(Runner(), Estimates(Yardstick(1, 1), TAKES)), LONG, commit)]
+TESTS = Build(sys.argv[1], '').tests()
+NIGHTLY = stages.nightly(TESTS)
 
 
 class Stages(unittest.TestCase):
-    def test_asan_and_the_digests_come_before_any_long_test(self) -> None:
-        for commit in range(50):
-            self.assertEqual(planned(commit)[:2], ['inner tests with ASan and UBSan', 'digests of GCC and Clang'])
+    def test_every_test_belongs_to_a_stage(self) -> None:
+        self.assertEqual([test.name for test in TESTS if not any(stage.selects(test) for stage in (*stages.ALL, *NIGHTLY))], [])
 
-    def test_every_long_test_is_planned_once(self) -> None:
-        names = [name for stage in planned(7) for name in stage.split(', ') if name.startswith('long')]
-        self.assertCountEqual(names, [test.name for test in LONG])
+    def test_no_test_of_the_gcc_build_runs_twice(self) -> None:
+        gcc_stages = [stage for stage in (*stages.ALL, *NIGHTLY) if stage.build == stages.GCC]
+        runs = Counter(test.name for stage in gcc_stages for test in TESTS if stage.selects(test))
+        self.assertEqual([name for name, count in runs.items() if count > 1], [])
 
-    def test_every_other_stage_comes_first_regularly(self) -> None:
-        others = set(planned(0)[2:])
-        for start in (0, 1000, 54321):
-            self.assertEqual({planned(commit)[2] for commit in range(start, start + 2 * len(others))}, others)
+    def test_names_are_unique_because_tests_and_stages_are_chosen_by_name(self) -> None:
+        for names in ([test.name for test in TESTS], [stage.name for stage in (*stages.ALL, *NIGHTLY)]):
+            self.assertEqual([name for name, count in Counter(names).items() if count > 1], [])
+
+    def test_the_tests_that_stages_name_exist(self) -> None:
+        self.assertLessEqual({*stages.ASAN_TESTS, *stages.TSAN_TESTS, *stages.TOOLCHAIN_TESTS}, {test.name for test in TESTS})
 
     def test_quick_leaves_the_slow_suites_out(self) -> None:
-        tests = [Test('base', '', True), Test('sim_etcd', '', True), Test('tidy', 'tree', True), Test('clients', 'process', True),
-                 Test('kill', 'process', True), Test('cluster', 'sim', False), *LONG]
-        self.assertEqual(quick_tests(tests), ['base', 'tidy', 'clients'])
+        tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),
+                 Test('cluster', 'sim'), Test('rot', 'long')]
+        self.assertEqual([test.name for test in tests if stages.is_quick(test)], ['base', 'tidy', 'clients'])
 
 
 if __name__ == '__main__':
-    unittest.main()
+    unittest.main(argv=sys.argv[:1])

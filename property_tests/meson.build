@@ -1,12 +1,25 @@
 # Properties, contract tests of both worlds, suites and fuzzers.
 #
-# Suites: `tree` reads the sources and is the same in every build directory; `long` runs in ./test --all only.
+# A test's suite decides when it runs (.ci/stages.py):
+#
+#   ./test            unit tests, which have no suite; `tree`, which reads the sources; `corpus`, `sim`, `process` and `preload`
+#   ./test --all      also `promise` (released programs, packages) and `clang_tidy`
+#   ./test --nightly  `long`
+#
+# `compilers` and `fuzz` run only in builds with Clang.
+#
 # Debian's own interpreter first: it is the one that sees Debian's python3-etcd3.
 python = find_program('/usr/bin/python3', 'python3')
 
-test('tally', python, args: files('../.ci/tally_test.py'), suite: 'tree')
-test('budget', python, args: files('../.ci/budget_test.py'), suite: 'tree')
-test('stages', python, args: files('../.ci/stages_test.py'), suite: 'tree')
+foreach name : ['changes', 'process', 'runner', 'tally']
+  test('ci_' + name, python, args: files('../.ci' / name + '_test.py'), suite: 'tree')
+endforeach
+test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
+
+# This build's simulator against that of the GCC build, with this many seeds.
+digests = [files('../.ci/digests.py'), meson.project_source_root() / 'build/apps/lockstep/lockstep', lockstep_exe]
+test('digests', python, args: digests + ['20'], suite: 'compilers', timeout: 900)
+test('digests_long', python, args: digests + ['100'], suite: 'compilers', timeout: 900, is_parallel: false)
 
 test('patches', python, args: [files('tidy/patches_test.py'), meson.project_source_root()], suite: 'tree')
 
@@ -22,9 +35,9 @@ test('tidy', python, args: [files('tidy/tidy.py'), meson.project_source_root()] 
 test('lint_samples', python, args: files('lint/lint_test.py'), suite: 'tree', timeout: 200)
 test('lint', python, args: [files('lint/lint.py'), meson.project_source_root()], suite: 'tree', timeout: 200)
 # Clang reads everything that they include, which takes a while.
-test('clang_tidy_samples', python, args: files('lint/clang_tidy_test.py'), suite: 'long', timeout: 200)
+test('clang_tidy_samples', python, args: files('lint/clang_tidy_test.py'), suite: 'clang_tidy', timeout: 200)
 test('clang_tidy', python, args: [files('lint/lint.py'), '--clang-tidy', meson.project_build_root(), meson.project_source_root()],
-  suite: 'long', timeout: 1800, is_parallel: false)
+  suite: 'clang_tidy', timeout: 1800, is_parallel: false)
 
 # Aborts on clocks, chance, threads and files during a simulated run. Sanitizers stand in front of the same calls,
 # so it is left out of their builds.
@@ -44,7 +57,7 @@ test('bank_preload', python, args: [files('preload/sim_preload_test.py'), bank_s
 subdir('worlds')
 
 # The programs that tests compare with. A test that needs one is always registered, and runs through needs.sh, so that it counts as skipped
-# where the program is missing. ./test unpacks Debian's etcd 3.4; ./test --all also builds etcd 3.7 and unpacks Prometheus.
+# where the program is missing. ./test unpacks Debian's etcd 3.4; --all also builds etcd 3.7, and --nightly unpacks Prometheus.
 needs = find_program('needs.sh')
 etcd = find_program(meson.project_source_root() / 'build/etcd/usr/bin/etcd', 'etcd', required: false)
 has_etcd_3_4 = etcd.found() and run_command(etcd, '--version', check: false).stdout().startswith('etcd Version: 3.4.')
@@ -82,7 +95,7 @@ subdir('service')
 executable('rpc_bench', 'rpc_bench.cc', implicit_include_directories: false, build_by_default: false,
   dependencies: [rpc_dep, io_real_dep])
 
-# The page of a report in a headless browser, which ./test --all installs. A good build has no broken promise to show: a service
+# The page of a report in a headless browser, which ./test --nightly installs. A good build has no broken promise to show: a service
 # that executes retries again brings one.
 test('report_page', python, suite: 'long', timeout: 600,
   args: [files('browser/report_test.py'), lockstep_exe, files('../traces/cluster/seed-39-hanging-leader.trace.json'), planted_sim_exe],
@@ -148,7 +161,7 @@ test('gateway_etcd', needs, args: with_etcd_3_7 + [files('interop/gateway_test.p
 test('surface', needs, args: with_etcd_3_7 + [files('interop/surface_test.py'), lockstepd_exe, etcd_3_7], suite: 'long', timeout: 300)
 # Patroni's own module for etcd, without its PostgreSQL.
 test('patroni', python, args: [files('interop/patroni_test.py'), lockstepd_exe], suite: 'long', timeout: 300)
-# Debian's Prometheus, which ./test --all unpacks: what dashboards and alerts ask for.
+# Debian's Prometheus, which ./test --nightly unpacks: what dashboards and alerts ask for.
 test('prometheus', needs, args: with_prometheus + [files('interop/prometheus_test.py'), lockstepd_exe, prometheus], suite: 'long', timeout: 300)
 test('alerts', needs, args: with_prometheus + [files('../apps/packages/monitoring_test.py'), lockstepd_exe, prometheus], suite: 'long', timeout: 300)
 test('doors', python, args: [files('interop/doors_test.py'), lockstepd_exe], suite: 'process', timeout: 300)

@@ -95,8 +95,12 @@ test('public_headers', python, args: [files('public_headers_test.py'), cpp.cmd_a
 packages = run_target('packages',
   command: [python, files('make_packages.py'), meson.project_build_root(), version_text],
   depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help])
-test('packages', python, suite: 'long', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+test('packages', python, suite: 'promise', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
+
+# A user's project on the installed framework, with this build's compiler.
+test('own_project', python, suite: 'promise', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
 
 # --- the container image ------------------------------------------------------------------------------
 image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),

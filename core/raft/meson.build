@@ -19,7 +19,7 @@ endif
 raft_script_exe = executable('raft_script_test', 'script_test.cc', implicit_include_directories: false, dependencies: raft_group_dep)
 test('raft_scripts', raft_script_exe, args: [meson.project_source_root() / 'traces/raft'])
 
-# Twenty million steps in ./test --all.
+# Twenty million steps in ./test --nightly.
 raft_nemesis_exe = executable('raft_nemesis_test', 'nemesis_test.cc', implicit_include_directories: false, dependencies: raft_group_dep)
 test('raft_nemesis', raft_nemesis_exe)
 test('raft_nemesis_long', raft_nemesis_exe, args: ['--steps', '20000000', '--seed', '1000000'], suite: 'long', timeout: 1800)

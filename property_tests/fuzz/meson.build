@@ -1,7 +1,7 @@
 # Fuzzers. With -Dfuzzers=true (Clang with AddressSanitizer) each is a libFuzzer program and a short run of it a test of the suite
 # `fuzz`; in every other build the inputs of its corpus run once, as tests of the suite `corpus`.
 #
-#   property_tests/fuzz/run.py build-asan/property_tests/fuzz/wal_fuzz property_tests/fuzz/corpus/wal --seconds 300
+#   property_tests/fuzz/run.py build-fuzz/property_tests/fuzz/wal_fuzz property_tests/fuzz/corpus/wal --seconds 300
 fuzzers = {
   # name: dependencies, how the short test runs
   'backup': [[etcd_dep, bbolt_dep, service_dep], ['--runs', '50000']],

@@ -1,4 +1,4 @@
-"""clang-tidy for new C++ files, with the flags that a build directory has for them.
+"""clang-tidy for new C++ files, and Clang for changed ones, with the flags that a build directory has for them.
 
 Nearly all of its time goes into what files include: sixteen seconds for one of core/etcd, and twenty for twenty-four. So all of a
 target are read as one, which they may be (docs/decisions/0007-unity-builds.md). Only what it says of new files counts.
@@ -12,6 +12,7 @@ import tempfile
 from dataclasses import dataclass
 
 PROGRAM = 'clang-tidy-14'
+COMPILER = 'clang++'
 
 
 @dataclass(frozen=True)
@@ -34,9 +35,14 @@ def sources_of(part: dict[str, list[str]]) -> list[str]:
 def read_targets(root: str, build: str) -> list[Target]:
     with open(os.path.join(build, 'meson-info', 'intro-targets.json'), encoding='utf-8') as file:
         parts = [part for target in json.load(file) for part in target['target_sources'] if part.get('language') == 'cpp']
-    # Warnings are the compiler's, and may be another's than Clang's.
-    return [Target(tuple(flag for flag in part['parameters'] if not flag.startswith('-W')),
-                   tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
+    return [Target(tuple(part['parameters']), tuple(os.path.relpath(source, root) for source in sources_of(part))) for part in parts]
+
+
+def generate_headers(build: str) -> None:
+    """A file of a target that has not been built yet may include protoc's headers."""
+    if os.path.exists(os.path.join(build, 'build.ninja')):
+        outputs = subprocess.check_output(['ninja', '-C', build, '-t', 'targets', 'rule', 'CUSTOM_COMMAND'], text=True).splitlines()
+        subprocess.run(['ninja', '-C', build, *(path for path in outputs if path.endswith('.pb.h'))], stdout=subprocess.DEVNULL, check=True)
 
 
 def target_of(path: str, targets: list[Target]) -> Target:
@@ -60,6 +66,7 @@ def together(paths: list[str], targets: list[Target]) -> dict[Target, list[str]]
 
 def check(root: str, build: str, paths: list[str]) -> list[str]:
     """What clang-tidy says of them."""
+    generate_headers(build)
     with tempfile.TemporaryDirectory() as folder:
         def look(number: int, target: Target, members: list[str]) -> str:
             whole = os.path.join(folder, f'{number}.cc')
@@ -67,10 +74,27 @@ def check(root: str, build: str, paths: list[str]) -> list[str]:
                 file.writelines(f'#include "{os.path.join(root, path)}"\n' for path in members)
             only = json.dumps([{'name': os.path.join(root, path)} for path in members])
             command = [PROGRAM, '--quiet', f'--config-file={root}/.clang-tidy', '--header-filter=.*', f'--line-filter={only}', whole, '--',
-                       *target.flags]
+                       # Warnings are the compiler's, and may be another's than Clang's.
+                       *(flag for flag in target.flags if not flag.startswith('-W'))]
             done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
             return done.stdout + (done.stderr if done.returncode != 0 and not done.stdout else '')
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             said = pool.map(lambda numbered: look(numbered[0], *numbered[1]), enumerate(together(paths, read_targets(root, build)).items()))
             return [text.replace(root + os.sep, '') for text in said if text]
+
+
+def compile_alone(root: str, build: str, paths: list[str]) -> list[str]:
+    """Clang's errors and warnings for each file by itself. That also finds an include that only a neighbour in a unity build supplies."""
+    generate_headers(build)
+    targets = read_targets(root, build)
+
+    def compile_one(path: str) -> str:
+        command = [COMPILER, *target_of(path, targets).flags, '-Werror', '-Wno-unknown-warning-option', '-fno-color-diagnostics',
+                   '-fsyntax-only', '-xc++', '-']
+        source = f'#include "{os.path.join(root, path)}"\n'
+        done = subprocess.run(command, input=source, cwd=build, capture_output=True, text=True, check=False)
+        return done.stderr.replace(root + os.sep, '') if done.returncode != 0 else ''
+
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        return [text for text in pool.map(compile_one, paths) if text]

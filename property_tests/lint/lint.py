@@ -1,15 +1,16 @@
 #!/usr/bin/python3
 """lint: files that came after commit 1778173 keep .editorconfig and .clang-format, and flake8 and mypy find nothing in them.
 
-usage: lint.py [--fix] [--clang-tidy BUILD] [ROOT]
+usage: lint.py [--fix] [--clang-tidy BUILD | --clang BUILD] [ROOT] [--only PATH...]
 
 Older files are left alone, wherever they have been moved to (new_files.py). --fix formats new C++ files first. With --clang-tidy, that is
-all that runs, with the flags of a build directory in which everything stands built. Exit codes: 0 for nothing to say, 1 for findings, 77
-(meson's for a test that was skipped) if the checks, or some of them, cannot run here.
+all that runs, with the flags of a build directory. --clang compiles each file of --only alone, old ones too.
+Exit codes: 0 for nothing to say, 1 for findings, 77 (meson's for a skipped test) if some of the checks cannot run here.
 """
 import argparse
 import importlib.util
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -19,6 +20,7 @@ from new_files import SINCE, NoHistory, new_files
 
 SKIPPED = 77
 LINE_LENGTH = 140
+RELEASED_COPY = re.compile(r'property_tests/released/[0-9a-f]{7,40}/')  # these never change
 TEXTS = ('.build', '.cc', '.css', '.h', '.html', '.js', '.json', '.md', '.mjs', '.proto', '.py', '.sh', '.txt')
 
 
@@ -88,6 +90,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description='Checks the files that came after a commit.')
     parser.add_argument('--fix', action='store_true', help='format C++ files in place')
     parser.add_argument('--clang-tidy', metavar='BUILD', help='run clang-tidy alone, with the flags of this build directory')
+    parser.add_argument('--clang', metavar='BUILD', help='only compile the files of --only with Clang, with the flags of this directory')
+    parser.add_argument('--only', nargs='+', metavar='PATH', help='check only these files, given by their paths from the root')
     parser.add_argument('--since', default=SINCE, help='the commit')
     parser.add_argument('root', nargs='?', default=os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..'))
     options = parser.parse_args()
@@ -97,16 +101,21 @@ def main() -> int:
     except NoHistory as why:
         print(f'SKIP: which files are new cannot be said: {why}')
         return SKIPPED
+    if options.only is not None:
+        paths = options.only if options.clang is not None else [path for path in paths if path in options.only]
+    paths = [path for path in paths if not RELEASED_COPY.match(path)]
 
     cpp = [path for path in paths if path.endswith(('.cc', '.h'))]
     python = [path for path in paths if path.endswith('.py')]
     findings: list[str] = []
     missing: list[str] = []
-    if options.clang_tidy is not None:
-        if shutil.which(clang_tidy.PROGRAM) is None:
-            missing.append(clang_tidy.PROGRAM)
+    if build := options.clang or options.clang_tidy:
+        program = clang_tidy.COMPILER if options.clang else clang_tidy.PROGRAM
+        compile_check = clang_tidy.compile_alone if options.clang else clang_tidy.check
+        if shutil.which(program) is None:
+            missing.append(program)
         elif cpp:
-            findings = clang_tidy.check(root, os.path.realpath(options.clang_tidy), cpp)
+            findings = compile_check(root, os.path.realpath(build), cpp)
     else:
         if options.fix:
             clang_format(root, cpp, '-i')
@@ -121,7 +130,7 @@ def main() -> int:
         print(finding)
     for tool in missing:
         print(f'SKIP: {tool} is not installed')
-    print(f'lint: {len(paths)} new files, {len(cpp)} of C++ and {len(python)} of Python: {"findings" if findings else "no findings"}')
+    print(f'lint: {len(paths)} files, {len(cpp)} of C++ and {len(python)} of Python: {"findings" if findings else "no findings"}')
     return 1 if findings else SKIPPED if missing else 0
 
 

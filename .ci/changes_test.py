@@ -1,0 +1,43 @@
+#!/usr/bin/python3
+"""Tests of changes.py."""
+import unittest
+
+import changes
+from sample_project import FILES, SampleProjectTest
+
+
+class Changes(SampleProjectTest):
+    def test_a_change_affects_the_tests_that_depend_on_it_and_no_others(self) -> None:
+        dependencies = changes.Dependencies(self.root, self.build.directory, FILES)
+        for path, expected in {
+            'low/low.cc': 'low high script tidy',
+            'low/deep.h': 'low high script tidy',
+            'high/inner/beside.h': 'high script tidy',
+            'helper.py': 'script tidy',
+            'expected.txt': 'script tidy',
+            'traces/one.json': 'replay tidy',
+            'README.md': 'tidy',
+            'high/meson.build': 'low high script replay tidy fails skips',
+        }.items():
+            with self.subTest(path):
+                self.assertCountEqual([test.name for test in changes.affected(self.build.tests(), dependencies, {path})], expected.split())
+
+    def test_the_nearest_tests_are_those_of_the_closest_folder_above(self) -> None:
+        for changed, expected in (({'high/inner/high.cc'}, ['high']), ({'low/low.h', 'README.md'}, ['low']), ({'README.md'}, [])):
+            self.assertEqual([test.name for test in changes.nearest(self.build.tests(), changed)], expected)
+
+    def test_edited_new_deleted_and_moved_files_have_changed(self) -> None:
+        self.assertEqual(changes.changed_files(self.root, 'HEAD'), set())
+        self.write('README.md', 'edited')
+        self.commit()
+        self.write('new file.h', '')
+        (self.root / 'helper.py').unlink()
+        self.run_command('git', 'mv', 'low/low.h', 'low/moved.h')
+        uncommitted = {'new file.h', 'helper.py', 'low/low.h', 'low/moved.h'}
+        self.assertEqual(changes.changed_files(self.root, 'HEAD'), uncommitted)
+        self.assertEqual(changes.changed_files(self.root, 'HEAD~'), uncommitted | {'README.md'})
+        self.assertRaisesRegex(ValueError, 'no-such-commit', changes.changed_files, self.root, 'no-such-commit')
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,71 @@
+#!/usr/bin/python3
+"""Tests of runner.py and progress.py."""
+import contextlib
+import io
+import os
+import unittest
+from dataclasses import replace
+
+from builds import ROOT
+from progress import Progress
+from runner import Runner
+from sample_project import SampleProjectTest
+from stages import Stage, named
+
+
+class Running(SampleProjectTest):
+    def setUp(self) -> None:
+        super().setUp()
+        # The directory has its options already, so the runner does not configure it for the real tree.
+        self.write('build/options.txt', '-Dwerror=true\n')
+        self.build = replace(self.build, folder=os.path.relpath(self.build.directory, ROOT))
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+
+    def outcome(self, runner: Runner, *names: str) -> tuple[bool, int, int, int]:
+        return runner.run(Stage('stage', self.build, named(*names))), runner.passed, runner.failed, runner.skipped
+
+    def test_a_stage_builds_only_what_its_tests_need(self) -> None:
+        self.assertEqual(self.outcome(Runner(), 'low', 'tidy'), (True, 2, 0, 0))
+        self.assertEqual([path.name for path in self.build.directory.glob('*/*.out')], ['low.out'])
+
+    def test_a_stage_has_not_passed_if_a_test_failed_or_all_were_skipped(self) -> None:
+        self.assertEqual(self.outcome(Runner(), 'tidy', 'fails'), (False, 1, 1, 0))
+        self.assertEqual(self.outcome(Runner(), 'skips'), (False, 0, 0, 1))
+        self.assertEqual(list(self.build.directory.glob('*/*.out')), [])
+
+    def test_a_failed_build_is_one_failure(self) -> None:
+        (self.root / 'low/low.cc').unlink()
+        self.assertEqual(self.outcome(Runner(), 'low', 'tidy'), (False, 0, 1, 0))
+
+    def test_a_missing_toolchain_skips_the_stage(self) -> None:
+        self.build = replace(self.build, launcher=('sh', '-c', 'exit 77'))
+        self.assertEqual(self.outcome(Runner(), 'low'), (False, 0, 0, 1))
+
+    def test_a_stage_after_the_deadline_is_named_and_skipped(self) -> None:
+        runner = Runner(deadline=0)
+        self.assertEqual(self.outcome(runner, 'low'), (False, 0, 0, 1))
+        self.assertEqual(runner.cut_off, ['stage'])
+
+
+class Continuing(SampleProjectTest):
+    def progress(self) -> Progress:
+        return Progress(self.root, self.build.directory / 'passed.txt')
+
+    def test_a_pass_holds_for_the_same_files_whether_committed_or_not(self) -> None:
+        self.write('new.h', 'one')
+        self.progress().note_pass('first')
+        self.commit()
+        self.assertEqual(self.progress().passed(), {'first'})
+        self.write('new.h', 'two')
+        self.assertEqual(self.progress().passed(), set())
+
+    def test_a_stage_during_which_a_file_changed_is_not_remembered(self) -> None:
+        progress = self.progress()
+        self.write('README.md', 'edited')
+        progress.note_pass('first')
+        self.write('README.md', '')
+        self.assertEqual(self.progress().passed(), set())
+
+
+if __name__ == '__main__':
+    unittest.main()
