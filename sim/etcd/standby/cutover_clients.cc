@@ -166,7 +166,7 @@ class CutoverClient final : public RoamingClient {
   }
 
   void on_status(const rpc::Status& status) override {
-    using node::ErrorId;
+    using ::etcd::ErrorId;
     const bool is_ok = status.code == rpc::StatusCode::ok;
     wake_after(draw("cutover-pause", 80));
     // Refused requests stay out of the history. If one had an effect, the checker finds a revision that no operation explains.
