@@ -91,10 +91,6 @@ subdir('fuzz')
 subdir('flight')
 subdir('service')
 
-# What the wire costs by itself; built on request.
-executable('rpc_bench', 'rpc_bench.cc', implicit_include_directories: false, build_by_default: false,
-  dependencies: [rpc_dep, io_real_dep])
-
 # The page of a report in a headless browser, which ./test --nightly installs. A good build has no broken promise to show: a service
 # that executes retries again brings one.
 test('report_page', python, suite: 'long', timeout: 600,

@@ -7,7 +7,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 TICKS = os.sysconf('SC_CLK_TCK')
@@ -78,12 +77,6 @@ class Server:
                     sys.exit(f'{self.name} does not start; see {self.log.name}')
                 time.sleep(0.05)
 
-    def start_one(self, i):
-        """A member whose process has ended."""
-        self.processes[i] = self.launch(i)
-        self.await_port(i)
-        time.sleep(1)
-
     def start(self):
         self.processes = [self.launch(i) for i in range(len(self.client_ports))]
         for i in range(len(self.client_ports)):
@@ -105,10 +98,6 @@ class Server:
             if one['Status']['leader'] == one['Status']['header']['member_id']:
                 return i
         sys.exit(f'{self.name} has no leader')
-
-    def restart(self):
-        self.end()
-        self.start()
 
     def end(self):
         for process in self.processes:
@@ -136,25 +125,3 @@ class Server:
                 if line.startswith(what + ':'):
                     return int(line.split()[1]) * 1024
         raise KeyError(what)
-
-
-class PeakMemory(threading.Thread):
-    """The largest anonymous memory of a server while it runs, by looking every few milliseconds."""
-
-    def __init__(self, server):
-        super().__init__(daemon=True)
-        self.server = server
-        self.is_over = threading.Event()
-        self.bytes = server.memory_bytes()
-
-    def run(self):
-        while not self.is_over.wait(0.005):
-            self.bytes = max(self.bytes, self.server.memory_bytes())
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *_):
-        self.is_over.set()
-        self.join()
