@@ -8,15 +8,13 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
-import urllib.error
 import urllib.request
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent.parent / 'property_tests/interop'))
-from member import Member, free_port  # noqa: E402
+from member import Member, free_port, retry  # noqa: E402
 
 LOCKSTEPD, PROMETHEUS = sys.argv[1:3]
 PROMTOOL = Path(PROMETHEUS).with_name('promtool')
@@ -67,16 +65,13 @@ class MonitoringTest(unittest.TestCase):
                                     f'--web.listen-address=127.0.0.1:{port}'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.terminate)
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        states: set[str] = set()
-        while states != {'ok'}:
-            self.assertLess(time.monotonic(), deadline, states)
-            time.sleep(0.2)
-            try:
-                groups = json.loads(read(f'http://127.0.0.1:{port}/api/v1/rules'))['data']['groups']
-            except (urllib.error.URLError, ConnectionError):  # it is still starting
-                continue
-            states = {rule['health'] for group in groups for rule in group['rules']}
+
+        def check_rules() -> None:
+            groups = json.loads(read(f'http://127.0.0.1:{port}/api/v1/rules'))['data']['groups']
+            self.assertEqual({rule['health'] for group in groups for rule in group['rules']}, {'ok'})
+
+        retry(lambda: read(f'http://127.0.0.1:{port}/-/ready'), 'Prometheus to start', OSError)
+        retry(check_rules, 'Prometheus to evaluate the rules')
 
 
 if __name__ == '__main__':

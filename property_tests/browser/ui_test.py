@@ -19,7 +19,7 @@ from etcd3 import etcdrpc
 
 sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
 import chromium  # noqa: E402
-from member import Member, free_port  # noqa: E402
+from member import Member, free_port, wait_until  # noqa: E402
 
 SERVER = sys.argv[1]
 TIMEOUT_SECONDS = 60
@@ -56,10 +56,7 @@ class UiTest(unittest.TestCase):
         return page
 
     def wait_for(self, page: chromium.Page, condition: str) -> None:
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while not page.run(condition):
-            self.assertLess(time.monotonic(), deadline, condition + '\n' + str(page.run('document.body.innerText')))
-            time.sleep(0.1)
+        wait_until(lambda: page.run(condition), condition, interval=0.1, details=lambda: page.run('document.body.innerText'))
 
     def test_it_shows_members_and_keys_and_escapes_html(self) -> None:
         self.put(HOSTILE, HOSTILE)
@@ -84,10 +81,7 @@ class UiTest(unittest.TestCase):
             for number in range(100):
                 kv.Put(etcdrpc.PutRequest(key=f'/often/{number}'.encode(), value=b'x' * 100), timeout=TIMEOUT_SECONDS)
             kv.Put(etcdrpc.PutRequest(key=HOSTILE.encode(), value=b'x' * 100_000), timeout=TIMEOUT_SECONDS)
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while sum(self.read('/ui/figures')['history']['writes']) < 101:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.1)
+        wait_until(lambda: sum(self.read('/ui/figures')['history']['writes']) >= 101, 'the writes in the history', interval=0.1)
         page = self.open(self.server.client_url)
         self.wait_for(page, 'document.querySelectorAll(".figure path:not(.grid)").length > 8')
         self.wait_for(page, 'document.getElementById("busiest").innerText.includes("/often/")')
@@ -141,10 +135,11 @@ class UiTest(unittest.TestCase):
 
     def test_a_slow_request_with_a_script_in_its_key_is_text(self) -> None:
         with grpc.insecure_channel(f'127.0.0.1:{self.server.client_port}') as channel:
-            deadline = time.monotonic() + TIMEOUT_SECONDS
-            while not self.read('/ui/load')['slowest']:  # until one has taken a millisecond
-                self.assertLess(time.monotonic(), deadline)
+            def has_slow_request() -> bool:
                 etcdrpc.KVStub(channel).Put(etcdrpc.PutRequest(key=HOSTILE.encode(), value=b'x' * 1_000_000), timeout=TIMEOUT_SECONDS)
+                return bool(self.read('/ui/load')['slowest'])
+
+            wait_until(has_slow_request, 'a request that takes a millisecond', interval=0)
         page = self.open(self.server.client_url)
         self.wait_for(page, 'document.getElementById("slowest").textContent.includes("<script>document.title")')
         self.assertIn('WAL sync', page.run('document.getElementById("slowest").textContent'))

@@ -20,9 +20,10 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
-from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, FlightTest, bench, listed, lockstep, replayed, until
+from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, FlightTest, bench, listed, lockstep, replayed
 
 import mounts
+from member import wait_until
 
 KINDS = ['kill -9', 'SIGSTOP', 'full disk', 'descriptors', 'failing syncs', 'overload']
 SMALL = 'm2'  # has a file system of its own, and records elsewhere
@@ -79,7 +80,8 @@ class Troubled(Cluster):  # type: ignore[misc]
         for name in self.names:
             (self.root / f'{name}.log').unlink(missing_ok=True)
         with self:
-            until(lambda: all('ready to serve' in self.last_words(name, 1000) for name in self.names))
+            wait_until(lambda: all('ready to serve' in self.last_words(name, 1000) for name in self.names),
+                       'all members to be ready', PATIENCE)
             victim = SMALL if kind == 'full disk' else self.chance.choice(self.names)
             chore = self.chance.choice([['defrag'], ['snapshot', 'save', str(self.root / 'backup')], ['endpoint', 'hashkv']])
             with (self.load(victim, 'mixed', '--clients', '20', '--rate', '2000', '--reads', '60'),
@@ -118,7 +120,8 @@ class Lives(FlightTest):
         self.addCleanup(subprocess.check_call, ['umount', mounts.mounted(str(self.data), 360 << 20)])
         with self.member() as member:
             bench(member.client_port, 'put', 400, '--value-bytes', '100000')
-            until(lambda: [(one['end'], one['tape_bytes']) for one in listed(self.data)] == [('discarded', 0)])
+            wait_until(lambda: [(one['end'], one['tape_bytes']) for one in listed(self.data)] == [('discarded', 0)],
+                       'the recording to be discarded', PATIENCE)
             bench(member.client_port, 'put', 100)
         self.assertIn('its disk is nearly full', self.assert_done('replay', self.current, code=2))
 

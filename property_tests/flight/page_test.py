@@ -7,7 +7,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import LOCKSTEPD, RECORDS, Cluster, FlightTest, etcdctl, leader_of, lockstep, until, wait_for
+from rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, etcdctl, leader_of, lockstep, wait_for
+from member import wait_until
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'browser'))
 import chromium  # noqa: E402
@@ -29,7 +30,8 @@ class Page(FlightTest):
             new = leader_of(cluster)
             etcdctl(cluster.client_url(new), 'put', '/after', '</script>')
             # A member writes its recording in the background.
-            until(lambda: all(has_recorded(self.scratch / name, 'put /after') for name in cluster.names))
+            wait_until(lambda: all(has_recorded(self.scratch / name, 'put /after') for name in cluster.names),
+                       'the put in the recordings', PATIENCE)
         recordings = [self.scratch / name / 'flight/current' for name in dict.fromkeys([new, old, *cluster.names])]
         whole, part = self.scratch / 'whole.html', self.scratch / 'part.html'
         self.assert_done('report', *recordings, '-o', whole)

@@ -13,9 +13,10 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import PATIENCE, FlightTest, bench, crash, etcdctl, http, listed, replayed, until
+from rig import PATIENCE, FlightTest, bench, crash, etcdctl, http, listed, replayed
 
 from certificates import Authority
+from member import wait_until
 
 
 class Replays(FlightTest):
@@ -139,7 +140,7 @@ class Crashes(FlightTest):
         for _ in range(5):
             with self.member() as member:
                 began.append(listed(self.data)[-1]['began'])
-                until(lambda: listed(self.data)[-1]['tape_bytes'])
+                wait_until(lambda: listed(self.data)[-1]['tape_bytes'], 'the first recorded bytes', PATIENCE)
                 member.kill()
         self.assertEqual([one['began'] for one in listed(self.data)], [began[0], began[3], began[4]])
         for one in listed(self.data):
@@ -152,7 +153,8 @@ class TheMemberComesFirst(FlightTest):
             self.assert_done('flight', 'save', self.data, '-o', self.scratch / 'saved')
             self.assertRegex(http(f'{member.client_url}/metrics'), r'\nlockstep_flight_recorder_free_bytes [1-9]')
             bench(member.client_port, 'put', 6000)
-            until(lambda: '\nlockstep_flight_recorder_free_bytes 0\n' in http(f'{member.client_url}/metrics'))
+            wait_until(lambda: '\nlockstep_flight_recorder_free_bytes 0\n' in http(f'{member.client_url}/metrics'),
+                       'a full recording', PATIENCE)
         self.assertEqual(sum('flight recorder has stopped' in line for line in member.lines), 1)
         self.assertLess(listed(self.data)[0]['tape_bytes'], 1_200_000)
         self.assert_replays(self.current, 'cut')

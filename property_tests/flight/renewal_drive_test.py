@@ -12,9 +12,10 @@ import sys
 import unittest
 from pathlib import Path
 
-from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, renewals, until, wait_for
+from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, renewals, wait_for
 
 from cluster import Drive
+from member import wait_until
 
 MODULE, SECONDS = Path(sys.argv[4]), int(sys.argv[5])
 
@@ -32,7 +33,8 @@ class Renewals(FlightTest):
             drive = Drive(LOCKSTEP, cluster.endpoints, str(self.scratch / 'history'), SECONDS, '--rate', '500')
             code, out, err = drive.finish(SECONDS + 5 * PATIENCE)
             self.assertEqual(code, 0, out + err)
-            until(lambda: clients.poll() is not None or all(renewals(url) >= 2 for url in urls))
+            wait_until(lambda: clients.poll() is not None or all(renewals(url) >= 2 for url in urls),
+                       'two renewals of each member', PATIENCE)
             figures = clients.communicate(timeout=PATIENCE)[0]
             self.assertEqual(clients.returncode, 0)
             self.assertEqual(cluster.dead(), [])

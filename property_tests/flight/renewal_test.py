@@ -14,12 +14,11 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from rig import (LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, Member, bench, crash, etcdctl, http, leader_of, listed, renewals,
-                 until, wait_for)
+from rig import LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, Member, bench, crash, etcdctl, http, leader_of, listed, renewals, wait_for
 
 from certificates import Authority
 from etcdctl import start_watch
-from member import free_port, metric
+from member import free_port, metric, wait_until
 
 ALONE = [*RENEWS, '--flight-recorder-renew-without-quorum']
 SMALL = '--flight-recorder-bytes=4MiB'
@@ -78,7 +77,7 @@ class OneMember(FlightTest):
                 self.assertEqual(Path(f'/proc/{member.process.pid}/comm').read_text(), 'lockstepd\n')
                 self.assertEqual(unix.stat().st_ino, inode)
                 self.assertIn('name="LeaseCheckpoint",stage="ALPHA"} 1', http(member.client_url + '/metrics'))
-                until(lambda: supervisor.recv(100) == b'READY=1')
+                wait_until(lambda: supervisor.recv(100) == b'READY=1', 'READY=1', PATIENCE)
                 self.assertRaises(BlockingIOError, supervisor.recv, 100)
         self.assertNotIn('within the process', ''.join(member.lines))
         self.assertFalse(unix.exists())
@@ -92,14 +91,14 @@ class OneMember(FlightTest):
             with socket.create_connection(('127.0.0.1', member.client_port)):  # it delays the drain
                 count = len(member.lines)
                 threads.submit(renew, member.client_url)
-                until(lambda: "with the cluster's permission" in ''.join(member.lines[count:]))
+                wait_until(lambda: "with the cluster's permission" in ''.join(member.lines[count:]), 'the permission to restart', PATIENCE)
                 self.assertEqual(member.stop(), -signal.SIGTERM)
 
     def test_it_serves_without_a_recording_while_it_may_not_renew(self) -> None:
         for flags, reason in ((RENEWS, 'not a quorum'), ([*ALONE, '--flight-recorder-renew-interval=1h'], 'renew-interval has passed')):
             with self.subTest(reason), self.member(SMALL, *flags) as member:
                 fill(member.client_url)
-                until(lambda: reason in ''.join(member.lines))  # noqa: B023
+                wait_until(lambda: reason in ''.join(member.lines), 'the reason in the log', PATIENCE)  # noqa: B023
                 etcdctl(member.client_url, 'put', 'a', 'b')
                 self.assertEqual(renewals(member.client_url), 0)
 
@@ -110,9 +109,9 @@ class OneMember(FlightTest):
         with member:
             moved = Path(key).rename(self.scratch / 'moved')
             fill(member.client_url)
-            until(lambda: any('cannot renew' in line and key in line for line in member.lines))
+            wait_until(lambda: any('cannot renew' in line and key in line for line in member.lines), 'the warning', PATIENCE)
             moved.rename(key)
-            until(lambda: renewals(member.client_url) == 1)
+            wait_until(lambda: renewals(member.client_url) == 1, 'the renewal', PATIENCE)
 
 
 class LateCrash(FlightTest):
@@ -144,16 +143,16 @@ class ThreeMembers(FlightTest):
     def test_the_leader_renews_only_when_all_others_are_back(self) -> None:
         with Cluster(LOCKSTEPD, str(self.scratch), 3, flags=[SMALL, *RENEWS]) as cluster:
             wait_for(cluster)
-            until(lambda: cluster.count_logged('ready to serve') == 3)
+            wait_until(lambda: cluster.count_logged('ready to serve') == 3, 'all members to be ready', PATIENCE)
             leader = leader_of(cluster)
             url = cluster.client_url(leader)
             cluster.kill(next(name for name in cluster.names if name != leader))
             fill(url)
-            until(lambda: cluster.count_logged('waiting for permission to restart'))
+            wait_until(lambda: cluster.count_logged('waiting for permission to restart'), 'the request to restart', PATIENCE)
             etcdctl(url, f'--command-timeout={PATIENCE}s', 'put', 'a', 'b')
             self.assertEqual(renewals(url), 0)
             cluster.heal()
-            until(lambda: renewals(url) == 1)
+            wait_until(lambda: renewals(url) == 1, 'the renewal', PATIENCE)
             self.assertGreater(metric(url, FREE_BYTES), 0)
             self.assertEqual(cluster.dead(), [])
 

@@ -5,18 +5,16 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.error
 import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, leader_of, wait_for  # noqa: E402
-from member import Member  # noqa: E402
+from member import Member, wait_until  # noqa: E402
 
 __all__ = ['Cluster', 'Member', 'etcdctl', 'leader_of', 'wait_for']
 
@@ -57,13 +55,6 @@ def http(url: str, body: str | None = None, token: str = '', method: str | None 
         return refusal.read().decode(errors='replace')
 
 
-def until(holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not holds():
-        assert time.monotonic() < deadline, 'it never came to that'
-        time.sleep(0.02)
-
-
 def crash(member: Member, key: str, value: str = 'v') -> int:
     """Returns how the process ended."""
     def has_ended() -> bool:
@@ -71,7 +62,7 @@ def crash(member: Member, key: str, value: str = 'v') -> int:
             etcdctl(member.client_url, '--command-timeout=1s', 'put', key, value)
         return member.process.poll() is not None
 
-    until(has_ended)
+    wait_until(has_ended, 'the crash', PATIENCE)
     return int(member.process.returncode)
 
 

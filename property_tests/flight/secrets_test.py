@@ -15,7 +15,8 @@ import etcd3
 import grpc
 from etcd3 import etcdrpc
 
-from rig import LOCKSTEPD, RECORDS, Cluster, FlightTest, bench, etcdctl, http, until, wait_for
+from rig import LOCKSTEPD, PATIENCE, RECORDS, Cluster, FlightTest, bench, etcdctl, http, wait_for
+from member import wait_until
 
 PASSWORDS = ['root-Zq81-secret', 'ann-Wm52-secret', 'changed-Kd07-secret', 'wrong-Pv66-secret', 'json-Hy39-secret']
 ROOT = f'root:{PASSWORDS[0]}'
@@ -51,7 +52,7 @@ def has_users(url: str) -> bool:
 
 
 def add_users(url: str) -> None:
-    until(lambda: has_users(url))
+    wait_until(lambda: has_users(url), 'support for users', PATIENCE)
     etcdctl(url, 'user', 'add', ROOT)
     etcdctl(url, 'user', 'grant-role', 'root', 'root')
     etcdctl(url, 'user', 'add', f'ann:{PASSWORDS[1]}')
@@ -131,17 +132,18 @@ class Secrets(FlightTest):
             cluster.expect('m1')
             etcdctl(first, '--user', ROOT, 'member', 'add', 'm1', '--peer-urls', cluster.peer_url('m1'))
             cluster.join('m1')
-            until(lambda: 'ready to serve' in cluster.last_words('m1', 1000))
+            wait_until(lambda: 'ready to serve' in cluster.last_words('m1', 1000), 'm1 to be ready', PATIENCE)
             self.assertTrue((self.scratch / 'm1/store-2').exists(), 'it has received a snapshot')
             tokens += [token for name in cluster.names for token in use_secrets(cluster.client_ports[name])]
             etcdctl(first, '--user', ROOT, 'put', 'the last key', 'v')
-            until(lambda: all(b'the last key' in tape_of(self.scratch / name / 'flight/current') for name in cluster.names))
+            wait_until(lambda: all(b'the last key' in tape_of(self.scratch / name / 'flight/current') for name in cluster.names),
+                       'the last put in the recordings', PATIENCE)
         for name in cluster.names:
             self.assert_has_none(self.scratch / name / 'flight/current', 'none', tokens)
 
     def test_a_compressed_password_ends_the_recording(self) -> None:
         with self.member() as member, grpc.insecure_channel(f'127.0.0.1:{member.client_port}', None, grpc.Compression.Gzip) as channel:
-            until(lambda: has_users(member.client_url))
+            wait_until(lambda: has_users(member.client_url), 'support for users', PATIENCE)
             etcdrpc.AuthStub(channel).UserAdd(etcdrpc.AuthUserAddRequest(name='n' * 500, password=PASSWORDS[0]))
         self.assertIn('compressed', self.assert_replays(self.current, 'cut')['message'])
         self.assertFalse(b'\x1f\x8b\x08\0' in tape_of(self.current))

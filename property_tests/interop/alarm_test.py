@@ -7,7 +7,6 @@ import json
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.error
 import urllib.request
@@ -16,10 +15,9 @@ from pathlib import Path
 import etcd3
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from member import Member, environment  # noqa: E402  # pylint: disable=wrong-import-position
+from member import Member, environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 
 PROGRAM = str(Path(sys.argv[1]).resolve())
-PATIENCE = 30.0
 
 
 class AlarmTest(unittest.TestCase):
@@ -53,10 +51,7 @@ class AlarmTest(unittest.TestCase):
     def test_no_space(self) -> None:
         """Nothing can be added until the alarm is disarmed."""
         self.client.put('a', '1')
-        deadline = time.monotonic() + PATIENCE
-        while not self.activate():  # the leader has just begun, and asks for feature levels first
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.1)
+        wait_until(self.activate, 'the alarm', interval=0.1)  # the leader has just begun, and asks for feature levels first
         self.assertIn('alarm:NOSPACE', self.etcdctl('alarm', 'list').stdout)
         refused = self.etcdctl('put', 'a', '2')
         self.assertIn('etcdserver: mvcc: database space exceeded', refused.stderr)

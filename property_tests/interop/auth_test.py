@@ -8,7 +8,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 import etcd3
@@ -18,7 +17,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import Lines  # noqa: E402
-from member import environment, free_port  # noqa: E402
+from member import environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PATIENCE = 30  # seconds, for what takes a moment
@@ -58,10 +57,7 @@ class Case(unittest.TestCase):
 
     def wait_until_it_serves(self) -> None:
         """Without credentials, before authentication is enabled."""
-        deadline = time.monotonic() + PATIENCE
-        while self.say('', 'put', 'are you there', 'yes') != 'OK\n':
-            if time.monotonic() > deadline:
-                self.fail(self.cluster.last_words('m0'))
+        wait_until(lambda: self.say('', 'put', 'are you there', 'yes') == 'OK\n', 'a write', details=lambda: self.cluster.last_words('m0'))
 
     def succeed(self, who: str, *arguments: str) -> str:
         """What it prints."""
@@ -180,9 +176,8 @@ class Tokens(Case):
         self.succeed(ANN, 'put', '/app/a', '1')
         self.cluster.kill('m0')
         self.cluster.start('m0')
-        deadline = time.monotonic() + PATIENCE
-        while self.say(ANN, 'get', '/app/a', '--print-value-only') != '1\n':
-            self.assertLess(time.monotonic(), deadline, self.cluster.last_words('m0'))
+        wait_until(lambda: self.say(ANN, 'get', '/app/a', '--print-value-only') == '1\n', 'the restart',
+                   details=lambda: self.cluster.last_words('m0'))
         self.refuse(ANN, DENIED, 'put', '/else', '1')
         self.refuse('', NOBODY, 'get', '/app/a')
 

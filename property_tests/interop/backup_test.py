@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, wait_for  # noqa: E402
-from member import Member, environment  # noqa: E402
+from member import Member, environment, retry  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, TOOLS = (os.path.abspath(path) for path in sys.argv[1:4])
 OLD_ETCDCTL = shutil.which('etcdctl')
@@ -207,14 +207,7 @@ class Backup(unittest.TestCase):
                  '--peer-urls', cluster.peer_url('m1'))
             cluster.join('m1')
             learner = f'127.0.0.1:{cluster.client_ports["m1"]}'
-            for left in reversed(range(PATIENCE)):
-                try:
-                    tool('etcdctl', '--endpoints', learner, 'snapshot', 'save', self.path('learner.db'))
-                    break
-                except AssertionError:
-                    if left == 0:
-                        raise
-                    threading.Event().wait(1)
+            retry(lambda: tool('etcdctl', '--endpoints', learner, 'snapshot', 'save', self.path('learner.db')), 'a backup of the learner')
         self.assertIn('3.7.0', tool('etcdutl', 'snapshot', 'status', self.path('learner.db')))
 
     def test_over_tls_it_takes_a_certificate_where_the_member_wants_one(self) -> None:
@@ -224,14 +217,7 @@ class Backup(unittest.TestCase):
         with Cluster(LOCKSTEPD, self.folder, 1, flags=flags, schemes=('https', 'http')) as cluster:
             save = [LOCKSTEP, 'snapshot', 'save', self.path('own.db'), '--endpoints', cluster.client_url('m0'),
                     '--cacert', authority.path('crt')]
-            for left in reversed(range(PATIENCE)):
-                try:
-                    run(*save, '--cert', client[0], '--key', client[1])
-                    break
-                except AssertionError:
-                    if left == 0:
-                        raise
-                    threading.Event().wait(1)
+            retry(lambda: run(*save, '--cert', client[0], '--key', client[1]), 'a backup')
             self.assertIn('Error: ', run(*save, code=5))
         self.assertIn('3.7.0', tool('etcdutl', 'snapshot', 'status', self.path('own.db')))
 

@@ -23,7 +23,7 @@ import unittest
 import grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, free_port  # noqa: E402
+from member import Member, free_port, wait_until  # noqa: E402
 
 BANKD, BANK = (os.path.abspath(program) for program in sys.argv[1:3])
 ROUNDS = int(sys.argv[3]) if len(sys.argv) > 3 else 6
@@ -62,16 +62,19 @@ class Teller(threading.Thread):
 
     def ask(self, channels, path, request, metadata=None):
         turn = self.chance.randrange(len(channels))
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while True:
+
+        def attempt():
+            nonlocal turn
             try:
-                return channels[turn % len(channels)].unary_unary(path)(request, timeout=2, metadata=metadata)
+                return [channels[turn % len(channels)].unary_unary(path)(request, timeout=2, metadata=metadata)]
             except grpc.RpcError as error:
-                if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED) or time.monotonic() > deadline:
+                if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED):
                     raise
             turn += 1
             self.repeated += 1
-            time.sleep(0.02)
+            return None
+
+        return wait_until(attempt, f'a response to {path}', PATIENCE_SECONDS)[0]
 
     def open_session(self, channels):
         return sessions_pb2.OpenSessionResponse.FromString(self.ask(channels, '/lockstep.Sessions/Open', b'')).id

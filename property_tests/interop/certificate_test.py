@@ -24,6 +24,7 @@ from unittest import mock
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificate_cases import HERE, ROLES, Case, authority, fixed_cases, random_cases  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from member import wait_until  # noqa: E402
 from x509_builder import Certificate, bundle, crl, key_der, key_usage, names, oid, pem, seq, tlv  # noqa: E402
 
 PROGRAMS = [os.path.abspath(path) for path in sys.argv[1:3]]
@@ -149,12 +150,16 @@ class CertificateTest(ServerTest):
         with self.server(program, peers=FAKE_PEERS, ca=trusted) as cluster, contextlib.ExitStack() as stack:
             listeners = [stack.enter_context(socket.create_server(('127.0.0.1', cluster.peer_ports[name]))) for name in cluster.names[1:]]
             for case in cases:
-                serving, deadline = context(case, True), time.monotonic() + TIMEOUT
-                while accepted.get((case, 'dialled')) is None:
-                    self.assertLess(time.monotonic(), deadline, f'{case.label}\n{cluster.last_words("m0")}')
-                    for listener in select.select(listeners, [], [], 1)[0][:1]:
-                        accepted[case, 'dialled'] = is_accepted_by_dialler(listener, serving)
+                accepted[case, 'dialled'] = self.verdict_of_dialler(cluster, listeners, context(case, True), case.label)
         return [' '.join(role for role in ROLES if accepted[case, role]) for case in cases]
+
+    def verdict_of_dialler(self, cluster: Cluster, listeners: list[socket.socket], serving: ssl.SSLContext, label: str) -> bool:
+        """Accepts the member's connections until it accepts or rejects the certificate."""
+        def verdicts() -> list[bool]:
+            found = [is_accepted_by_dialler(listener, serving) for listener in select.select(listeners, [], [], 1)[0][:1]]
+            return [verdict for verdict in found if verdict is not None]
+
+        return bool(wait_until(verdicts, f'a verdict on {label}', interval=0, details=lambda: cluster.last_words('m0'))[0])
 
     def compare(self, program: str, cases: list[Case], expected: list[str]) -> list[str]:
         return [f'{program} accepts "{case.label}" as [{got}], not as [{wanted}]'

@@ -10,14 +10,14 @@ import sys
 import tempfile
 import time
 import unittest
+from collections.abc import Callable
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from member import environment  # noqa: E402  # pylint: disable=wrong-import-position
+from member import environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 
 PROGRAM, ETCDCTL = (str(Path(argument).resolve()) for argument in sys.argv[1:3])
-PATIENCE = 60.0
 VALUE = 'a value that is easily found in a file'
 
 
@@ -30,7 +30,7 @@ class ChecksTest(unittest.TestCase):
                  '--log-level=debug', '--self-repair=off']
         self.cluster = Cluster(PROGRAM, self.folder, 3, flags=flags)
         self.enterContext(self.cluster)
-        self.until(lambda: all(self.ctl('get', 'x', at=name).returncode == 0 for name in self.cluster.names))
+        self.wait_until(lambda: all(self.ctl('get', 'x', at=name).returncode == 0 for name in self.cluster.names), 'all members to serve')
 
     def ctl(self, *arguments: str, at: str = '') -> 'subprocess.CompletedProcess[str]':
         """One call, of one member or of all."""
@@ -38,13 +38,9 @@ class ChecksTest(unittest.TestCase):
         return subprocess.run([ETCDCTL, '--endpoints', endpoints, *arguments], capture_output=True, text=True, timeout=60,
                               env=environment(), check=False)
 
-    def until(self, holds: object) -> float:
-        """How long it takes until that is so."""
-        begin = time.monotonic()
-        while not holds():  # type: ignore[operator]
-            self.assertLess(time.monotonic() - begin, PATIENCE, self.cluster.last_words('m0'))
-            time.sleep(0.05)
-        return time.monotonic() - begin
+    def wait_until(self, condition: Callable[[], object], what: str) -> None:
+        """A timeout shows the end of m0's log."""
+        wait_until(condition, what, interval=0.05, details=lambda: self.cluster.last_words('m0'))
 
     def wait_for_checks(self) -> None:
         """Until each check has run from start to end. The first one to finish may have begun earlier."""
@@ -68,26 +64,28 @@ class ChecksTest(unittest.TestCase):
         """All members agree, and the hash of a compaction outlives the rows."""
         for i in range(20):
             self.assertEqual(self.ctl('put', f'key{i % 3}', str(i)).returncode, 0)
-        self.until(lambda: len(self.hashes()) == 1)
+        self.wait_until(lambda: len(self.hashes()) == 1, 'equal hashes')
         before = self.hashes(15)
         self.assertEqual(len(before), 1)
         self.assertEqual(self.ctl('compact', '15', '--physical').returncode, 0)
         self.assertEqual(self.ctl('compact', '18', '--physical').returncode, 0)
-        self.until(lambda: self.hashes(15) == before)
+        self.wait_until(lambda: self.hashes(15) == before, 'the hash of the compaction')
         self.wait_for_checks()
         self.assertEqual(self.ctl('alarm', 'list').stdout, '')
 
     def test_downgrade(self) -> None:
         """It begins, is seen everywhere, and is taken back."""
-        self.until(lambda: 'Downgrade validate success, cluster version 3.7' in self.ctl('downgrade', 'validate', '3.6').stdout)
+        self.wait_until(lambda: 'Downgrade validate success, cluster version 3.7' in self.ctl('downgrade', 'validate', '3.6').stdout,
+                        'a valid downgrade')
         self.assertIn('etcdserver: invalid downgrade target version', self.ctl('downgrade', 'validate', '3.5').stderr)
         enabled = self.ctl('downgrade', 'enable', '3.6')
         self.assertIn('Downgrade enable success, cluster version 3.7', enabled.stdout, enabled.stderr)
         self.assertIn('etcdserver: cluster has a downgrade job in progress', self.ctl('downgrade', 'enable', '3.6').stderr)
-        self.until(lambda: all(one['downgradeInfo'] == {'enabled': True, 'targetVersion': '3.6.0'} and one['storageVersion'] == '3.6.0'
-                               for one in self.statuses().values()))
+        self.wait_until(lambda: all(one['downgradeInfo'] == {'enabled': True, 'targetVersion': '3.6.0'} and one['storageVersion'] == '3.6.0'
+                                    for one in self.statuses().values()), 'the downgrade')
         self.assertIn('Downgrade cancel success, cluster version 3.6', self.ctl('downgrade', 'cancel').stdout)
-        self.until(lambda: all(one['downgradeInfo'] == {} and one['storageVersion'] == '3.7.0' for one in self.statuses().values()))
+        self.wait_until(lambda: all(one['downgradeInfo'] == {} and one['storageVersion'] == '3.7.0' for one in self.statuses().values()),
+                        'the cancellation')
 
     def test_rot_in_a_running_follower(self) -> None:
         """One bit flips on a follower's disk. The alarm names the member, the member exits, and the operator can replace it."""
@@ -97,12 +95,13 @@ class ChecksTest(unittest.TestCase):
         victim, status = next((name, one) for name, one in statuses.items() if one['header']['member_id'] != leader)  # type: ignore[index]
         member = status['header']['member_id']  # type: ignore[index]
         store = Path(self.folder) / victim / 'store-1' / 'db'
-        self.until(lambda: VALUE.encode() in store.read_bytes())
+        self.wait_until(lambda: VALUE.encode() in store.read_bytes(), 'a checkpoint')
         with store.open('r+b') as file:
             os.pwrite(file.fileno(), bytes([VALUE.encode()[0] ^ 4]), store.read_bytes().index(VALUE.encode()))
-        seconds = self.until(lambda: f'memberID:{member} alarm:CORRUPT' in ' '.join(self.ctl('alarm', 'list').stdout.split()))
-        print(f'found after {seconds:.1f} s', file=sys.stderr)
-        self.until(lambda: self.cluster.dead() == [victim])
+        begin = time.monotonic()
+        self.wait_until(lambda: f'memberID:{member} alarm:CORRUPT' in ' '.join(self.ctl('alarm', 'list').stdout.split()), 'the alarm')
+        print(f'found after {time.monotonic() - begin:.1f} s', file=sys.stderr)
+        self.wait_until(lambda: self.cluster.dead() == [victim], 'the member to exit')
         self.assertIn('etcdserver: corrupt cluster', self.ctl('put', 'key', 'x').stderr)
         self.assertIn(VALUE, self.ctl('get', 'key').stdout)
 
@@ -111,7 +110,7 @@ class ChecksTest(unittest.TestCase):
         self.assertEqual(self.ctl('member', 'add', victim, '--peer-urls', self.cluster.peer_url(victim)).returncode, 0)
         (Path(self.folder) / victim).rename(Path(self.folder) / 'kept')
         self.cluster.join(victim)
-        self.until(lambda: VALUE in self.ctl('get', 'key', '--consistency=s', at=victim).stdout)
+        self.wait_until(lambda: VALUE in self.ctl('get', 'key', '--consistency=s', at=victim).stdout, 'the new member')
         self.assertIn('alarm:CORRUPT', self.ctl('alarm', 'disarm').stdout)
         self.assertEqual(self.ctl('put', 'key', 'x').returncode, 0)
         self.wait_for_checks()

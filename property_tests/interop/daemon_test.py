@@ -16,7 +16,7 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment, free_port  # noqa: E402
+from member import Member, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 60
@@ -268,10 +268,7 @@ class Life(Case):
         member = Member(PROGRAM, self.data)
         with subprocess.Popen(['sh', '-c', 'exec "$@" >&- 2>&-', 'sh', *member.command()], env=environment()) as process:
             try:
-                deadline = time.monotonic() + SECONDS_MAX
-                while not self.answers(member.client_port):
-                    self.assertLess(time.monotonic(), deadline, 'it does not serve')
-                    time.sleep(0.05)
+                wait_until(lambda: self.answers(member.client_port), 'a response')
             finally:
                 process.terminate()
         self.assertEqual(process.returncode, -signal.SIGTERM)
@@ -306,8 +303,7 @@ class Life(Case):
             pass
         with subprocess.Popen(['etcdctl', '--endpoints', member.client_url, 'put', 'k', 'v'], env=environment(ETCDCTL_API='3'),
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as put:
-            while not os.path.exists(hangs):
-                time.sleep(0.01)
+            wait_until(lambda: os.path.exists(hangs), 'the sync that hangs')
             member.process.send_signal(signal.SIGTERM)
             while not any('received signal; shutting down' in line for line in member.lines):
                 self.assertIsNone(member.process.poll())
@@ -357,10 +353,7 @@ class Damage(Case):
             for number in range(300):
                 client.put(f'key{number:03}', self.VALUE)
             client.close()
-            deadline = time.monotonic() + SECONDS_MAX
-            while not until():
-                self.assertLess(time.monotonic(), deadline, 'it did not happen')
-                time.sleep(0.1)
+            wait_until(until, 'the values in the store', interval=0.1)
 
     def values_at(self, *path):
         """Where a file holds the value first; -1: nowhere."""

@@ -16,7 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
-from member import Member, environment, free_port  # noqa: E402
+from member import Member, environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
 REGISTRIES = [os.path.abspath(path) for path in sys.argv[1:3]]
@@ -106,10 +106,7 @@ class DiscoveryTest(unittest.TestCase):
         etcdctl(registry.client_url, 'put', '/_etcd/registry/early/_config/size', '1')
         registry.kill()
         cluster = self.begin('early', 1, ['--discovery-endpoints', f'127.0.0.1:{registry.client_port}'])
-        deadline = time.monotonic() + PATIENCE
-        while 'retry connecting to discovery service' not in cluster.last_words('m0', 1000):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
+        wait_until(lambda: 'retry connecting to discovery service' in cluster.last_words('m0', 1000), 'a failed connection')
         registry.start()
         self.has_met(cluster)
 

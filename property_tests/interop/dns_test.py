@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
+from member import wait_until  # noqa: E402
 from nameserver import NameServer, be_the_only_one, enter_network  # noqa: E402
 
 PROGRAMS = [os.path.abspath(path) for path in sys.argv[1:3]]
@@ -86,10 +87,7 @@ class DnsTest(unittest.TestCase):
         self.addCleanup(self.names.silent.clear)
         self.names.asked.clear()
         cluster = self.cluster(PROGRAMS[0], 'etcd-server', 1)
-        deadline = time.monotonic() + PATIENCE
-        while not self.names.asked:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
+        wait_until(lambda: self.names.asked, 'a query', interval=0.01)
         begin = time.monotonic()
         cluster.processes['m0'].send_signal(signal.SIGTERM)
         self.assertEqual(cluster.processes['m0'].wait(PATIENCE), -signal.SIGTERM)

@@ -5,7 +5,6 @@ usage: doctor_test.py LOCKSTEP SERVER [few]
 
 With `few` only the quick ones. SERVER is lockstepd or etcd.
 """
-import contextlib
 import json
 import os
 import shutil
@@ -15,6 +14,7 @@ import tarfile
 import tempfile
 import time
 import unittest
+from collections.abc import Callable
 from typing import Any
 
 import etcd3.etcdrpc as rpc
@@ -24,7 +24,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, wait_for  # noqa: E402
-from member import READY, environment, free_port, wait_until  # noqa: E402
+from member import READY, environment, free_port, retry, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, mounted  # noqa: E402
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -83,22 +83,26 @@ class DoctorTest(unittest.TestCase):
         self.assertTrue(wrong, 'nothing was found')
         return wrong[0]['cause'], sorted(wrong[0]['members'])
 
+    def wait_for_findings(self, condition: Callable[[list[dict[str, Any]]], Any], what: str, *arguments: str) -> list[dict[str, Any]]:
+        """Runs the doctor with these arguments until its findings meet the condition, and returns them."""
+        wrong: list[dict[str, Any]] = []
+
+        def holds() -> object:
+            wrong[:] = self.findings(*arguments)
+            return condition(wrong)
+
+        wait_until(holds, what, interval=0.2, details=lambda: wrong)
+        return wrong
+
     def wait_for_first(self, endpoints: str, cause: str) -> list[str]:
         """The members that `cause` names, once it is the first in the report. Until then the report may also be empty."""
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            wrong = self.findings(endpoints)
-            if wrong and wrong[0]['cause'] == cause:
-                return sorted(wrong[0]['members'])
-            self.assertLess(time.monotonic(), deadline, wrong)
-            time.sleep(0.2)
+        return sorted(self.wait_for_findings(lambda wrong: wrong and wrong[0]['cause'] == cause, cause, endpoints)[0]['members'])
 
     def one(self, cluster: Cluster, name: str = 'm0') -> str:
         return f'127.0.0.1:{cluster.client_ports[name]}'
 
     def fill(self, cluster: Cluster, share: float) -> None:
         """Writes about so much of the quota, or until nothing more is taken; returns when the member says so."""
-        deadline = time.monotonic() + PATIENCE
         with grpc.insecure_channel(self.one(cluster)) as channel:
             keys, maintenance = rpc.KVStub(channel), rpc.MaintenanceStub(channel)
             try:
@@ -106,9 +110,7 @@ class DoctorTest(unittest.TestCase):
                     keys.Put(rpc.PutRequest(key=b'%d' % number, value=b'v' * 100_000), timeout=PATIENCE)
             except grpc.RpcError as error:
                 self.assertIn('database space exceeded', error.details())
-            while maintenance.Status(rpc.StatusRequest(), timeout=PATIENCE).dbSize < 0.81 * QUOTA:
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.05)
+            wait_until(lambda: maintenance.Status(rpc.StatusRequest(), timeout=PATIENCE).dbSize >= 0.81 * QUOTA, 'a large database')
 
 
 class Quick(DoctorTest):
@@ -116,9 +118,7 @@ class Quick(DoctorTest):
 
     def test_a_healthy_cluster_then_a_dead_member_then_no_majority(self) -> None:
         cluster = self.start_ready(3)
-        deadline = time.monotonic() + PATIENCE
-        while self.findings(self.one(cluster)):  # the last one may still be on its way
-            self.assertLess(time.monotonic(), deadline)
+        self.wait_for_findings(lambda wrong: not wrong, 'a healthy cluster', self.one(cluster))  # the last one may still be on its way
         said = doctor(self.one(cluster), *TIMES)
         self.assertRegex(said.stdout, r'\Ahealthy: 3 members, the leader is m\d\n')
         self.assertNotIn('\x1b', said.stdout)
@@ -207,13 +207,8 @@ class Incidents(DoctorTest):
         assert cluster.proxy is not None
         for name in ('m0', 'm1'):
             cluster.proxy.cut(name, 'm2')
-        deadline = time.monotonic() + PATIENCE
-        while True:  # it has to notice
-            wrong = self.findings(self.one(cluster))
-            if [(one['cause'], one['members']) for one in wrong] == [('cut-off', ['m2'])]:
-                return
-            self.assertLess(time.monotonic(), deadline, wrong)
-            time.sleep(0.2)
+        self.wait_for_findings(lambda wrong: [(one['cause'], one['members']) for one in wrong] == [('cut-off', ['m2'])],
+                               'm2 to notice', self.one(cluster))
 
     def secure(self, days: tuple[int, int]) -> Cluster:
         self.authority = Authority(os.path.join(self.folder, 'pki'))
@@ -222,13 +217,8 @@ class Incidents(DoctorTest):
 
     def wait_for_door(self, cluster: Cluster) -> list[dict[str, Any]]:
         """The findings, once a member responds or refuses the connection."""
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            wrong = self.findings('https://' + self.one(cluster), '--cacert', self.authority.path('crt'))
-            if not wrong or wrong[0]['cause'] not in ('nobody-answers', 'no-leader'):
-                return wrong
-            self.assertLess(time.monotonic(), deadline, wrong)
-            time.sleep(0.1)
+        return self.wait_for_findings(lambda wrong: not wrong or wrong[0]['cause'] not in ('nobody-answers', 'no-leader'), 'the listener',
+                                      'https://' + self.one(cluster), '--cacert', self.authority.path('crt'))
 
     def test_a_certificate_ends_soon(self) -> None:
         wrong = self.wait_for_door(self.secure((-300, 5)))
@@ -264,13 +254,8 @@ class Incidents(DoctorTest):
             maintenance = rpc.MaintenanceStub(channel)
             member = maintenance.Status(rpc.StatusRequest(), timeout=PATIENCE).header.member_id
             request = rpc.AlarmRequest(action=rpc.AlarmRequest.ACTIVATE, memberID=member, alarm=rpc.CORRUPT)
-            deadline = time.monotonic() + PATIENCE
-            while True:
-                with contextlib.suppress(grpc.RpcError):  # the leader has just begun, and asks for feature levels first
-                    maintenance.Alarm(request, timeout=PATIENCE)
-                    break
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.1)
+            # The leader has just begun, and asks for feature levels first.
+            retry(lambda: maintenance.Alarm(request, timeout=PATIENCE), 'the alarm', grpc.RpcError)
         self.assertEqual(self.first(self.one(cluster)), ('corrupt', ['m0']))
 
     def test_a_member_may_open_few_files(self) -> None:

@@ -17,29 +17,18 @@ import time
 import unittest
 import urllib.error
 import urllib.request
-from typing import Any, Callable, Iterator
+from typing import Any, Iterator
 
 import grpc
 from etcd3 import etcdrpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment, free_port  # noqa: E402
+from member import Member, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 30
 EXPORT = '/opentelemetry.proto.collector.trace.v1.TraceService/Export'
 PARENT = ('traceparent', '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01')
-
-
-def wait_for(condition: Callable[[], Any], what: str) -> Any:
-    """Its value, once that is true."""
-    end = time.monotonic() + SECONDS_MAX
-    while time.monotonic() < end:
-        value = condition()
-        if value:
-            return value
-        time.sleep(0.02)
-    raise AssertionError(what + ' did not come')
 
 
 def text_of(path: str) -> str:
@@ -84,17 +73,17 @@ class Outputs(Case):
     def test_a_file_that_is_moved_or_deleted_comes_back(self) -> None:
         log = self.path('member.log')
         with self.member('--log-outputs', f'stderr,{log}') as member:
-            wait_for(lambda: 'ready to serve client requests' in text_of(log), 'the line in the file')
+            wait_until(lambda: 'ready to serve client requests' in text_of(log), 'the line in the file')
             os.rename(log, log + '.1')
             member.process.send_signal(signal.SIGHUP)
-            wait_for(lambda: os.path.exists(log), 'the new file')
+            wait_until(lambda: os.path.exists(log), 'the new file')
             os.remove(log)
 
             def has_changed() -> bool:
                 member.process.send_signal(signal.SIGUSR1)
                 member.process.send_signal(signal.SIGUSR2)
                 return 'log level changed' in text_of(log)
-            wait_for(has_changed, 'the file after it was deleted')
+            wait_until(has_changed, 'the file after it was deleted')
         self.assertIn('received signal; shutting down', text_of(log))
         for line in text_of(log + '.1').splitlines():
             self.assertEqual(list(json.loads(line))[:4], ['level', 'ts', 'caller', 'msg'])
@@ -110,7 +99,7 @@ class Outputs(Case):
                     future.result()
                 names = os.listdir(self.folder)  # the original is deleted once its compressed copy is complete
                 return [name for name in names if name.endswith('.log.gz') and name.removesuffix('.gz') not in names]
-            names = wait_for(packed, 'a packed backup')
+            names = wait_until(packed, 'a packed backup')
             member.kill()
         with gzip.open(self.path(names[0]), 'rt', encoding='utf-8') as file:
             self.assertTrue(file.readline().startswith('{"level":'))
@@ -122,7 +111,7 @@ class Outputs(Case):
                        f'listen-client-urls: http://127.0.0.1:{client}\nlisten-peer-urls: http://127.0.0.1:{free_port()}\n')
         with subprocess.Popen([PROGRAM, '--config-file', config], stderr=subprocess.PIPE, env=environment()) as process:
             try:
-                wait_for(lambda: '\tready to serve client requests' in text_of(log), 'the line in the file')
+                wait_until(lambda: '\tready to serve client requests' in text_of(log), 'the line in the file')
             finally:
                 process.terminate()
             self.assertEqual(process.communicate()[1], b'')
@@ -165,9 +154,9 @@ class Levels(Case):
         with self.member() as member:
             self.assertFalse(any(line['level'] == 'debug' for line in member.log()))
             member.process.send_signal(signal.SIGUSR1)
-            wait_for(lambda: any(line['level'] == 'debug' for line in member.log()), 'a line of level debug')
+            wait_until(lambda: any(line['level'] == 'debug' for line in member.log()), 'a line of level debug')
             member.process.send_signal(signal.SIGUSR2)
-            changes = wait_for(lambda: [line for line in member.log() if line['msg'] == 'log level changed'][1:], 'the change back')
+            changes = wait_until(lambda: [line for line in member.log() if line['msg'] == 'log level changed'][1:], 'the change back')
             self.assertEqual((changes[0]['from'], changes[0]['to']), ('debug', 'info'))
 
     def test_nobody_changes_it_by_an_open_page(self) -> None:
@@ -184,7 +173,7 @@ class Requests(Case):
         with self.member('--warning-apply-duration=1ns', '--warning-unary-request-duration=1ns') as member:
             with self.keys(member) as keys:
                 keys.Put(etcdrpc.PutRequest(key=b'some key', value=b'secret'))
-            stats = wait_for(lambda: [one for one in member.log() if one['msg'] == 'request stats'], 'the line')
+            stats = wait_until(lambda: [one for one in member.log() if one['msg'] == 'request stats'], 'the line')
             line = next(one for one in stats if 'some key' in one['request content'])
             self.assertEqual((line['level'], line['response type'], line['request count']), ('warn', '/etcdserverpb.KV/Put', 1))
             self.assertEqual(line['request content'], 'key:"some key" value_size:6 ')
@@ -211,7 +200,7 @@ class Requests(Case):
             server.start()
             keys.Put(etcdrpc.PutRequest(key=b'late'), metadata=[PARENT])
             keys.Put(etcdrpc.PutRequest(key=b'untraced'))
-            wait_for(lambda: any(b'late' in batch for batch in batches), 'the trace')
+            wait_until(lambda: any(b'late' in batch for batch in batches), 'the trace')
             server.stop(None)
         said = b''.join(batches)
         trace_id = bytes.fromhex(PARENT[1].split('-')[1])

@@ -18,7 +18,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member  # noqa: E402
+from member import Member, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
@@ -93,9 +93,7 @@ class Kill(unittest.TestCase):
             for writer in writers:
                 writer.start()
             # A round without an acknowledgement would show nothing.
-            deadline = time.monotonic() + 60
-            while sum(len(w.acknowledged) for w in writers) < CLIENTS and time.monotonic() < deadline:
-                time.sleep(0.01)
+            wait_until(lambda: sum(len(w.acknowledged) for w in writers) >= CLIENTS, 'acknowledged writes')
             time.sleep(chance.uniform(0.0, 1.0))
             member.kill()
             stop.set()

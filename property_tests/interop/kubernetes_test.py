@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import environment, metric  # noqa: E402
+from member import environment, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDCTL, ETCDUTL = (os.path.join(os.path.dirname(ETCD), name) for name in ('etcdctl', 'etcdutl'))
@@ -159,12 +159,16 @@ class KubernetesTest(unittest.TestCase):
             self.processes.pop(name).wait()
 
     def wait_until(self, condition: Any, what: str) -> None:
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while not condition():
-            dead = [name for name, process in self.processes.items() if process.poll() is not None]
-            if dead or time.monotonic() > deadline:
-                self.fail(f'no {what}:\n' + (self.folder / f'{(dead or ["api"])[0]}.log').read_text(errors='replace')[-3000:])
-            time.sleep(0.05)
+        def log_of(name: str) -> str:
+            return (self.folder / f'{name}.log').read_text(errors='replace')[-3000:]
+
+        def holds() -> Any:
+            for name, process in self.processes.items():
+                if process.poll() is not None:
+                    self.fail(f'{name} exited before {what}:\n{log_of(name)}')
+            return condition()
+
+        wait_until(holds, what, TIMEOUT_SECONDS, interval=0.05, details=lambda: log_of('api'))
 
     def wait_for_members(self) -> None:
         def is_ready(number: int) -> bool:

@@ -77,16 +77,11 @@ class Python(unittest.TestCase):
 
     # Says a word when something has happened, and waits for a line before it goes on.
     PROGRAM = '''
-import sys, time, etcd3
-
+import sys, etcd3
+sys.path.insert(0, sys.argv.pop(1))
+from member import retry
 def until(call):
-    deadline = time.monotonic() + 60
-    while True:
-        try:
-            return call()
-        except etcd3.exceptions.Etcd3Exception:  # nobody leads, or not for long enough
-            if time.monotonic() > deadline:
-                raise
+    return retry(call, 'a leader', etcd3.exceptions.Etcd3Exception, interval=0)
 
 def say(*words):
     print(*words, flush=True)
@@ -108,7 +103,7 @@ say('released', lock.release(), waiting.acquire(timeout=5), lock.is_acquired())
             wait_for(cluster)
             leader = leader_of(cluster)
             ports = [str(cluster.client_ports[name]) for name in cluster.names if name != leader]
-            with Lines('/usr/bin/python3', '-c', self.PROGRAM, *ports) as client, \
+            with Lines('/usr/bin/python3', '-c', self.PROGRAM, os.path.dirname(os.path.abspath(__file__)), *ports) as client, \
                  start_watch(cluster.endpoints, '--prefix', 'leased/', '--rev', '1') as told:
                 self.assertEqual(client.take(1), ['holds True'])
                 cluster.kill(leader)  # at once: the lease is a short one

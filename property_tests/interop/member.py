@@ -8,6 +8,8 @@ import subprocess
 import threading
 import time
 import urllib.request
+from collections.abc import Callable
+from typing import Any
 
 READY = 'ready to serve client requests'
 # Generous: the machine may be busy with other tests.
@@ -15,6 +17,7 @@ START_SECONDS_MAX = 60
 # Descriptors of abstract sockets that are named after the newest ports given out. They end with the process.
 PORT_CLAIMS = []
 PORT_CLAIMS_MAX = 100
+WAIT_SECONDS_MAX = 60
 
 
 def free_port():
@@ -34,12 +37,35 @@ def free_port():
         return port
 
 
-def wait_until(condition, what):
-    deadline = time.monotonic() + 60
-    while not condition():
+def wait_until(condition: Callable[[], Any], what: str, timeout: float = WAIT_SECONDS_MAX, *, interval: float = 0.02,
+               details: Callable[[], object] = str) -> Any:
+    """Calls `condition` until it returns a true value, and returns that value. This is the only polling loop of the tests.
+
+    It sleeps for `interval` seconds between two calls. After `timeout` seconds it fails with "timed out waiting for `what`" and the
+    result of `details()`, such as the end of a log. An exception from `condition` ends the wait.
+    """
+    deadline = time.monotonic() + timeout
+    while not (value := condition()):
         if time.monotonic() > deadline:
-            raise AssertionError(f'timed out waiting for {what}')
-        time.sleep(0.02)
+            raise AssertionError(f'timed out waiting for {what}\n{details()}'.rstrip())
+        time.sleep(interval)
+    return value
+
+
+def retry(call: Callable[[], Any], what: str, errors: type[Exception] = AssertionError, timeout: float = WAIT_SECONDS_MAX, *,
+          interval: float = 0.1) -> Any:
+    """Repeats `call` until it no longer raises `errors`, and returns its result. A timeout reports the last error."""
+    last_error = ''
+
+    def attempt() -> tuple[Any] | None:
+        nonlocal last_error
+        try:
+            return (call(),)  # a tuple is true even if the result is not
+        except errors as error:
+            last_error = str(error)
+            return None
+
+    return wait_until(attempt, what, timeout, interval=interval, details=lambda: last_error)[0]
 
 
 def metric(client_url, name):

@@ -18,7 +18,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
-from member import free_port  # noqa: E402
+from member import free_port, wait_until  # noqa: E402
 
 LOCKSTEP, PROGRAM = (os.path.abspath(path) for path in sys.argv[1:3])
 READY = 'ready to serve client requests'
@@ -60,9 +60,7 @@ class MembershipTest(unittest.TestCase):
 
     def promoted(self, name):
         """Etcd 3.4 answers when its leader has done it, and lists what the member that is asked has applied."""
-        deadline = time.monotonic() + 10
-        while self.members()[name][1] and time.monotonic() < deadline:
-            time.sleep(0.05)
+        wait_until(lambda: not self.members()[name][1], f'the promotion of {name}', 10)
         self.assertEqual(self.members()[name][1:], (False, True))
 
     def serves(self, name, times=1):

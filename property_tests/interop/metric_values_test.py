@@ -16,6 +16,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from cluster import Cluster
+from member import retry
 from metric_shapes import Family, parse
 from metric_workload import FLAGS, TIMEOUT, Workload
 
@@ -150,17 +151,20 @@ class MetricValuesTest(unittest.TestCase):
         with (tempfile.TemporaryDirectory() as our_folder, Cluster(self.program, our_folder, size, flags=FLAGS) as our_cluster,
               tempfile.TemporaryDirectory() as their_folder, Cluster(self.etcd, their_folder, size, flags=FLAGS) as their_cluster):
             ours, theirs = Workload(our_cluster), Workload(their_cluster)
-            steps = []
+            steps: list[str] = []
+
+            def check_values() -> None:
+                found = differences(ours, theirs, steps, began)
+                self.assertFalse(found, '\n'.join(found))
+
             for our_step, their_step in zip(ours.steps(), theirs.steps()):
                 steps.append(our_step.__name__)
                 our_step()
                 their_step()
                 ours.wait_for_followers()
                 theirs.wait_for_followers()
-                deadline = time.monotonic() + TIMEOUT / 2  # some values change after the response
-                while found := differences(ours, theirs, steps, began):
-                    self.assertLess(time.monotonic(), deadline, '\n'.join([f'after the step {steps[-1]}:', *found]))
-                    time.sleep(0.5)
+                # Some values change after the response.
+                retry(check_values, f'equal values after the step {steps[-1]}', timeout=TIMEOUT / 2, interval=0.5)
 
     def test_one_member(self) -> None:
         self.compare(1)

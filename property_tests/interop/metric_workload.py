@@ -3,7 +3,6 @@ import contextlib
 import json
 import queue
 import re
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -13,18 +12,12 @@ from typing import Any
 import grpc
 from cluster import Cluster
 from etcd3 import etcdrpc as pb
+from member import wait_until
 from metric_shapes import parse
 
 TIMEOUT = 60.0
 # The long election timeout keeps one leader on a busy machine. Without the strict check, members may change at once.
 FLAGS = ['--metrics=extensive', '--election-timeout=3000', '--strict-reconfig-check=false', '--bcrypt-cost=4']
-
-
-def wait_until(condition: Callable[[], Any], what: str) -> None:
-    deadline = time.monotonic() + TIMEOUT
-    while not condition():
-        assert time.monotonic() < deadline, f'timed out waiting for {what}'
-        time.sleep(0.05)
 
 
 @contextlib.contextmanager

@@ -10,7 +10,6 @@ import json
 import os
 import sys
 import tempfile
-import time
 import unittest
 import urllib.error
 import urllib.request
@@ -21,7 +20,7 @@ from etcd3 import etcdrpc
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from member import Member  # noqa: E402  # pylint: disable=wrong-import-position
+from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 from metric_shapes import parse, shapes  # noqa: E402  # pylint: disable=wrong-import-position
 
 RECORDED = Path(__file__).resolve().parent / 'etcd_metrics.txt'
@@ -68,15 +67,13 @@ def page(url: str, path: str, body: str | None = None) -> str:
 
 def until_served(url: str) -> None:
     """A member that has just started knows no leader yet."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
+    def is_healthy() -> bool:
         try:
-            if '"true"' in page(url, '/health'):
-                return
+            return '"true"' in page(url, '/health')
         except OSError:
-            pass
-        assert time.monotonic() < deadline, f'{url} does not serve'
-        time.sleep(0.05)
+            return False
+
+    wait_until(is_healthy, f'{url} to serve')
 
 
 def work(port: int) -> None:
@@ -128,13 +125,12 @@ def pages_of_three(program: str) -> list[str]:
             for url in urls:
                 until_served(url)
             page(urls[0], '/v3/kv/put', json.dumps({'key': text('a'), 'value': text('1')}))
-            deadline = time.monotonic() + PATIENCE
-            while True:
+
+            def pages_with_round_trips() -> list[str]:
                 pages = [page(url, '/metrics') for url in urls]
-                if all('etcd_network_peer_round_trip_time_seconds' in each for each in pages):
-                    return pages
-                assert time.monotonic() < deadline, 'no round trips'
-                time.sleep(0.2)
+                return pages if all('etcd_network_peer_round_trip_time_seconds' in each for each in pages) else []
+
+            return list(wait_until(pages_with_round_trips, 'round trips', interval=0.2))
 
 
 def all_pages(program: str) -> list[str]:

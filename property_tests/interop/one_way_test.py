@@ -11,14 +11,12 @@ import shutil
 import signal
 import sys
 import tempfile
-import time
 import unittest
-from typing import Callable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, leader_of, wait_for  # noqa: E402
-from member import free_port  # noqa: E402
+from member import free_port, retry, wait_until  # noqa: E402
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
 MOVED = 'm2'
@@ -28,17 +26,6 @@ class OneWayTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder, True)
-
-    def until(self, holds: Callable[[], object], what: str) -> None:
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            try:
-                if holds():
-                    return
-            except AssertionError:
-                pass
-            self.assertLess(time.monotonic(), deadline, what)
-            time.sleep(0.1)
 
     def says(self, name: str, words: str) -> bool:
         with open(os.path.join(self.folder, name + '.log'), encoding='utf-8', errors='replace') as log:
@@ -57,24 +44,24 @@ class OneWayTest(unittest.TestCase):
             wait_for(cluster)
             endpoint = {name: f'127.0.0.1:{cluster.client_ports[name]}' for name in cluster.names}
             for name in cluster.names:
-                self.until(lambda: etcdctl(endpoint[name], 'get', 'k') == '', f'{name} does not serve')
+                retry(lambda: self.assertEqual(etcdctl(endpoint[name], 'get', 'k'), ''), f'{name} to serve')
             self.move(cluster)
-            self.until(lambda: etcdctl(endpoint[MOVED], 'put', 'a', '1') == 'OK\n', 'the member that has moved does not serve')
+            retry(lambda: self.assertEqual(etcdctl(endpoint[MOVED], 'put', 'a', '1'), 'OK\n'), 'the member that has moved to serve')
             status = json.loads(etcdctl(endpoint[MOVED], 'endpoint', 'status', '-w', 'json'))[0]['Status']
             moved = f"{status['header']['member_id']:x}"
             if leader_of(cluster) != MOVED:
                 etcdctl(endpoint[leader_of(cluster)], 'move-leader', moved)
-            self.until(lambda: leader_of(cluster) == MOVED, 'it does not lead')
+            retry(lambda: self.assertEqual(leader_of(cluster), MOVED), 'the member that has moved to lead')
             # What others pass on to the leader: writes, renewals, and changes of the group.
             for name in cluster.names:
                 self.assertEqual(etcdctl(endpoint[name], 'put', name, 'x' * 100_000), 'OK\n')
                 lease = etcdctl(endpoint[name], 'lease', 'grant', '60').split()[1]
                 self.assertIn('keepalived', etcdctl(endpoint[name], 'lease', 'keep-alive', '--once', lease))
                 self.assertIn('remaining', etcdctl(endpoint[name], 'lease', 'timetolive', lease))
-            self.until(lambda: self.says('m0', 'is unreachable at its peer URL'), 'the others do not say what is wrong')
-            self.until(lambda: self.says(MOVED, 'no peer can connect to this member'), 'it does not say what is wrong')
+            wait_until(lambda: self.says('m0', 'is unreachable at its peer URL'), 'the warning of the other members')
+            wait_until(lambda: self.says(MOVED, 'no peer can connect to this member'), 'its own warning')
             etcdctl(endpoint['m0'], 'member', 'update', moved, f'--peer-urls=http://127.0.0.1:{cluster.peer_ports[MOVED]}')
-            self.until(lambda: self.says('m0', 'all running members can reach each other at their peer URLs'), 'the new URL is not used')
+            wait_until(lambda: self.says('m0', 'all running members can reach each other at their peer URLs'), 'the use of the new URL')
             for name in cluster.names:
                 self.assertEqual(etcdctl(endpoint[name], 'get', 'a', '--print-value-only'), '1\n')
 

@@ -12,11 +12,10 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment  # noqa: E402
+from member import Member, environment, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 ETCD = os.path.abspath(sys.argv[2]) if len(sys.argv) > 2 else None
@@ -40,10 +39,7 @@ def start(case, program, folder):
     member = Member(program, os.path.join(folder, os.path.basename(program)), flags=['--initial-cluster-token=pages']).start()
     case.addClassCleanup(member.__exit__)
     member.peer_url = f'http://127.0.0.1:{member.peer_port}'
-    deadline = time.monotonic() + SECONDS_MAX
-    while 'not_decided' in curl(member.client_url + '/version')[2] or '3.0.0' in curl(member.client_url + '/version')[2]:
-        assert time.monotonic() < deadline, 'no cluster version'
-        time.sleep(0.1)
+    wait_until(lambda: not re.search(r'not_decided|3\.0\.0', curl(member.client_url + '/version')[2]), 'the cluster version', interval=0.1)
     return member
 
 

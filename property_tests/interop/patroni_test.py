@@ -13,7 +13,8 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, Lines, leader_of, wait_for  # noqa: E402
+from etcdctl import Lines, leader_of, wait_for  # noqa: E402
+from member import wait_until  # noqa: E402
 
 SERVER = os.path.abspath(sys.argv[1])
 TTL_SECONDS = 4
@@ -46,14 +47,15 @@ class Patroni(unittest.TestCase):
 
     def agree(self, nodes: list[Node]) -> Node:
         """Waits until one of them leads, and the others follow it."""
-        deadline = time.monotonic() + PATIENCE
-        while time.monotonic() < deadline:
+        def agreed_leader() -> Node | None:
             roles = [node.listen() for node in nodes]
             leaders = [node for node in nodes if node.role == 'leader']
-            if len(leaders) == 1 and all(role in ('leader', f'replica of {leaders[0].name}') for role in roles):
-                return leaders[0]
-            time.sleep(0.05)
-        raise AssertionError('\n'.join(f'{node.name}: {line}' for node in nodes for line in node.said[-20:]))
+            is_agreed = len(leaders) == 1 and all(role in ('leader', f'replica of {leaders[0].name}') for role in roles)
+            return leaders[0] if is_agreed else None
+
+        leader: Node = wait_until(agreed_leader, 'one leader',
+                                  details=lambda: '\n'.join(f'{node.name}: {line}' for node in nodes for line in node.said[-20:]))
+        return leader
 
     def test_the_lock_goes_to_another_node(self) -> None:
         """When who has it dies, and not when a member of the store does."""

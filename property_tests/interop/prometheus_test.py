@@ -10,7 +10,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 import urllib.error
 import urllib.parse
@@ -22,7 +21,7 @@ import etcd3
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
-from member import free_port  # noqa: E402
+from member import free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, PROMETHEUS = (os.path.abspath(path) for path in sys.argv[1:3])
 
@@ -103,11 +102,12 @@ class Figures(unittest.TestCase):
 
     def wait_until(self, what: str, expressions: dict[str, float]) -> None:
         """Each is more than its number."""
-        deadline = time.monotonic() + PATIENCE
-        while expressions and time.monotonic() < deadline:
-            time.sleep(0.2)
+        def have_all_grown() -> bool:
+            nonlocal expressions
             expressions = {expression: least for expression, least in expressions.items() if self.prometheus.value(expression) <= least}
-        self.assertFalse(expressions, f'{what} changes nothing of this')
+            return not expressions
+
+        wait_until(have_all_grown, f'the metrics of {what}', interval=0.2, details=lambda: expressions)
 
     def check(self, what: str, happen: Callable[[], object]) -> None:
         """All figures that this moves."""

@@ -17,7 +17,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, start_watch, wait_for  # noqa: E402
-from member import environment, free_port  # noqa: E402
+from member import environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, PAGE = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCD = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else None
@@ -90,11 +90,12 @@ class ProxiesTest(unittest.TestCase):
             self.assertEqual(etcdctl(address, 'get', name + '/leased'), '')
             watches[name] = start_watch(address, 'news')
             self.addCleanup(watches[name].__exit__)
-        deadline = time.monotonic() + PATIENCE
-        while any(watch.is_silent() for watch in watches.values()):  # until all of them listen
-            self.assertLess(time.monotonic(), deadline)
+
+        def are_all_watching() -> bool:
             etcdctl(self.cluster.endpoints, 'put', 'news', 'listen')
-            time.sleep(0.1)
+            return not any(watch.is_silent() for watch in watches.values())
+
+        wait_until(are_all_watching, 'an event on every watch', interval=0.1)
         for member in self.cluster.names:
             self.cluster.kill(member)
             for name, address in proxies.items():

@@ -11,6 +11,7 @@ import concurrent.futures
 import contextlib
 import hashlib
 import json
+import math
 import os
 import random
 import shutil
@@ -245,7 +246,7 @@ class Measurement(unittest.TestCase):
         with running('--self-repair=all') as cluster:
             for number in range(MEGABYTES * 10):
                 request = {'key': f'k{number:07}', 'value': os.urandom(69_906).hex()}  # 0.1 MiB when decoded as base64
-                wait_until(lambda put=request: fetch(cluster, 'm0', '/v3/kv/put', put)[0] == 200, 'a write')
+                wait_until(lambda: fetch(cluster, 'm0', '/v3/kv/put', request)[0] == 200, 'a write')
             for cause in ('store', 'empty'):
                 cluster.kill('m1')
                 if cause == 'store':
@@ -254,9 +255,8 @@ class Measurement(unittest.TestCase):
                     shutil.rmtree(Path(cluster.directory) / 'm1')
                 begin = time.monotonic()
                 cluster.start('m1')
-                while not is_redundant(cluster):
-                    self.assertEqual(cluster.dead(), [])
-                    time.sleep(0.2)
+                wait_until(lambda: cluster.dead() or is_redundant(cluster), 'the repair', math.inf, interval=0.2)
+                self.assertEqual(cluster.dead(), [])
                 print(f'{cause}: {time.monotonic() - begin:.1f} s', file=sys.stderr)
 
 

@@ -13,14 +13,13 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from typing import Any, List, Optional, Tuple
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import leader_of, wait_for  # noqa: E402
-from member import Member, environment, free_port  # noqa: E402
+from member import Member, environment, free_port, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -109,13 +108,14 @@ class Descriptors(Case):
                 idle.pop().close()
             with Client(member.client_port) as late:
                 self.assertEqual(len(late.get(b'0')), 1)
-            deadline = time.monotonic() + PATIENCE
-            while True:  # the late client may have its answer before the line is written and read
-                begun = len(messages(member, 'not accepting new connections until others close'))
-                if begun == len(messages(member, 'accepting new connections again')):
-                    return begun
-                self.assertLess(time.monotonic(), deadline, ''.join(member.lines))
-                time.sleep(0.1)
+
+            def pauses() -> int:
+                return len(messages(member, 'not accepting new connections until others close'))
+
+            # The late client may have its response before the line is written.
+            wait_until(lambda: pauses() == len(messages(member, 'accepting new connections again')), 'the end of every pause',
+                       details=lambda: ''.join(member.lines))
+            return pauses()
 
     def test_idle_clients_under_a_soft_limit(self) -> None:
         self.assertEqual(self.write_past_idle_clients('-Sn'), 0)
@@ -146,10 +146,7 @@ class FullDisk(Case):
         rpc = client.rpc
         deleted = client.stub.DeleteRange(rpc.DeleteRangeRequest(key=b'0', range_end=b'1'), timeout=PATIENCE)
         client.stub.Compact(rpc.CompactionRequest(revision=deleted.header.revision, physical=True), timeout=PATIENCE)
-        deadline = time.monotonic() + PATIENCE
-        while client.refusal(b'again', b'x' * VALUE_BYTES):
-            self.assertLess(time.monotonic(), deadline, 'room was made, and writes are still refused')
-            time.sleep(0.2)
+        wait_until(lambda: not client.refusal(b'again', b'x' * VALUE_BYTES), 'a write after the compaction', interval=0.2)
         return int(deleted.deleted)
 
     def test_writes_are_refused_in_time_and_taken_again_when_room_was_made(self) -> None:
@@ -165,10 +162,13 @@ class FullDisk(Case):
             self.assertEqual(len(client.get(f'{count - 1:06}'.encode())), 1)
             self.assertEqual(self.make_room(client), count)
             # The store gives its room back bit by bit.
-            again, deadline = 0, time.monotonic() + PATIENCE
-            while again * VALUE_BYTES < DISK_BYTES / 5:
-                self.assertLess(time.monotonic(), deadline, f'only {again} values were taken')
-                again += self.fill(client)
+            counts: List[int] = []
+
+            def is_full_again() -> bool:
+                counts.append(self.fill(client))
+                return sum(counts) * VALUE_BYTES >= DISK_BYTES / 5
+
+            wait_until(is_full_again, 'a fifth of the disk', details=lambda: f'only {sum(counts)} values were taken')
 
     def test_a_disk_that_others_fill_to_the_last_byte_ends_nothing(self) -> None:
         member = Member(PROGRAM, os.path.join(self.disk, 'data'))
@@ -177,9 +177,7 @@ class FullDisk(Case):
                 client.put(f'{number:06}'.encode(), os.urandom(VALUE_BYTES))
             stranger = os.path.join(self.disk, 'stranger')
             fill(stranger)
-            deadline = time.monotonic() + PATIENCE
-            while not client.refusal(b'more', b'x' * VALUE_BYTES):
-                self.assertLess(time.monotonic(), deadline)
+            wait_until(lambda: client.refusal(b'more', b'x' * VALUE_BYTES), 'a refused write', interval=0)
             self.assertTrue(is_running(member))
             member.kill()
         with member, Client(member.client_port) as client:
@@ -193,13 +191,9 @@ class FullDisk(Case):
             client.put(b'a', b'1')
             stranger = os.path.join(self.disk, 'stranger')
             fill(stranger)
-            for is_full in (True, False):
-                deadline = time.monotonic() + PATIENCE
-                while bool(client.refusal(b'more', b'x')) != is_full:
-                    self.assertLess(time.monotonic(), deadline)
-                    time.sleep(0.1)
-                if is_full:
-                    os.remove(stranger)
+            wait_until(lambda: client.refusal(b'more', b'x'), 'a refused write', interval=0.1)
+            os.remove(stranger)
+            wait_until(lambda: not client.refusal(b'more', b'x'), 'an accepted write', interval=0.1)
             self.assertTrue(is_running(member))
 
     def test_a_follower_with_a_full_disk_does_not_stop_the_others(self) -> None:
@@ -220,11 +214,8 @@ class FullDisk(Case):
                 self.assertLess(shutil.disk_usage(self.disk).free, DISK_BYTES / 4)
                 last = f'{number:06}'.encode()
             subprocess.run(['mount', '-o', f'remount,size={8 * DISK_BYTES}', self.disk], check=True)
-            deadline = time.monotonic() + PATIENCE
             with Client(cluster.client_ports[small]) as client:
-                while not client.get_stale(last):
-                    self.assertLess(time.monotonic(), deadline, cluster.last_words(small))
-                    time.sleep(0.2)
+                wait_until(lambda: client.get_stale(last), 'the last write', interval=0.2, details=lambda: cluster.last_words(small))
 
 
 class Threads(Case):

@@ -100,10 +100,8 @@ class StandbyTest(unittest.TestCase):
 
     def wait_until_verified(self, *flags: str) -> int:
         revision = int(json.loads(self.at_source('get', 'none', '-w', 'json', *flags))['header']['revision'])
-        try:
-            wait_until(lambda: metric(self.url, 'lockstep_standby_verified_revision') == revision, 'equal hashes')
-        except AssertionError as error:
-            raise AssertionError(self.standby.last_words('m0')) from error
+        wait_until(lambda: metric(self.url, 'lockstep_standby_verified_revision') == revision, 'equal hashes',
+                   details=lambda: self.standby.last_words('m0'))
         return revision
 
     def kill_source(self) -> str:

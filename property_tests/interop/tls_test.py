@@ -18,7 +18,7 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from member import environment  # noqa: E402
+from member import environment, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PATIENCE = 30  # seconds, for what takes a moment
@@ -66,11 +66,7 @@ class TlsTest(unittest.TestCase):
                 self.fail(result.stderr)
 
     def wait_for_line(self, cluster: Cluster, name: str, part: str) -> None:
-        deadline = time.monotonic() + PATIENCE
-        while part not in cluster.last_words(name, 1000):
-            if time.monotonic() > deadline:
-                self.fail(f'{name} does not say {part!r}:\n{cluster.last_words(name)}')
-            time.sleep(0.1)
+        wait_until(lambda: part in cluster.last_words(name, 1000), f'{name} to log {part!r}', details=lambda: cluster.last_words(name))
 
     def test_three_members_let_in_whom_their_certificates_name(self) -> None:
         revoked = self.authority.issue('revoked')
@@ -219,8 +215,7 @@ class Load:
     def wait_for_calls(self) -> None:
         """Some that begin from now on."""
         wanted = self.calls + 4 * len(self.ports)
-        while self.calls < wanted:
-            time.sleep(0.01)
+        wait_until(lambda: self.calls >= wanted, 'calls', details=lambda: self.failures)
 
     def stop(self) -> None:
         """And waits for the last call."""

@@ -86,13 +86,7 @@ class QueueTest(unittest.TestCase):
         return sum(float(line.split()[-1]) for line in self.curl(name, '/metrics').splitlines() if line.startswith(metric))
 
     def leader(self) -> str:
-        found: list[str] = []
-
-        def has_leader() -> bool:
-            found.extend(name for name in self.cluster.pids() if self.metric(name, 'etcd_server_is_leader'))
-            return bool(found)
-        wait_until(has_leader, 'a leader')
-        return found[0]
+        return str(wait_until(lambda: [name for name in self.cluster.pids() if self.metric(name, 'etcd_server_is_leader')], 'a leader')[0])
 
     def etcdctl(self, name: str, *arguments: str, user: str = 'admin') -> subprocess.CompletedProcess[str]:
         return run('etcdctl', '--endpoints', self.cluster.client_url(name), *self.tls_flags(user), *arguments)

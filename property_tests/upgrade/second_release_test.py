@@ -12,15 +12,15 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import ClassVar
+from typing import Any, ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
+from member import wait_until  # noqa: E402
 from releases import Writer, build_released, etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
@@ -77,12 +77,9 @@ class SecondReleaseTest(unittest.TestCase):
         cluster.program = str(program)
         cluster.start(name)
 
-    def wait_until(self, cluster: Cluster, name: str, condition: Callable[[], bool]) -> None:
+    def wait_until(self, cluster: Cluster, name: str, condition: Callable[[], Any]) -> None:
         """Fails with the end of this member's log."""
-        deadline = time.monotonic() + TIMEOUT
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, cluster.last_words(name))
-            time.sleep(0.05)
+        wait_until(condition, f'a change on {name}', TIMEOUT, interval=0.05, details=lambda: cluster.last_words(name))
 
     def wait_until_served(self, cluster: Cluster, name: str) -> None:
         """By this very member."""

@@ -14,7 +14,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from pathlib import Path
 from typing import ClassVar
@@ -76,10 +75,12 @@ class UpgradeTest(unittest.TestCase):
                 self.assertEqual(cluster.dead(), [])
             writer.stop()
             self.assertGreater(len(writer.acknowledged), 20)
-            deadline = time.monotonic() + PATIENCE
-            while NOT_CAPABLE in (said := self.activate(cluster, 'm2')) and time.monotonic() < deadline:
-                time.sleep(0.5)
-            self.assertEqual('1 activated', said.strip())
+
+            def activate_if_capable() -> list[str]:
+                said = self.activate(cluster, 'm2')
+                return [] if NOT_CAPABLE in said else [said.strip()]
+
+            self.assertEqual(wait_until(activate_if_capable, 'the new feature level', interval=0.5), ['1 activated'])
             for name in cluster.names:
                 self.assertEqual(self.numbers(cluster, name) & set(writer.acknowledged), set(writer.acknowledged))
             self.enable_authentication(cluster)
@@ -97,9 +98,8 @@ class UpgradeTest(unittest.TestCase):
             self.assertNotEqual(cluster.processes['m0'].wait(PATIENCE), 0)
             cluster.program = str(LOCKSTEPD)
             cluster.start('m0')
-            deadline = time.monotonic() + PATIENCE
-            while etcdctl(f'127.0.0.1:{cluster.client_ports["m0"]}', '--user', 'root:secret', 'get', 'n1').returncode != 0:
-                self.assertLess(time.monotonic(), deadline, cluster.last_words('m0'))
+            wait_until(lambda: etcdctl(cluster.client_url('m0'), '--user', 'root:secret', 'get', 'n1').returncode == 0, 'm0 to serve',
+                       details=lambda: cluster.last_words('m0'))
 
     def wait_for_level_poll(self, cluster: Cluster) -> None:
         """Until the leader has had the chance to raise the feature level. A leader of the released version never does."""
@@ -142,9 +142,8 @@ class UpgradeTest(unittest.TestCase):
             revision = str(json.loads(deleted.stdout)['header']['revision'])
             compacted = etcdctl(member.client_url, '--command-timeout=60s', 'compact', revision, '--physical')
             self.assertEqual(compacted.returncode, 0, compacted.stderr)
-            deadline = time.monotonic() + PATIENCE
-            while etcdctl(member.client_url, 'put', 'again', 'x').returncode != 0:
-                self.assertLess(time.monotonic(), deadline, ''.join(member.lines))
+            wait_until(lambda: etcdctl(member.client_url, 'put', 'again', 'x').returncode == 0, 'a write',
+                       details=lambda: ''.join(member.lines))
 
     def enable_authentication(self, cluster: Cluster) -> None:
         """On the keys that the old version wrote."""
@@ -156,9 +155,8 @@ class UpgradeTest(unittest.TestCase):
 
     def wait_until_served(self, cluster: Cluster, name: str) -> None:
         """By this very member."""
-        deadline = time.monotonic() + PATIENCE
-        while etcdctl(f'127.0.0.1:{cluster.client_ports[name]}', 'get', 'x').returncode != 0:
-            self.assertLess(time.monotonic(), deadline, cluster.last_words(name))
+        wait_until(lambda: etcdctl(cluster.client_url(name), 'get', 'x').returncode == 0, f'{name} to serve',
+                   details=lambda: cluster.last_words(name))
 
     def run_program(self, cluster: Cluster, name: str, program: Path) -> None:
         """Stops the member in good order, and starts it again as another version."""
