@@ -23,6 +23,7 @@ from pathlib import Path
 from rig import LOCKSTEP, LOCKSTEPD, PATIENCE, RECORDS, TROUBLES, Cluster, FlightTest, bench, listed, lockstep, replayed
 
 import mounts
+from etcdctl import start_etcdctl
 from member import wait_until
 
 KINDS = ['kill -9', 'SIGSTOP', 'full disk', 'descriptors', 'failing syncs', 'overload']
@@ -89,7 +90,7 @@ class Troubled(Cluster):  # type: ignore[misc]
                 self.linger()
                 with contextlib.ExitStack() as undo:
                     self.trouble(kind, victim, undo)
-                    undo.enter_context(self.running('etcdctl', '--endpoints', self.client_url(victim), *chore))
+                    undo.enter_context(start_etcdctl(self.client_url(victim), *chore))
                     self.linger()
                 self.linger()
             stopped = self.processes[self.chance.choice(self.names)]

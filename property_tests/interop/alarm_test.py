@@ -4,7 +4,6 @@
 usage: alarm_test.py LOCKSTEPD
 """
 import json
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -15,7 +14,8 @@ from pathlib import Path
 import etcd3
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from member import Member, environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from etcdctl import run_etcdctl  # noqa: E402
+from member import Member, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 
 PROGRAM = str(Path(sys.argv[1]).resolve())
 
@@ -28,11 +28,6 @@ class AlarmTest(unittest.TestCase):
         self.member = self.enterContext(Member(PROGRAM, folder + '/data'))
         self.client = etcd3.client(port=self.member.client_port, timeout=10)
 
-    def etcdctl(self, *arguments: str) -> 'subprocess.CompletedProcess[str]':
-        """One call."""
-        return subprocess.run(['etcdctl', '--endpoints', self.member.client_url, *arguments], capture_output=True, text=True, timeout=60,
-                              env=environment(ETCDCTL_API='3'), check=False)
-
     def health(self, query: str = '') -> tuple[int, str]:
         """The status of the page, and the reason that it gives."""
         try:
@@ -44,7 +39,7 @@ class AlarmTest(unittest.TestCase):
 
     def test_a_healthy_server_is_called_healthy(self) -> None:
         """Since 3.5 etcdctl also asks for the alarms."""
-        said = self.etcdctl('endpoint', 'health')
+        said = run_etcdctl(self.member.client_url, 'endpoint', 'health')
         self.assertEqual(said.returncode, 0, said.stderr)
         self.assertEqual(self.health(), (200, ''))
 
@@ -52,16 +47,16 @@ class AlarmTest(unittest.TestCase):
         """Nothing can be added until the alarm is disarmed."""
         self.client.put('a', '1')
         wait_until(self.activate, 'the alarm', interval=0.1)  # the leader has just begun, and asks for feature levels first
-        self.assertIn('alarm:NOSPACE', self.etcdctl('alarm', 'list').stdout)
-        refused = self.etcdctl('put', 'a', '2')
+        self.assertIn('alarm:NOSPACE', run_etcdctl(self.member.client_url, 'alarm', 'list').stdout)
+        refused = run_etcdctl(self.member.client_url, 'put', 'a', '2')
         self.assertIn('etcdserver: mvcc: database space exceeded', refused.stderr)
-        self.assertEqual(self.etcdctl('get', 'a', '--print-value-only').stdout, '1\n')
-        self.assertEqual(self.etcdctl('del', 'a').stdout, '1\n')
+        self.assertEqual(run_etcdctl(self.member.client_url, 'get', 'a', '--print-value-only').stdout, '1\n')
+        self.assertEqual(run_etcdctl(self.member.client_url, 'del', 'a').stdout, '1\n')
         self.assertEqual(self.health(), (503, 'ALARM NOSPACE'))
         self.assertEqual(self.health('?exclude=CORRUPT&exclude=NOSPACE'), (200, ''))
-        self.assertIn('alarm:NOSPACE', self.etcdctl('alarm', 'disarm').stdout)
-        self.assertEqual(self.etcdctl('alarm', 'list').stdout, '')
-        self.assertEqual(self.etcdctl('put', 'a', '2').stdout, 'OK\n')
+        self.assertIn('alarm:NOSPACE', run_etcdctl(self.member.client_url, 'alarm', 'disarm').stdout)
+        self.assertEqual(run_etcdctl(self.member.client_url, 'alarm', 'list').stdout, '')
+        self.assertEqual(run_etcdctl(self.member.client_url, 'put', 'a', '2').stdout, 'OK\n')
 
     def activate(self) -> bool:
         """Whether the cluster is ready for that."""

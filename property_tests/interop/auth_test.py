@@ -5,7 +5,6 @@ usage: auth_test.py PROGRAM
 """
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -16,8 +15,8 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from etcdctl import Lines  # noqa: E402
-from member import environment, free_port, wait_until  # noqa: E402
+from etcdctl import etcdctl, etcdctl_error, retry_etcdctl, start_etcdctl  # noqa: E402
+from member import free_port  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 PATIENCE = 30  # seconds, for what takes a moment
@@ -39,43 +38,27 @@ class Case(unittest.TestCase):
                                flags=('--cert-file', certificate, '--key-file', key, '--log-level', 'debug', *self.more_flags()))
         self.addCleanup(self.cluster.__exit__)
         self.cluster.__enter__()
+        self.url = self.cluster.client_url('m0')
 
     def more_flags(self) -> tuple[str, ...]:
         """Of the member."""
         return ()
 
-    def command(self, who: str, *arguments: str) -> list[str]:
-        """Runs etcdctl as `ann:password`, or without credentials if that is empty."""
-        user = ['--user', who] if who else []
-        return ['etcdctl', '--endpoints', self.cluster.client_url('m0'), '--cacert', self.authority.path('crt'), *user, *arguments]
-
-    def say(self, who: str, *arguments: str) -> str:
-        """What etcdctl prints when it succeeds, or its complaint."""
-        result = subprocess.run(self.command(who, *arguments), capture_output=True, text=True, timeout=60, check=False,
-                                env=environment(ETCDCTL_API='3'))
-        return result.stdout if result.returncode == 0 else result.stderr
-
-    def wait_until_it_serves(self) -> None:
-        """Without credentials, before authentication is enabled."""
-        wait_until(lambda: self.say('', 'put', 'are you there', 'yes') == 'OK\n', 'a write', details=lambda: self.cluster.last_words('m0'))
+    def flags_of(self, who: str) -> list[str]:
+        """Makes etcdctl log in as `ann:password`, or send no credentials if `who` is empty."""
+        return ['--cacert', self.authority.path('crt'), *(['--user', who] if who else [])]
 
     def succeed(self, who: str, *arguments: str) -> str:
         """What it prints."""
-        result = subprocess.run(self.command(who, *arguments), capture_output=True, text=True, timeout=60, check=False,
-                                env=environment(ETCDCTL_API='3'))
-        self.assertEqual(result.returncode, 0, result.stderr)
-        return result.stdout
+        return etcdctl(self.url, *self.flags_of(who), *arguments)
 
     def refuse(self, who: str, why: str, *arguments: str) -> None:
         """It fails, and says so."""
-        result = subprocess.run(self.command(who, *arguments), capture_output=True, text=True, timeout=60, check=False,
-                                env=environment(ETCDCTL_API='3'))
-        self.assertNotEqual(result.returncode, 0, result.stdout)
-        self.assertIn(why, result.stderr)
+        self.assertIn(why, etcdctl_error(self.url, *self.flags_of(who), *arguments))
 
     def enable(self) -> None:
         """With ann, who may read and write below /app/, and bob, who may read there."""
-        self.wait_until_it_serves()
+        retry_etcdctl(self.url, *self.flags_of(''), 'put', 'are you there', 'yes')
         self.assertEqual(self.succeed('', 'user', 'add', 'root:root-word'), 'User root created\n')
         for user, role, permission in (('ann', 'writers', 'readwrite'), ('bob', 'readers', 'read')):
             self.assertEqual(self.succeed('', 'user', 'add', f'{user}:{user}-word'), f'User {user} created\n')
@@ -125,15 +108,14 @@ class Tokens(Case):
         self.assertIn('User bob deleted', self.succeed(ROOT, 'user', 'delete', 'bob'))
         self.refuse(BOB, WRONG_PASSWORD, 'get', '/app/a')
         self.refuse(ROOT, 'etcdserver: invalid auth management', 'user', 'delete', 'root')
-        changed = subprocess.run(self.command(ROOT, 'user', 'passwd', 'ann', '--interactive=false'), input='other-word\n',
-                                 capture_output=True, text=True, timeout=60, check=False, env=environment(ETCDCTL_API='3'))
-        self.assertEqual(changed.stdout, 'Password updated\n', changed.stderr)
+        changed = etcdctl(self.url, *self.flags_of(ROOT), 'user', 'passwd', 'ann', '--interactive=false', stdin='other-word\n')
+        self.assertEqual(changed, 'Password updated\n')
         self.refuse(ANN, WRONG_PASSWORD, 'user', 'get', 'ann')
         self.assertEqual(self.succeed('ann:other-word', 'user', 'get', 'ann').strip(), 'User: ann\nRoles:')
 
     def test_a_watch_sees_what_may_be_read(self) -> None:
         self.enable()
-        with Lines(*self.command(BOB, 'watch', '/app/', '--prefix')) as told:
+        with start_etcdctl(self.url, *self.flags_of(BOB), 'watch', '/app/', '--prefix') as told:
             while told.is_silent():  # until it watches
                 self.succeed(ANN, 'put', '/app/a', '1')
             self.assertEqual(told.take(3), ['PUT', '/app/a', '1'])
@@ -176,8 +158,7 @@ class Tokens(Case):
         self.succeed(ANN, 'put', '/app/a', '1')
         self.cluster.kill('m0')
         self.cluster.start('m0')
-        wait_until(lambda: self.say(ANN, 'get', '/app/a', '--print-value-only') == '1\n', 'the restart',
-                   details=lambda: self.cluster.last_words('m0'))
+        self.assertEqual(retry_etcdctl(self.url, *self.flags_of(ANN), 'get', '/app/a', '--print-value-only'), '1\n')
         self.refuse(ANN, DENIED, 'put', '/else', '1')
         self.refuse('', NOBODY, 'get', '/app/a')
 
@@ -220,11 +201,11 @@ class Certificates(Case):
     def more_flags(self) -> tuple[str, ...]:
         return ('--client-cert-auth', '--trusted-ca-file', self.authority.path('crt'))
 
-    def command(self, who: str, *arguments: str) -> list[str]:
+    def flags_of(self, who: str) -> list[str]:
         """`who` is a name that has a certificate. With `:password` the client also logs in."""
         name, _, password = who.partition(':')
         certificate, key = self.shown[name or 'stranger']
-        return super().command(who if password else '', '--cert', certificate, '--key', key, *arguments)
+        return [*super().flags_of(who if password else ''), '--cert', certificate, '--key', key]
 
     def setUp(self) -> None:
         super().setUp()

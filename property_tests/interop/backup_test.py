@@ -19,16 +19,17 @@ from etcd3.etcdrpc import rpc_pb2, rpc_pb2_grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, wait_for  # noqa: E402
+from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
 from member import Member, environment, retry  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, TOOLS = (os.path.abspath(path) for path in sys.argv[1:4])
-OLD_ETCDCTL = shutil.which('etcdctl')
+OLD_ETCDCTL, NEW_ETCDCTL = shutil.which('etcdctl'), os.path.join(TOOLS, 'etcdctl')
+TIMEOUT = 180
 
 
-def run(*command: str, code: int = 0, **more: str) -> str:
+def run(*command: str, code: int = 0) -> str:
     """What it printed on both streams."""
-    result = subprocess.run(command, capture_output=True, text=True, timeout=180, check=False, env=environment(**more))
+    result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False, env=environment())
     if result.returncode != code:
         raise AssertionError(f'{command} ended with {result.returncode}\n{result.stdout}{result.stderr}')
     return result.stdout + result.stderr if code else result.stdout
@@ -133,13 +134,14 @@ class Backup(unittest.TestCase):
             expected, hashes = client.everything(), {revision: client.hash(revision) for revision in (0, compacted + 3)}
             old = client.history(compacted)
             endpoint = f'127.0.0.1:{ours.client_port}'
-            self.assertIn('Server version 3.7.0', tool('etcdctl', '--endpoints', endpoint, 'snapshot', 'save', self.path('new.db')))
+            said = etcdctl(endpoint, 'snapshot', 'save', self.path('new.db'), program=NEW_ETCDCTL, timeout=TIMEOUT)
+            self.assertIn('Server version 3.7.0', said)
             said = run(LOCKSTEP, 'snapshot', 'save', self.path('own.db'), '--endpoints', endpoint)
             self.assertEqual(said, f'Snapshot saved at {self.path("own.db")}\nServer version 3.7.0\n')
             self.assertEqual(os.stat(self.path('own.db')).st_mode & 0o777, 0o600)
             files = ['new.db', 'own.db']
             if OLD_ETCDCTL:
-                run(OLD_ETCDCTL, '--endpoints', endpoint, 'snapshot', 'save', self.path('old.db'), ETCDCTL_API='3')
+                etcdctl(endpoint, 'snapshot', 'save', self.path('old.db'), timeout=TIMEOUT)
                 files.append('old.db')
         for name in files:
             with self.subTest(name), open(self.path(name), 'rb') as one, open(self.path('new.db'), 'rb') as other:
@@ -203,11 +205,12 @@ class Backup(unittest.TestCase):
         with Cluster(LOCKSTEPD, self.folder, 1) as cluster:
             wait_for(cluster)
             cluster.expect('m1')
-            tool('etcdctl', '--endpoints', f'127.0.0.1:{cluster.client_ports["m0"]}', 'member', 'add', 'm1', '--learner',
-                 '--peer-urls', cluster.peer_url('m1'))
+            etcdctl(cluster.client_url('m0'), 'member', 'add', 'm1', '--learner', '--peer-urls', cluster.peer_url('m1'),
+                    program=NEW_ETCDCTL)
             cluster.join('m1')
             learner = f'127.0.0.1:{cluster.client_ports["m1"]}'
-            retry(lambda: tool('etcdctl', '--endpoints', learner, 'snapshot', 'save', self.path('learner.db')), 'a backup of the learner')
+            retry(lambda: etcdctl(learner, 'snapshot', 'save', self.path('learner.db'), program=NEW_ETCDCTL, timeout=TIMEOUT),
+                  'a backup of the learner')
         self.assertIn('3.7.0', tool('etcdutl', 'snapshot', 'status', self.path('learner.db')))
 
     def test_over_tls_it_takes_a_certificate_where_the_member_wants_one(self) -> None:

@@ -9,16 +9,15 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
-from member import environment  # noqa: E402
+from etcdctl import run_etcdctl  # noqa: E402
+from member import retry  # noqa: E402
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCDCTL = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else 'etcdctl'
-PATIENCE = 30  # seconds, for what takes a moment
 USER = ('--user', 'root:a:b')
 
 
@@ -35,18 +34,15 @@ class BenchUsersTest(unittest.TestCase):
         self.cluster.__enter__()
         for arguments in (['user', 'add', 'root:a:b'], ['user', 'grant-role', 'root', 'root'], ['role', 'add', 'other'],
                           ['auth', 'enable']):
-            self.etcdctl(*arguments)
+            self.change_users(*arguments)
 
-    def etcdctl(self, *arguments: str) -> None:
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            done = subprocess.run([ETCDCTL, '--endpoints', self.cluster.endpoints, *arguments], capture_output=True, text=True, timeout=60,
-                                  check=False, env=environment(ETCDCTL_API='3'))
-            if done.returncode == 0 or 'already exists' in done.stderr:
-                return
-            if time.monotonic() > deadline:
-                self.fail(done.stderr)
-            time.sleep(0.1)
+    def change_users(self, *arguments: str) -> None:
+        """An attempt that timed out may have taken effect."""
+        def attempt() -> None:
+            done = run_etcdctl(self.cluster.endpoints, *arguments, program=ETCDCTL)
+            self.assertTrue(done.returncode == 0 or 'already exists' in done.stderr, done.stderr)
+
+        retry(attempt, f'etcdctl {arguments} to succeed')
 
     def bench(self, load: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         endpoint = self.cluster.endpoints.split(',', maxsplit=1)[0]
@@ -72,7 +68,7 @@ class BenchUsersTest(unittest.TestCase):
     def test_a_drive_logs_in_again_and_is_right(self) -> None:
         drive = Drive(LOCKSTEP, self.cluster.endpoints, os.path.join(self.folder, 'history'), 8, *USER)
         self.cluster.wait_for_writes(50)
-        self.etcdctl(*USER, 'role', 'grant-permission', 'other', 'read', 'a')
+        self.change_users(*USER, 'role', 'grant-permission', 'other', 'read', 'a')
         code, out, err = drive.finish(120)
         self.assertEqual(code, 0, out + err)
         report = json.loads(out)

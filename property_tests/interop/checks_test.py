@@ -15,7 +15,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from member import environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
+from etcdctl import run_etcdctl  # noqa: E402
+from member import wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 
 PROGRAM, ETCDCTL = (str(Path(argument).resolve()) for argument in sys.argv[1:3])
 VALUE = 'a value that is easily found in a file'
@@ -35,8 +36,7 @@ class ChecksTest(unittest.TestCase):
     def ctl(self, *arguments: str, at: str = '') -> 'subprocess.CompletedProcess[str]':
         """One call, of one member or of all."""
         endpoints = f'127.0.0.1:{self.cluster.client_ports[at]}' if at else self.cluster.endpoints
-        return subprocess.run([ETCDCTL, '--endpoints', endpoints, *arguments], capture_output=True, text=True, timeout=60,
-                              env=environment(), check=False)
+        return run_etcdctl(endpoints, *arguments, program=ETCDCTL)
 
     def wait_until(self, condition: Callable[[], object], what: str) -> None:
         """A timeout shows the end of m0's log."""

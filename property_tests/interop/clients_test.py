@@ -7,13 +7,13 @@ import json
 import os
 import shutil
 import socket
-import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment  # noqa: E402
+from etcdctl import etcdctl, etcdctl_error  # noqa: E402
+from member import Member  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -29,10 +29,7 @@ class Case(unittest.TestCase):
 
 class Etcdctl(Case):
     def etcdctl(self, *arguments, stdin=None):
-        result = subprocess.run(['etcdctl', '--endpoints', self.member.client_url, *arguments], capture_output=True, text=True,
-                                input=stdin, env=environment(ETCDCTL_API='3'), timeout=60, check=False)
-        self.assertEqual(result.returncode, 0, result.stderr)
-        return result.stdout
+        return etcdctl(self.member.client_url, *arguments, stdin=stdin)
 
     def test_put_get_and_delete(self):
         self.assertEqual(self.etcdctl('put', 'greeting', 'hello'), 'OK\n')
@@ -63,10 +60,7 @@ class Etcdctl(Case):
 
     def refused(self, *arguments, stdin=None):
         """What it says when the server refuses."""
-        result = subprocess.run(['etcdctl', '--endpoints', self.member.client_url, *arguments], capture_output=True, text=True,
-                                input=stdin, env=environment(ETCDCTL_API='3'), timeout=60, check=False)
-        self.assertNotEqual(result.returncode, 0, result.stdout)
-        return result.stderr
+        return etcdctl_error(self.member.client_url, *arguments, stdin=stdin)
 
     def revision(self):
         return json.loads(self.etcdctl('get', 'no such key', '-w', 'json'))['header']['revision']
@@ -154,10 +148,7 @@ class Etcdctl(Case):
         value = 'x' * (1024 * 1024)
         self.etcdctl('put', 'large', stdin=value)
         self.assertEqual(self.etcdctl('get', 'large', '--print-value-only').rstrip('\n'), value)
-        result = subprocess.run(['etcdctl', '--endpoints', self.member.client_url, 'put', 'larger'], capture_output=True, text=True,
-                                input='x' * 1600000, env=environment(ETCDCTL_API='3'), timeout=60, check=False)
-        self.assertNotEqual(result.returncode, 0)
-        self.assertIn('request is too large', result.stderr)
+        self.assertIn('request is too large', self.refused('put', 'larger', stdin='x' * 1600000))
 
 
 class PythonEtcd3(Case):

@@ -16,6 +16,7 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from etcdctl import start_etcdctl  # noqa: E402
 from member import Member, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -301,15 +302,13 @@ class Life(Case):
         self.addCleanup(member.process.kill)
         with open(hang, 'w', encoding='utf-8'):
             pass
-        with subprocess.Popen(['etcdctl', '--endpoints', member.client_url, 'put', 'k', 'v'], env=environment(ETCDCTL_API='3'),
-                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as put:
+        with start_etcdctl(member.client_url, 'put', 'k', 'v'):
             wait_until(lambda: os.path.exists(hangs), 'the sync that hangs')
             member.process.send_signal(signal.SIGTERM)
             while not any('received signal; shutting down' in line for line in member.lines):
                 self.assertIsNone(member.process.poll())
                 time.sleep(0.01)
             self.assertEqual(member.stop(signal.SIGINT), -signal.SIGINT)
-            put.kill()
         os.remove(hang)
         member.prefix = []
         with member:

@@ -9,13 +9,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, wait_for  # noqa: E402
+from etcdctl import PATIENCE, etcdctl, retry_etcdctl, wait_for  # noqa: E402
 from member import Member, environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
@@ -123,13 +122,7 @@ class DiscoveryTest(unittest.TestCase):
         check = subprocess.run([*command, '--check'], capture_output=True, text=True, check=True, env=environment())
         self.assertIn(f'discovers its cluster with the token file at {registry.client_url}', check.stdout)
         with subprocess.Popen(command, stderr=subprocess.DEVNULL, env=environment()) as process:
-            deadline = time.monotonic() + PATIENCE
-            while True:
-                try:
-                    etcdctl(f'http://127.0.0.1:{port}', 'put', 'k', 'v')
-                    break
-                except AssertionError:
-                    self.assertLess(time.monotonic(), deadline)
+            retry_etcdctl(f'http://127.0.0.1:{port}', 'put', 'k', 'v')
             process.kill()
 
     def test_records_are_those_of_etcd(self) -> None:

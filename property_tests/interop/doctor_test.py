@@ -12,7 +12,6 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import time
 import unittest
 from collections.abc import Callable
 from typing import Any
@@ -23,7 +22,7 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, wait_for  # noqa: E402
+from etcdctl import etcdctl, retry_etcdctl, wait_for  # noqa: E402
 from member import READY, environment, free_port, retry, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, mounted  # noqa: E402
 
@@ -231,14 +230,7 @@ class Incidents(DoctorTest):
     def test_a_learner_is_forgotten(self) -> None:
         cluster = self.start_ready(1)
         cluster.expect('m1')
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            try:
-                etcdctl(self.one(cluster), 'member', 'add', 'm1', '--learner', '--peer-urls=' + cluster.peer_url('m1'))
-                break
-            except AssertionError:  # not yet
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.2)
+        retry_etcdctl(self.one(cluster), 'member', 'add', 'm1', '--learner', '--peer-urls=' + cluster.peer_url('m1'))
         self.assertEqual(self.first(self.one(cluster))[0], 'never-started')
         cluster.join('m1')
         # A learner that responds but has not caught up yet is no finding.

@@ -1,11 +1,11 @@
-"""Debian's etcdctl for tests: called once, or left running and listened to."""
+"""The only place where the tests run etcdctl: once, until it succeeds, or in the background."""
 import queue
 import signal
 import subprocess
 import threading
-import time
+from pathlib import Path
 
-from member import environment
+from member import environment, retry
 
 PATIENCE = 30  # seconds, for what takes a moment
 
@@ -59,29 +59,48 @@ class Lines:
         return self.process.wait(PATIENCE)
 
 
-def etcdctl(endpoints, *arguments):
-    """What it says; AssertionError when it fails."""
-    result = subprocess.run(['etcdctl', '--endpoints', endpoints, *arguments], capture_output=True, text=True, timeout=60, check=False,
-                            env=environment(ETCDCTL_API='3'))
+def run_etcdctl(endpoints: str, *arguments: str | Path, stdin: str | None = None, program: str = 'etcdctl',
+                timeout: float = 60) -> subprocess.CompletedProcess[str]:
+    """Runs etcdctl once, and returns its exit code and output. `program` replaces the etcdctl in PATH with that of a newer release."""
+    variables = environment(ETCDCTL_API='3') if program == 'etcdctl' else environment()  # 3.6 and later warn of the variable
+    return subprocess.run([program, '--endpoints', endpoints, *arguments], input=stdin, capture_output=True, text=True, timeout=timeout,
+                          check=False, env=variables)
+
+
+def etcdctl(endpoints: str, *arguments: str | Path, stdin: str | None = None, program: str = 'etcdctl', timeout: float = 60) -> str:
+    """Returns the stdout of a command that must succeed. Otherwise it raises an AssertionError with stderr."""
+    result = run_etcdctl(endpoints, *arguments, stdin=stdin, program=program, timeout=timeout)
     if result.returncode != 0:
         raise AssertionError(result.stderr)
     return result.stdout
 
 
+def etcdctl_error(endpoints: str, *arguments: str, stdin: str | None = None) -> str:
+    """Returns the stderr of a command that must fail."""
+    result = run_etcdctl(endpoints, *arguments, stdin=stdin)
+    if result.returncode == 0:
+        raise AssertionError(f'etcdctl {arguments} succeeded:\n{result.stdout}')
+    return result.stderr
+
+
+def retry_etcdctl(endpoints: str, *arguments: str) -> str:
+    """Repeats a command until it succeeds, and returns its stdout."""
+    return str(retry(lambda: etcdctl(endpoints, *arguments), f'etcdctl {arguments} to succeed'))
+
+
+def start_etcdctl(endpoints: str, *arguments: str, stdin: str | None = None) -> Lines:
+    """Runs a command in the background, until the end of the `with` block."""
+    return Lines('etcdctl', '--endpoints', endpoints, *arguments, stdin=stdin)
+
+
 def start_watch(endpoints, *arguments, stdin=None):
     """`with start_watch(...) as told:` what etcdctl prints of a watch, three lines for an event: what, key, value."""
-    return Lines('etcdctl', '--endpoints', endpoints, 'watch', *arguments, stdin=stdin)
+    return start_etcdctl(endpoints, 'watch', *arguments, stdin=stdin)
 
 
 def wait_for(cluster):
     """Until it takes a write."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        try:
-            return etcdctl(cluster.endpoints, 'put', 'are you there', 'yes')
-        except AssertionError:
-            if time.monotonic() > deadline:
-                raise
+    return retry_etcdctl(cluster.endpoints, 'put', 'are you there', 'yes')
 
 
 def leader_of(cluster):

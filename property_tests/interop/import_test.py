@@ -18,7 +18,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
-from etcdctl import etcdctl, wait_for  # noqa: E402
+from etcdctl import etcdctl, retry_etcdctl, run_etcdctl, wait_for  # noqa: E402
 from member import READY, environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -28,8 +28,8 @@ FAST = ('--heartbeat-interval=50', '--election-timeout=500', '--bcrypt-cost=4')
 LAZY_DATABASE = ('--backend-batch-interval=1h',)
 
 
-def run(*command: str | Path, stdin: str = '') -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=False, env=environment(ETCDCTL_API='3'))
+def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, input='', capture_output=True, text=True, timeout=60, check=False, env=environment(ETCDCTL_API='3'))
 
 
 def files_in(*directories: Path) -> dict[Path, str]:
@@ -46,7 +46,7 @@ class Case(unittest.TestCase):
         wait_for(self.cluster)
 
     def ctl(self, *words: str) -> str:
-        return str(etcdctl(self.cluster.endpoints, *self.login, *words))
+        return etcdctl(self.cluster.endpoints, *self.login, *words)
 
     def query(self, *words: str) -> Any:
         return json.loads(self.ctl(*words, '-w', 'json'))
@@ -103,7 +103,7 @@ class Swap(Case):
                       'user add alice:secret', 'user grant-role alice reader', 'auth enable'):
             self.ctl(*words.split())
         self.login = ('--user', 'root:secret')
-        done = run('etcdctl', '--endpoints', self.cluster.endpoints, *self.login, 'txn', stdin='value("kept") = "1"\n\nput kept 2\n\n\n')
+        done = run_etcdctl(self.cluster.endpoints, *self.login, 'txn', stdin='value("kept") = "1"\n\nput kept 2\n\n\n')
         self.assertIn('SUCCESS', done.stdout, done.stderr)
         # This write is in every WAL, and has no effect.
         with self.assertRaisesRegex(AssertionError, 'permission denied'):
@@ -143,7 +143,7 @@ class Swap(Case):
         members = self.members()
         self.cluster.kill('m2')
         others = ','.join(map(self.cluster.client_url, ('m0', 'm1')))
-        wait_until(lambda: run('etcdctl', '--endpoints', others, '--command-timeout=1s', 'put', 'key', '0').returncode == 0, 'a leader')
+        retry_etcdctl(others, '--command-timeout=1s', 'put', 'key', '0')
         for number in range(12):
             etcdctl(others, 'put', 'key', str(number))
         self.kill_all()
@@ -154,9 +154,7 @@ class Swap(Case):
 
     def add_learner(self) -> int:
         """etcd refuses until its members have been connected for some seconds."""
-        command = ('etcdctl', '--endpoints', self.cluster.endpoints, 'member', 'add', 'extra', '--learner', '--peer-urls',
-                   f'http://127.0.0.1:{free_port()}')
-        wait_until(lambda: run(*command).returncode == 0, 'a new learner')
+        retry_etcdctl(self.cluster.endpoints, 'member', 'add', 'extra', '--learner', '--peer-urls', f'http://127.0.0.1:{free_port()}')
         wait_until(lambda: any(is_learner for _, _, is_learner in self.members()), 'the learner in the member list')
         return next(number for number, _, is_learner in self.members() if is_learner)
 

@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from etcdctl import etcdctl  # noqa: E402
 from member import environment, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -188,7 +189,8 @@ class KubernetesTest(unittest.TestCase):
         self.wait_until(lambda: len(self.api.times) >= wanted, 'writes')
 
     def ctl(self, *words: str | Path, addresses: tuple[str, ...] = ADDRESSES) -> str:
-        return run(ETCDCTL, *self.tls, '--command-timeout=5m', '--endpoints', ','.join(f'{address}:2379' for address in addresses), *words)
+        endpoints = ','.join(f'{address}:2379' for address in addresses)
+        return etcdctl(endpoints, *self.tls, '--command-timeout=5m', *words, program=ETCDCTL, timeout=TIMEOUT_SECONDS)
 
     def hashes(self, revision: str) -> list[int]:
         return [one['HashKV']['hash'] for one in json.loads(self.ctl('endpoint', 'hashkv', '--rev', revision, '-w', 'json'))]

@@ -11,7 +11,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
-from etcdctl import Lines, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
+from etcdctl import Lines, etcdctl, etcdctl_error, leader_of, start_etcdctl, start_watch, wait_for  # noqa: E402
 from member import Member  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -33,11 +33,6 @@ class Etcdctl(unittest.TestCase):
         cls.addClassCleanup(cls.member.__exit__)
         cls.endpoint = cls.member.client_url
 
-    def refused(self, *arguments):
-        with self.assertRaises(AssertionError) as error:
-            etcdctl(self.endpoint, *arguments)
-        return str(error.exception)
-
     def test_from_grant_to_revoke(self):
         lease, other = grant(self.endpoint, 500), grant(self.endpoint, 1000)
         listed = etcdctl(self.endpoint, 'lease', 'list').split()
@@ -55,11 +50,11 @@ class Etcdctl(unittest.TestCase):
         self.assertEqual(etcdctl(self.endpoint, 'lease', 'timetolive', lease), f'lease {lease} already expired\n')
         self.assertNotIn(lease, etcdctl(self.endpoint, 'lease', 'list'))
         for arguments in (('lease', 'revoke', lease), ('lease', 'keep-alive', '--once', lease), ('put', 'k', 'v', '--lease', lease)):
-            self.assertIn('requested lease not found', self.refused(*arguments))
+            self.assertIn('requested lease not found', etcdctl_error(self.endpoint, *arguments))
 
     def test_what_is_kept_alive_stays_and_then_runs_out(self):
         lease = grant(self.endpoint, 3)
-        with Lines('etcdctl', '--endpoints', self.endpoint, 'lease', 'keep-alive', lease) as kept, \
+        with start_etcdctl(self.endpoint, 'lease', 'keep-alive', lease) as kept, \
              start_watch(self.endpoint, '--prefix', 'short/', '--rev', '1') as told:
             self.assertEqual(kept.take(1), [f'lease {lease} keepalived with TTL(3)'])
             etcdctl(self.endpoint, 'put', 'short/b', '1', '--lease', lease)

@@ -15,7 +15,7 @@ import unittest
 import grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import PATIENCE, Lines, etcdctl, start_watch  # noqa: E402
+from etcdctl import PATIENCE, etcdctl, start_etcdctl, start_watch  # noqa: E402
 from member import Member  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -43,9 +43,6 @@ class Queues(unittest.TestCase):
         cls.channel = grpc.insecure_channel(f'127.0.0.1:{cls.member.client_port}')
         cls.addClassCleanup(cls.channel.close)
 
-    def etcdctl(self, *arguments):
-        return Lines('etcdctl', '--endpoints', self.endpoint, *arguments)
-
     def call(self, module, service, method, **fields):
         """A call under way."""
         request, response = getattr(module, f'{method}Request'), getattr(module, f'{method}Response')
@@ -68,7 +65,7 @@ class Queues(unittest.TestCase):
         self.gates[name] = os.open(gate, os.O_RDWR)  # so that neither side waits for the other to open it
         self.addCleanup(os.close, self.gates[name])
         script = f'echo "$ETCD_LOCK_KEY"; exec >/dev/null 2>&1; timeout 60 head -n 1 {gate}; exit {code}'
-        return self.etcdctl('lock', 'command', '--', 'sh', '-c', script)
+        return start_etcdctl(self.endpoint, 'lock', 'command', '--', 'sh', '-c', script)
 
     def let_go(self, name):
         os.write(self.gates[name], b'\n')
@@ -88,10 +85,11 @@ class Queues(unittest.TestCase):
             self.assertEqual(told.take(6), ['DELETE', keys[0], '', 'DELETE', keys[1], ''])
 
     def test_whoever_dies_leaves_the_lock_with_his_lease(self):
-        with start_watch(self.endpoint, '--prefix', 'dies/', '--rev', '1') as told, self.etcdctl('lock', '--ttl', '2', 'dies') as first:
+        with start_watch(self.endpoint, '--prefix', 'dies/', '--rev', '1') as told, \
+             start_etcdctl(self.endpoint, 'lock', '--ttl', '2', 'dies') as first:
             first.take(1)
             self.next_in(told)
-            with self.etcdctl('lock', 'dies') as second:
+            with start_etcdctl(self.endpoint, 'lock', 'dies') as second:
                 key = self.next_in(told)
                 first.process.kill()
                 self.assertEqual(second.take(1), [key])
@@ -99,11 +97,11 @@ class Queues(unittest.TestCase):
 
     def test_locks_in_one_line(self):
         lease = self.grant()
-        with start_watch(self.endpoint, '--prefix', 'line/', '--rev', '1') as told, self.etcdctl('lock', 'line') as first:
+        with start_watch(self.endpoint, '--prefix', 'line/', '--rev', '1') as told, start_etcdctl(self.endpoint, 'lock', 'line') as first:
             self.assertEqual(first.take(1), [self.next_in(told)])
             second = self.call(self.lock, 'v3lockpb.Lock', 'Lock', name=b'line', lease=lease)
             self.assertEqual(self.next_in(told), f'line/{lease:x}')
-            with self.etcdctl('lock', 'line') as third:
+            with start_etcdctl(self.endpoint, 'lock', 'line') as third:
                 last = self.next_in(told)
                 self.assertFalse(second.done())
                 first.interrupt()
@@ -116,13 +114,14 @@ class Queues(unittest.TestCase):
     def test_elections_in_one_line(self):
         lease = self.grant()
         service = 'v3electionpb.Election'
-        with start_watch(self.endpoint, '--prefix', 'vote/', '--rev', '1') as told, self.etcdctl('elect', 'vote', 'one') as first, \
-             self.etcdctl('elect', '-l', 'vote') as listening:
+        with start_watch(self.endpoint, '--prefix', 'vote/', '--rev', '1') as told, \
+             start_etcdctl(self.endpoint, 'elect', 'vote', 'one') as first, \
+             start_etcdctl(self.endpoint, 'elect', '-l', 'vote') as listening:
             leaders = [[self.next_in(told), 'one']]
             self.assertEqual(first.take(2), leaders[0])
             second = self.call(self.election, service, 'Campaign', name=b'vote', lease=lease, value=b'two')
             leaders.append([self.next_in(told), 'two'])
-            with self.etcdctl('elect', 'vote', 'three') as third:
+            with start_etcdctl(self.endpoint, 'elect', 'vote', 'three') as third:
                 leaders.append([self.next_in(told), 'three'])
                 self.assertEqual(listening.take(2), leaders[0])
                 self.assertFalse(second.done())

@@ -13,6 +13,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from etcdctl import etcdctl, etcdctl_error  # noqa: E402
 from member import Member, environment  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -40,20 +41,12 @@ class MembershipTest(unittest.TestCase):
     def peer_url(self, name):
         return f'http://127.0.0.1:{self.members[name].peer_port}'
 
-    def run_etcdctl(self, at, *arguments):
-        return subprocess.run(['etcdctl', '--endpoints', self.members[at].client_url, '--command-timeout=10s', *arguments],
-                              capture_output=True, text=True, env=environment(ETCDCTL_API='3'), timeout=60, check=False)
-
     def etcdctl(self, at, *arguments):
-        result = self.run_etcdctl(at, *arguments)
-        self.assertEqual(result.returncode, 0, result.stderr)
-        return result.stdout
+        return etcdctl(self.members[at].client_url, '--command-timeout=10s', *arguments)
 
     def refused(self, at, *arguments):
         """The last line of what it says."""
-        result = self.run_etcdctl(at, *arguments)
-        self.assertNotEqual(result.returncode, 0, result.stdout)
-        return result.stderr.strip().splitlines()[-1]
+        return etcdctl_error(self.members[at].client_url, '--command-timeout=10s', *arguments).strip().splitlines()[-1]
 
     def listed(self, at):
         """By name, or peer URL: id, whether it has started, whether it is a learner."""

@@ -18,43 +18,31 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
+from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
 from member import free_port, wait_until  # noqa: E402
 
 LOCKSTEP, PROGRAM = (os.path.abspath(path) for path in sys.argv[1:3])
 READY = 'ready to serve client requests'
 SECONDS = int(sys.argv[3]) if len(sys.argv) > 3 else 35
+COMMAND_TIMEOUT = '--command-timeout=8s'
 
 
 class MembershipTest(unittest.TestCase):
-    def etcdctl(self, *words, endpoints=None, fails=False):
-        command = ['etcdctl', '--command-timeout=8s', '--endpoints', endpoints or self.cluster.endpoints, *words]
-        run = subprocess.run(command, env={**os.environ, 'ETCDCTL_API': '3'}, capture_output=True, text=True, check=False)
-        self.assertEqual(run.returncode != 0, fails, f'{words}: {run.stdout}{run.stderr}')
-        return run.stderr if fails else run.stdout
-
     def retried(self, *words, endpoints=None):
         """Until it is let through: a learner has to catch up first, a new voter to be connected."""
-        deadline = time.monotonic() + 30
-        while True:
-            command = ['etcdctl', '--command-timeout=8s', '--endpoints', endpoints or self.cluster.endpoints, *words]
-            run = subprocess.run(command, env={**os.environ, 'ETCDCTL_API': '3'}, capture_output=True, text=True, check=False)
-            if run.returncode == 0:
-                return run.stdout
-            self.assertLess(time.monotonic(), deadline, f'{words}: {run.stdout}{run.stderr}')
-            time.sleep(0.3)
+        return retry_etcdctl(endpoints or self.cluster.endpoints, COMMAND_TIMEOUT, *words)
 
     def refused(self, text, *words):
         """While a member is new the cluster is not healthy enough to look further."""
-        deadline = time.monotonic() + 30
-        while True:
-            said = self.etcdctl(*words, endpoints=self.first, fails=True)
-            if 'unhealthy cluster' not in said or time.monotonic() > deadline:
-                return self.assertIn(text, said)
-            time.sleep(0.3)
+        def final_error():
+            said = etcdctl_error(self.first, COMMAND_TIMEOUT, *words)
+            return 'unhealthy cluster' not in said and said
+
+        self.assertIn(text, wait_until(final_error, 'a healthy cluster', interval=0.3))
 
     def members(self):
         """name: (id, is a learner, has started)"""
-        answer = json.loads(self.etcdctl('member', 'list', '-w', 'json', endpoints=self.first))
+        answer = json.loads(etcdctl(self.first, COMMAND_TIMEOUT, 'member', 'list', '-w', 'json'))
         return {member.get('name') or member['peerURLs'][0]: (f'{member["ID"]:x}', member.get('isLearner', False), 'name' in member)
                 for member in answer['members']}
 
@@ -97,7 +85,7 @@ class MembershipTest(unittest.TestCase):
         self.serves('m3')
         # What a learner serves.
         learner = f'127.0.0.1:{cluster.client_ports["m3"]}'
-        self.assertIn('rpc not supported for learner', self.etcdctl('get', 'k', endpoints=learner, fails=True))
+        self.assertIn('rpc not supported for learner', etcdctl_error(learner, COMMAND_TIMEOUT, 'get', 'k'))
         self.retried('get', 'k', '--consistency=s', endpoints=learner)
         self.retried('member', 'promote', self.members()['m3'][0], endpoints=self.first)
         self.promoted('m3')

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from etcdctl import Lines, etcdctl, start_watch  # noqa: E402
+from etcdctl import etcdctl, start_etcdctl, start_watch  # noqa: E402
 from member import Member  # noqa: E402
 
 OURS = os.path.abspath(sys.argv[1])
@@ -35,7 +35,7 @@ class Mirror(unittest.TestCase):
             for key, more in (('c', ['--lease', lease]), ('b', []), ('a', ['--lease', lease]), ('gone', [])):
                 etcdctl(source.client_url, 'put', key, 'old', *more)
             etcdctl(source.client_url, 'del', 'gone')
-            with Lines('etcdctl', '--endpoints', source.client_url, 'make-mirror', f'127.0.0.1:{target.client_port}'):
+            with start_etcdctl(source.client_url, 'make-mirror', f'127.0.0.1:{target.client_port}'):
                 # What was there, in the order of keys; then what happens.
                 self.assertEqual(told.take(9), ['PUT', 'a', 'old', 'PUT', 'b', 'old', 'PUT', 'c', 'old'])
                 etcdctl(source.client_url, 'put', 'b', 'new')

@@ -15,6 +15,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from etcdctl import etcdctl  # noqa: E402
 from member import Member, environment, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -66,8 +67,7 @@ class Pages(Case):
         self.assertEqual(body, '{"etcdserver":"3.7.1","etcdcluster":"3.7.0","storage":"3.7.0"}')
         status, headers, body = curl(self.peer_url + '/members')
         self.assertEqual((status, headers['content-type']), ('HTTP/1.1 200 OK', 'application/json'))
-        listed = json.loads(subprocess.run(['etcdctl', '--endpoints', self.client_url, 'member', 'list', '-w', 'json'], capture_output=True,
-                                           check=True, env=environment(ETCDCTL_API='3'), timeout=SECONDS_MAX).stdout)
+        listed = json.loads(etcdctl(self.client_url, 'member', 'list', '-w', 'json'))
         self.assertEqual(headers['x-etcd-cluster-id'], f'{listed["header"]["cluster_id"]:x}')
         self.assertEqual(json.loads(body), [{'id': one['ID'], 'peerURLs': one['peerURLs'], 'name': one['name'], 'clientURLs': one['clientURLs']}
                                             for one in listed['members']])
@@ -126,9 +126,7 @@ class Pages(Case):
         self.assertLess(answer.index(b'etcdserver'), answer.index(b'health'))
 
     def test_grpc_goes_on_beside_it(self):
-        said = subprocess.run(['etcdctl', '--endpoints', self.client_url, 'put', 'k', 'v'], capture_output=True, text=True, check=False,
-                              env=environment(ETCDCTL_API='3'), timeout=SECONDS_MAX)
-        self.assertEqual(said.stdout, 'OK\n', said.stderr)
+        self.assertEqual(etcdctl(self.client_url, 'put', 'k', 'v'), 'OK\n')
 
 
 @unittest.skipIf(ETCD is None, 'there is no etcd to compare with')

@@ -11,12 +11,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
-from etcdctl import PATIENCE, etcdctl, start_watch, wait_for  # noqa: E402
+from etcdctl import etcdctl, retry_etcdctl, start_watch, wait_for  # noqa: E402
 from member import environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, PAGE = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -67,21 +66,11 @@ class ProxiesTest(unittest.TestCase):
         self.start(str(HAPROXY), '-db', '-f', path)
         self.check_failover({'haproxy': f'127.0.0.1:{port}'})
 
-    def patiently(self, *arguments: str) -> str:
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            try:
-                return str(etcdctl(*arguments))
-            except AssertionError:
-                if time.monotonic() > deadline:
-                    raise
-                time.sleep(0.1)
-
     def check_failover(self, proxies: dict[str, str]) -> None:
         """Clients behind each proxy (name: address) keep working while the members are killed one after the other."""
         watches = {}
         for name, address in proxies.items():
-            self.assertEqual(self.patiently(address, 'put', name, 'first'), 'OK\n')
+            self.assertEqual(retry_etcdctl(address, 'put', name, 'first'), 'OK\n')
             self.assertEqual(etcdctl(address, 'get', name, '--print-value-only'), 'first\n')
             lease = etcdctl(address, 'lease', 'grant', '60').split()[1]
             self.assertIn('keepalived', etcdctl(address, 'lease', 'keep-alive', '--once', lease))
@@ -99,14 +88,14 @@ class ProxiesTest(unittest.TestCase):
         for member in self.cluster.names:
             self.cluster.kill(member)
             for name, address in proxies.items():
-                self.assertEqual(self.patiently(address, 'put', name, member), 'OK\n')
-                self.assertEqual(self.patiently(address, 'get', name, '--print-value-only'), f'{member}\n')
-            self.patiently(self.cluster.endpoints, 'put', 'news', member)
+                self.assertEqual(retry_etcdctl(address, 'put', name, member), 'OK\n')
+                self.assertEqual(retry_etcdctl(address, 'get', name, '--print-value-only'), f'{member}\n')
+            retry_etcdctl(self.cluster.endpoints, 'put', 'news', member)
             for watch in watches.values():
                 while watch.take(1) != [member]:
                     pass
             self.cluster.start(member)
-            self.patiently(f'127.0.0.1:{self.cluster.client_ports[member]}', 'get', 'news')
+            retry_etcdctl(f'127.0.0.1:{self.cluster.client_ports[member]}', 'get', 'news')
 
 
 if __name__ == '__main__':

@@ -24,7 +24,7 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from etcdctl import Lines, etcdctl, leader_of, start_watch  # noqa: E402
+from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
 from member import READY, environment, free_port, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
@@ -33,10 +33,6 @@ ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOUR
 
 def run(*command: str) -> 'subprocess.CompletedProcess[str]':
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200, check=False, env=environment())
-
-
-def succeeds(endpoints: str, *arguments: str) -> bool:
-    return run('etcdctl', '--endpoints', endpoints, *arguments).returncode == 0
 
 
 def contents(endpoints: str, *flags: str) -> tuple[int, Any]:
@@ -96,7 +92,7 @@ class StandbyTest(unittest.TestCase):
         self.wait_until_verified()
 
     def at_source(self, *arguments: str) -> str:
-        return str(etcdctl(self.source.endpoints, *arguments))
+        return etcdctl(self.source.endpoints, *arguments)
 
     def wait_until_verified(self, *flags: str) -> int:
         revision = int(json.loads(self.at_source('get', 'none', '-w', 'json', *flags))['header']['revision'])
@@ -127,7 +123,7 @@ class StandbyTest(unittest.TestCase):
                    '--initial-cluster-token=test', '--initial-advertise-peer-urls', peer, *flags)
         self.assertEqual(done.returncode, 0, done.stdout)
         self.source.start('m0')
-        wait_until(lambda: succeeds(self.source.endpoints, 'get', 'a'), 'the restored source')
+        retry_etcdctl(self.source.endpoints, 'get', 'a')
 
     def test_it_follows_through_a_leader_change_and_is_promoted(self) -> None:
         self.start_both(size=3)
@@ -154,7 +150,7 @@ class StandbyTest(unittest.TestCase):
         self.promote(1, 'already promoted', '--abort')
         self.source.kill('m0')
         self.source.start('m0')
-        wait_until(lambda: succeeds(self.source.endpoints, 'get', 'a'), 'the source')
+        retry_etcdctl(self.source.endpoints, 'get', 'a')
         self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'put', 'a', 'b')
 
     def test_a_lock_survives_while_the_standby_takes_over_the_port(self) -> None:
@@ -162,13 +158,13 @@ class StandbyTest(unittest.TestCase):
         old, own = self.source.client_url('m0'), f'http://127.0.0.1:{free_port()}'
         self.start_standby('--listen-client-urls', old, '--advertise-client-urls', old, '--standby-listen-urls', own)
         self.url = own
-        with Lines('etcdctl', '--endpoints', old, 'lock', 'mutex', '--ttl=10') as holder:
+        with start_etcdctl(old, 'lock', 'mutex', '--ttl=10') as holder:
             key = holder.take(1)[0]
             self.wait_until_verified()
             self.assertNotIn('two-clusters', run(LOCKSTEP, 'doctor', own, '--json').stdout)
             self.promote(0, 'Promoted', '--exec', self.kill_source())
             wait_until(lambda: metric(old, 'etcd_debugging_lease_renewed_total') > 0, "the holder's renewal")
-            with Lines('etcdctl', '--endpoints', old, 'lock', 'mutex') as waiter:
+            with start_etcdctl(old, 'lock', 'mutex') as waiter:
                 wait_until(lambda: len(contents(old)[1]) == 2, 'the second client to queue')
                 self.assertIn(key, etcdctl(old, 'get', key))
                 self.assertTrue(waiter.is_silent())
@@ -230,7 +226,7 @@ class StandbyTest(unittest.TestCase):
             self.assertIn('compacted', events.take(1)[0])
         self.standby.kill('m0')
         self.standby.start('m0')
-        wait_until(lambda: succeeds(self.url, 'get', 'a'), 'the restart')
+        retry_etcdctl(self.url, 'get', 'a')
         self.assertEqual(contents(self.url), (1_000_000_006, before))
 
     def test_it_stops_when_the_source_is_restored(self) -> None:
@@ -296,7 +292,7 @@ class StandbyTest(unittest.TestCase):
         for change in (('role', 'add', 'r'), ('role', 'grant-permission', 'r', 'readwrite', 'a'), ('user', 'add', 'app:word'),
                        ('user', 'grant-role', 'app', 'r')):
             self.at_source(*tls, '--user=root:secret', *change)
-        wait_until(lambda: succeeds(own, '--user=app:word', 'get', 'a', '--consistency=s'), 'the new user')
+        retry_etcdctl(own, '--user=app:word', 'get', 'a', '--consistency=s')
         self.assertRaises(ConnectionRefusedError, socket.create_connection, ('127.0.0.1', self.standby.client_ports['m0']))
         self.promote(1, 'permission denied', '--user=app:word')
         self.promote(0, 'Promoted', '--user=root:secret', '--exec', self.kill_source())

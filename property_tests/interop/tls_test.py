@@ -9,7 +9,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 
 import etcd3
@@ -18,10 +17,10 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from member import environment, wait_until  # noqa: E402
+from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
+from member import wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
-PATIENCE = 30  # seconds, for what takes a moment
 HTTPS = ('https', 'https')
 
 
@@ -47,23 +46,17 @@ class TlsTest(unittest.TestCase):
         cluster.__enter__()
         return cluster
 
-    def run_etcdctl(self, url: str, *arguments: str, shown: tuple[str, str] | None = None,
-                    seconds: int = 5) -> subprocess.CompletedProcess[str]:
-        known = ['--cacert', self.authority.path('crt')] if url.startswith('https') else []
-        if shown:
-            known += ['--cert', shown[0], '--key', shown[1]]
-        return subprocess.run(['etcdctl', '--endpoints', url, f'--command-timeout={seconds}s', *known, *arguments],
-                              capture_output=True, text=True, timeout=60, check=False, env=environment(ETCDCTL_API='3'))
+    def tls_flags(self, url: str, shown: tuple[str, str] | None = None) -> list[str]:
+        """Makes etcdctl trust the CA, and present this certificate and key."""
+        trusted = ['--cacert', self.authority.path('crt')] if url.startswith('https') else []
+        return trusted + (['--cert', shown[0], '--key', shown[1]] if shown else [])
+
+    def refused(self, url: str, *arguments: str, shown: tuple[str, str] | None = None) -> str:
+        return etcdctl_error(url, '--command-timeout=2s', *self.tls_flags(url, shown), *arguments)
 
     def etcdctl(self, url: str, *arguments: str) -> str:
         """What it says, as soon as it succeeds."""
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            result = self.run_etcdctl(url, *arguments, shown=self.client)
-            if result.returncode == 0:
-                return result.stdout
-            if time.monotonic() > deadline:
-                self.fail(result.stderr)
+        return retry_etcdctl(url, *self.tls_flags(url, self.client), *arguments)
 
     def wait_for_line(self, cluster: Cluster, name: str, part: str) -> None:
         wait_until(lambda: part in cluster.last_words(name, 1000), f'{name} to log {part!r}', details=lambda: cluster.last_words(name))
@@ -81,14 +74,14 @@ class TlsTest(unittest.TestCase):
             page = subprocess.run(['curl', '-sS', version, '--cacert', self.authority.path('crt'), '--cert', self.client[0],
                                    '--key', self.client[1], url + '/health'], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(page.stdout.strip(), '{"health":"true","reason":""}', page.stderr)
-        self.assertNotEqual(self.run_etcdctl(url, 'get', 'a', seconds=2).returncode, 0)
+        self.refused(url, 'get', 'a')
         self.wait_for_line(cluster, 'm0', "tls: client didn't provide a certificate")
-        self.assertIn('context deadline exceeded', self.run_etcdctl(url, 'put', 'a', '2', shown=revoked, seconds=2).stderr)
+        self.assertIn('context deadline exceeded', self.refused(url, 'put', 'a', '2', shown=revoked))
         self.wait_for_line(cluster, 'm0', 'transport: certificate serial ')
         stranger = Authority(os.path.join(self.folder, 'other'), 'other').issue('client')
-        self.assertNotEqual(self.run_etcdctl(url, 'put', 'a', '2', shown=stranger, seconds=2).returncode, 0)
+        self.refused(url, 'put', 'a', '2', shown=stranger)
         self.wait_for_line(cluster, 'm0', 'x509: certificate signed by unknown authority')
-        self.assertNotEqual(self.run_etcdctl(url.replace('https', 'http'), 'get', 'a', seconds=2).returncode, 0)
+        self.refused(url.replace('https', 'http'), 'get', 'a')
         self.assertEqual(self.etcdctl(url, 'get', 'a', '--print-value-only'), '1\n')
 
         # A fourth one joins.
@@ -114,9 +107,7 @@ class TlsTest(unittest.TestCase):
             self.wait_for_line(cluster, name, 'ready to serve client requests')
             self.assertEqual(os.stat(os.path.join(fixtures, 'client', 'key.pem')).st_mode & 0o777, 0o600)
         trusted = os.path.join(self.folder, 'm0', 'fixtures', 'client', 'cert.pem')
-        shown = subprocess.run(['etcdctl', '--endpoints', cluster.client_url('m0'), '--cacert', trusted, 'put', 'a', '1'],
-                               capture_output=True, text=True, timeout=60, check=False, env=environment(ETCDCTL_API='3'))
-        self.assertEqual(shown.stdout, 'OK\n', shown.stderr)
+        self.assertEqual(etcdctl(cluster.client_url('m0'), '--cacert', trusted, 'put', 'a', '1'), 'OK\n')
 
     def test_clients_with_and_without_tls_share_a_port(self) -> None:
         cluster = self.start(1, *self.side(), schemes=('https', 'http'))

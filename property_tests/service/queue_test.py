@@ -25,6 +25,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from etcdctl import etcdctl_error, retry_etcdctl  # noqa: E402
 from member import environment, wait_until  # noqa: E402
 
 QUEUED, QUEUED_2, LOCKSTEP = sys.argv[1:4]
@@ -35,7 +36,7 @@ with tempfile.TemporaryDirectory() as generated:
 
 
 def run(*command: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, capture_output=True, text=True, timeout=300, check=False, env=environment(ETCDCTL_API='3'))
+    return subprocess.run(command, capture_output=True, text=True, timeout=300, check=False, env=environment())
 
 
 class QueueTest(unittest.TestCase):
@@ -88,12 +89,9 @@ class QueueTest(unittest.TestCase):
     def leader(self) -> str:
         return str(wait_until(lambda: [name for name in self.cluster.pids() if self.metric(name, 'etcd_server_is_leader')], 'a leader')[0])
 
-    def etcdctl(self, name: str, *arguments: str, user: str = 'admin') -> subprocess.CompletedProcess[str]:
-        return run('etcdctl', '--endpoints', self.cluster.client_url(name), *self.tls_flags(user), *arguments)
-
     def change_members(self, name: str, *arguments: str) -> None:
         """The cluster refuses a change until its members have been connected for five seconds."""
-        wait_until(lambda: self.etcdctl(name, 'member', *arguments).returncode == 0, f'member {arguments}')
+        retry_etcdctl(self.cluster.client_url(name), *self.tls_flags(), 'member', *arguments)
 
     def method(self, name: str, path: str, response: Any, user: str = 'worker') -> Any:
         key = (self.cluster.processes[name].pid, user)
@@ -162,8 +160,9 @@ class QueueTest(unittest.TestCase):
         self.assertNotEqual(without_certificate.returncode, 0)
         member = {'peerURLs': ['https://127.0.0.1:1'], 'isLearner': True}
         self.assertIn('permission denied', self.post('m0', '/v3/cluster/member/add', member)['message'])
-        refused = self.etcdctl('m0', 'snapshot', 'save', os.path.join(self.folder, 'backup'), user='worker')
-        self.assertIn('permission denied', refused.stderr)
+        backup = os.path.join(self.folder, 'backup')
+        refused = etcdctl_error(self.cluster.client_url('m0'), *self.tls_flags('worker'), 'snapshot', 'save', backup)
+        self.assertIn('permission denied', refused)
         self.assertIn('member', self.post('m0', '/v3/cluster/member/add', member, user='admin'))
 
         large = 'é' * 50_000  # a worker converts it, in both directions

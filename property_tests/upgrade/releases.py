@@ -5,7 +5,7 @@ import threading
 import unittest
 from pathlib import Path
 
-from member import environment
+from etcdctl import run_etcdctl
 
 
 def build_released(source: Path, commit: str, folder: Path) -> Path:
@@ -37,16 +37,10 @@ class Writer:
         number = 0
         while not self._is_over.is_set():
             number += 1
-            if etcdctl(self.endpoints, 'put', f'n{number}', 'x').returncode == 0:
+            if run_etcdctl(self.endpoints, 'put', f'n{number}', 'x').returncode == 0:
                 self.acknowledged.append(number)
 
     def stop(self) -> None:
         """Ends after the put under way."""
         self._is_over.set()
         self._thread.join()
-
-
-def etcdctl(endpoints: str, *arguments: str) -> 'subprocess.CompletedProcess[str]':
-    """One call of Debian's etcdctl."""
-    return subprocess.run(['etcdctl', '--endpoints', endpoints, '--command-timeout=5s', *arguments], capture_output=True, text=True,
-                          env=environment(ETCDCTL_API='3'), check=False)

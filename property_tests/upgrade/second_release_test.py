@@ -6,7 +6,6 @@ usage: second_release_test.py SOURCE LOCKSTEPD
 The old program is built from the history of the git repository SOURCE, which needs yaml-cpp. Without either the tests are skipped.
 """
 import contextlib
-import functools
 import shutil
 import signal
 import subprocess
@@ -20,8 +19,9 @@ from typing import Any, ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
+from etcdctl import retry_etcdctl, run_etcdctl  # noqa: E402
 from member import wait_until  # noqa: E402
-from releases import Writer, build_released, etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
+from releases import Writer, build_released  # noqa: E402  # pylint: disable=wrong-import-position
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
 TIMEOUT = 60.0
@@ -38,11 +38,6 @@ def flip_first_bit(path: Path) -> None:
     """Corrupts the file, or undoes that. A missing store would be no damage before its first checkpoint."""
     content = path.read_bytes()
     path.write_bytes(bytes([content[0] ^ 1]) + content[1:])
-
-
-def succeeds(url: str, *command: str) -> bool:
-    """Of etcdctl."""
-    return bool(etcdctl(url, *command).returncode == 0)
 
 
 class SecondReleaseTest(unittest.TestCase):
@@ -83,7 +78,7 @@ class SecondReleaseTest(unittest.TestCase):
 
     def wait_until_served(self, cluster: Cluster, name: str) -> None:
         """By this very member."""
-        self.wait_until(cluster, name, lambda: etcdctl(cluster.client_url(name), 'get', 'x').returncode == 0)
+        self.wait_until(cluster, name, lambda: run_etcdctl(cluster.client_url(name), 'get', 'x').returncode == 0)
 
     def assert_exits_with(self, cluster: Cluster, name: str, text: str) -> None:
         """The member ends by itself."""
@@ -93,7 +88,7 @@ class SecondReleaseTest(unittest.TestCase):
     def store_large_value(self, cluster: Cluster, key: str) -> None:
         """Into the files of m0's store."""
         for command in (('put', key, key * 1000), ('defrag',)):
-            self.wait_until(cluster, 'm0', functools.partial(succeeds, cluster.client_url('m0'), *command))
+            retry_etcdctl(cluster.client_url('m0'), *command)
 
     def test_rolling_upgrade(self) -> None:
         """One member goes back before the last one has followed. No acknowledged write is lost, and the level rises at the end."""
@@ -114,8 +109,8 @@ class SecondReleaseTest(unittest.TestCase):
             self.assertTrue(list(Path(cluster.directory).glob('m0/store-*/volume-*')))
             for name in cluster.names:
                 for key in ('early', 'late'):
-                    self.assertEqual(etcdctl(cluster.client_url(name), 'get', key).stdout.split(), [key, key * 1000])
-                keys = etcdctl(cluster.client_url(name), 'get', '--prefix', 'n', '--keys-only').stdout.split()
+                    self.assertEqual(run_etcdctl(cluster.client_url(name), 'get', key).stdout.split(), [key, key * 1000])
+                keys = run_etcdctl(cluster.client_url(name), 'get', '--prefix', 'n', '--keys-only').stdout.split()
                 self.assertLessEqual({f'n{number}' for number in writer.acknowledged}, set(keys))
 
     def test_damage_during_the_upgrade(self) -> None:
@@ -130,7 +125,7 @@ class SecondReleaseTest(unittest.TestCase):
             flip_first_bit(store)
             cluster.start('m1')
             self.assert_exits_with(cluster, 'm1', 'feature level 7')
-            self.assertIn('CORRUPT', etcdctl(cluster.client_url('m0'), 'alarm', 'list').stdout)
+            self.assertIn('CORRUPT', run_etcdctl(cluster.client_url('m0'), 'alarm', 'list').stdout)
             flip_first_bit(store)
             for name in ('m1', 'm2'):
                 self.start(cluster, name, LOCKSTEPD)
@@ -146,12 +141,12 @@ class SecondReleaseTest(unittest.TestCase):
         """They form a cluster whichever is the majority."""
         for programs in ((LOCKSTEPD, self.released), (self.released, LOCKSTEPD, LOCKSTEPD)):
             with self.cluster_of(*programs) as cluster:
-                self.assertEqual(etcdctl(cluster.client_url('m0'), 'put', 'k', 'v').returncode, 0)
+                self.assertEqual(run_etcdctl(cluster.client_url('m0'), 'put', 'k', 'v').returncode, 0)
 
     def test_a_late_founder_of_the_old_release(self) -> None:
         """It stops at the level that the others have set, and takes part once it is upgraded."""
         with self.cluster_of(LOCKSTEPD, LOCKSTEPD) as cluster:
-            self.assertEqual(etcdctl(cluster.client_url('m0'), 'role', 'add', 'r').returncode, 0)
+            self.assertEqual(run_etcdctl(cluster.client_url('m0'), 'role', 'add', 'r').returncode, 0)
             self.start(cluster, 'm2', self.released)
             self.assert_exits_with(cluster, 'm2', 'use the version that wrote it')
             self.start(cluster, 'm2', LOCKSTEPD)
@@ -173,7 +168,7 @@ class SecondReleaseTest(unittest.TestCase):
     def test_a_log_with_a_name_that_is_not_utf8(self) -> None:
         """The old release commits the name and stops on every member. This build starts on the same directories."""
         with self.cluster_of(self.released, self.released, self.released) as cluster:
-            self.assertEqual(etcdctl(cluster.endpoints, 'put', 'k', 'kept').returncode, 0)
+            self.assertEqual(run_etcdctl(cluster.endpoints, 'put', 'k', 'kept').returncode, 0)
             cluster.flags = ['--name', 'z\udcfcrich']
             self.start(cluster, 'm2', self.released)
             self.wait_until(cluster, 'm2', lambda: len(cluster.dead()) >= 2)
@@ -182,8 +177,8 @@ class SecondReleaseTest(unittest.TestCase):
                 self.start(cluster, name, LOCKSTEPD)
             for name in cluster.names:
                 self.wait_until_served(cluster, name)
-                self.assertEqual(etcdctl(cluster.client_url(name), 'get', 'k').stdout.split(), ['k', 'kept'])
-                self.assertEqual(len(etcdctl(cluster.client_url(name), 'member', 'list').stdout.splitlines()), 3)
+                self.assertEqual(run_etcdctl(cluster.client_url(name), 'get', 'k').stdout.split(), ['k', 'kept'])
+                self.assertEqual(len(run_etcdctl(cluster.client_url(name), 'member', 'list').stdout.splitlines()), 3)
 
 
 if __name__ == '__main__':

@@ -20,10 +20,10 @@ from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
 from cluster import Cluster  # noqa: E402  # pylint: disable=wrong-import-position
-from etcdctl import leader_of  # noqa: E402  # pylint: disable=wrong-import-position
+from etcdctl import leader_of, run_etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
 from member import Member, environment, wait_until  # noqa: E402  # pylint: disable=wrong-import-position
 from mounts import IN_NAMESPACE, enter_namespace, fill, mounted  # noqa: E402  # pylint: disable=wrong-import-position
-from releases import Writer, build_released, etcdctl  # noqa: E402  # pylint: disable=wrong-import-position
+from releases import Writer, build_released  # noqa: E402  # pylint: disable=wrong-import-position
 
 SOURCE, LOCKSTEPD = (Path(argument).resolve() for argument in sys.argv[1:3])
 RELEASED = '1778173'
@@ -87,7 +87,7 @@ class UpgradeTest(unittest.TestCase):
 
             # What the versions have made of the same log is the same.
             cluster.wait_for_log('compared state hashes', times=2)
-            self.assertNotIn('alarm', etcdctl(cluster.endpoints, '--user', 'root:secret', 'alarm', 'list').stdout)
+            self.assertNotIn('alarm', run_etcdctl(cluster.endpoints, '--user', 'root:secret', 'alarm', 'list').stdout)
 
             # From now on the old version refuses these files, and says so at once, whatever a downgrade says. It leaves them as they are.
             self.begin_downgrade(cluster)
@@ -98,7 +98,7 @@ class UpgradeTest(unittest.TestCase):
             self.assertNotEqual(cluster.processes['m0'].wait(PATIENCE), 0)
             cluster.program = str(LOCKSTEPD)
             cluster.start('m0')
-            wait_until(lambda: etcdctl(cluster.client_url('m0'), '--user', 'root:secret', 'get', 'n1').returncode == 0, 'm0 to serve',
+            wait_until(lambda: run_etcdctl(cluster.client_url('m0'), '--user', 'root:secret', 'get', 'n1').returncode == 0, 'm0 to serve',
                        details=lambda: cluster.last_words('m0'))
 
     def wait_for_level_poll(self, cluster: Cluster) -> None:
@@ -137,25 +137,25 @@ class UpgradeTest(unittest.TestCase):
     def make_room(self, data: str) -> None:
         """All keys go."""
         with Member(str(LOCKSTEPD), data) as member:
-            deleted = etcdctl(member.client_url, 'del', '', '--prefix', '-w', 'json')
+            deleted = run_etcdctl(member.client_url, 'del', '', '--prefix', '-w', 'json')
             self.assertEqual(deleted.returncode, 0, deleted.stderr)
             revision = str(json.loads(deleted.stdout)['header']['revision'])
-            compacted = etcdctl(member.client_url, '--command-timeout=60s', 'compact', revision, '--physical')
+            compacted = run_etcdctl(member.client_url, '--command-timeout=60s', 'compact', revision, '--physical', timeout=120)
             self.assertEqual(compacted.returncode, 0, compacted.stderr)
-            wait_until(lambda: etcdctl(member.client_url, 'put', 'again', 'x').returncode == 0, 'a write',
+            wait_until(lambda: run_etcdctl(member.client_url, 'put', 'again', 'x').returncode == 0, 'a write',
                        details=lambda: ''.join(member.lines))
 
     def enable_authentication(self, cluster: Cluster) -> None:
         """On the keys that the old version wrote."""
         for arguments in (('alarm', 'disarm'), ('user', 'add', 'root:secret'), ('user', 'grant-role', 'root', 'root'), ('auth', 'enable')):
-            done = etcdctl(cluster.endpoints, *arguments)
+            done = run_etcdctl(cluster.endpoints, *arguments)
             self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn('user name is empty', etcdctl(cluster.endpoints, 'get', 'n1').stderr)
-        self.assertIn('x', etcdctl(cluster.endpoints, '--user', 'root:secret', 'get', 'n1').stdout)
+        self.assertIn('user name is empty', run_etcdctl(cluster.endpoints, 'get', 'n1').stderr)
+        self.assertIn('x', run_etcdctl(cluster.endpoints, '--user', 'root:secret', 'get', 'n1').stdout)
 
     def wait_until_served(self, cluster: Cluster, name: str) -> None:
         """By this very member."""
-        wait_until(lambda: etcdctl(cluster.client_url(name), 'get', 'x').returncode == 0, f'{name} to serve',
+        wait_until(lambda: run_etcdctl(cluster.client_url(name), 'get', 'x').returncode == 0, f'{name} to serve',
                    details=lambda: cluster.last_words(name))
 
     def run_program(self, cluster: Cluster, name: str, program: Path) -> None:
@@ -176,7 +176,7 @@ class UpgradeTest(unittest.TestCase):
 
     def numbers(self, cluster: Cluster, name: str) -> set[int]:
         """The writer's keys, as this member has them."""
-        said = etcdctl(f'127.0.0.1:{cluster.client_ports[name]}', 'get', '--prefix', 'n', '--keys-only', '-w', 'json')
+        said = run_etcdctl(f'127.0.0.1:{cluster.client_ports[name]}', 'get', '--prefix', 'n', '--keys-only', '-w', 'json')
         self.assertEqual(said.returncode, 0, said.stderr)
         return {int(base64.b64decode(kv['key'])[1:]) for kv in json.loads(said.stdout)['kvs']}
 
