@@ -18,7 +18,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / 'property_tests/interop'))
-from member import free_port, wait_until  # noqa: E402
+from member import ServerProcess, free_port, wait_until  # noqa: E402
 
 # What kubeadm 1.34 writes to manifests/etcd.yaml, with other addresses.
 KUBEADM_COMMAND = """etcd --advertise-client-urls=https://localhost:{client} --cert-file={pki}/server.crt --client-cert-auth=true
@@ -51,11 +51,11 @@ class ImageTest(unittest.TestCase):
         self.config = json.loads((self.bundle / 'config.json').read_text(encoding='utf-8'))
         self.started = 0
         self.has_runtime = True
-        if self.start('lockstep', '--version').wait() != 0:
+        if self.run_in_image('lockstep', '--version').returncode != 0:
             print('crun cannot start a container here; using a chroot of the unpacked image', file=sys.stderr)
             self.has_runtime = False
 
-    def start(self, *command: str) -> 'subprocess.Popen[str]':
+    def in_image(self, *command: str) -> list[str]:
         """As a user whom the image does not know, on the host's network, like a static pod."""
         words = ['chroot', f'--userspec={ANY_USER}:{ANY_USER}', str(self.root), f'/usr/local/bin/{command[0]}', *command[1:]]
         if self.has_runtime:
@@ -67,10 +67,13 @@ class ImageTest(unittest.TestCase):
             self.started += 1
             words = ['crun', '--root', str(self.bundle / 'state'), '--cgroup-manager=disabled', 'run', '--bundle', str(self.bundle),
                      f'lockstep-{self.started}']
-        return self.enterContext(subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True))
+        return words
+
+    def run_in_image(self, *command: str) -> 'subprocess.CompletedProcess[str]':
+        return subprocess.run(self.in_image(*command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
 
     def test_a_member_serves_with_kubeadms_flags(self) -> None:
-        self.assertIn('etcd Version: 3.7.1', self.start('etcd', '--version').communicate()[0])
+        self.assertIn('etcd Version: 3.7.1', self.run_in_image('etcd', '--version').stdout)
         pki = self.root / PKI[1:]
         pki.mkdir(parents=True)
         subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=node', '-keyout', pki / 'server.key',
@@ -78,17 +81,16 @@ class ImageTest(unittest.TestCase):
         os.chown(pki / 'server.key', ANY_USER, ANY_USER)
         (self.root / 'etc/hosts').write_text('127.0.0.1 localhost\n', encoding='utf-8')  # as a kubelet provides it
         ports = {name: free_port() for name in ('client', 'peer', 'metrics')}
-        member = self.start(*KUBEADM_COMMAND.format(pki=PKI, **ports).split())
-        self.addCleanup(member.terminate)
+        member = ServerProcess(self.in_image(*KUBEADM_COMMAND.format(pki=PKI, **ports).split()))
+        self.addCleanup(member.stop)  # crun cannot forward SIGKILL
         metrics = f'http://127.0.0.1:{ports["metrics"]}'
         wait_until(lambda: member.poll() is not None or probe(metrics + '/readyz'), 'the startup probe')
         for path in ('/readyz', '/livez', '/health?exclude=NOSPACE&serializable=true'):
-            self.assertTrue(probe(metrics + path), path)
-        saved = self.start('lockstep', 'snapshot', 'save', '/tmp/backup.db', '--endpoints', f'https://localhost:{ports["client"]}',
-                           '--cacert', f'{PKI}/server.crt', '--cert', f'{PKI}/server.crt', '--key', f'{PKI}/server.key')
-        self.assertIn('Snapshot saved', saved.communicate()[0])
-        member.terminate()
-        member.wait(60)
+            self.assertTrue(probe(metrics + path), f'{path}\n{member.output()}')
+        saved = self.run_in_image('lockstep', 'snapshot', 'save', '/tmp/backup.db', '--endpoints', f'https://localhost:{ports["client"]}',
+                                  '--cacert', f'{PKI}/server.crt', '--cert', f'{PKI}/server.crt', '--key', f'{PKI}/server.key')
+        self.assertIn('Snapshot saved', saved.stdout)
+        member.stop()
         self.assertFalse(probe(metrics + '/livez'))
 
 

@@ -14,7 +14,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent.parent / 'property_tests/interop'))
-from member import Member, free_port, retry  # noqa: E402
+from member import Member, ServerProcess, free_port, retry  # noqa: E402
 
 LOCKSTEPD, PROMETHEUS = sys.argv[1:3]
 PROMTOOL = Path(PROMETHEUS).with_name('promtool')
@@ -61,10 +61,8 @@ class MonitoringTest(unittest.TestCase):
             'global': {'scrape_interval': '1s', 'evaluation_interval': '1s'}, 'rule_files': [str(ALERTS)],
             'scrape_configs': [{'job_name': 'lockstep', 'static_configs': [{'targets': [f'127.0.0.1:{self.member.client_port}']}]}],
         }), encoding='utf-8')
-        process = subprocess.Popen([PROMETHEUS, f'--config.file={settings}', f'--storage.tsdb.path={self.folder}/prometheus',
-                                    f'--web.listen-address=127.0.0.1:{port}'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
+        self.enterContext(ServerProcess([PROMETHEUS, f'--config.file={settings}', f'--storage.tsdb.path={self.folder}/prometheus',
+                                         f'--web.listen-address=127.0.0.1:{port}']))
 
         def check_rules() -> None:
             groups = json.loads(read(f'http://127.0.0.1:{port}/api/v1/rules'))['data']['groups']

@@ -81,8 +81,7 @@ class Troubled(Cluster):  # type: ignore[misc]
         for name in self.names:
             (self.root / f'{name}.log').unlink(missing_ok=True)
         with self:
-            wait_until(lambda: all('ready to serve' in self.last_words(name, 1000) for name in self.names),
-                       'all members to be ready', PATIENCE)
+            self.wait_until_ready(timeout=PATIENCE)
             victim = SMALL if kind == 'full disk' else self.chance.choice(self.names)
             chore = self.chance.choice([['defrag'], ['snapshot', 'save', str(self.root / 'backup')], ['endpoint', 'hashkv']])
             with (self.load(victim, 'mixed', '--clients', '20', '--rate', '2000', '--reads', '60'),

@@ -143,7 +143,7 @@ class ThreeMembers(FlightTest):
     def test_the_leader_renews_only_when_all_others_are_back(self) -> None:
         with Cluster(LOCKSTEPD, str(self.scratch), 3, flags=[SMALL, *RENEWS]) as cluster:
             wait_for(cluster)
-            wait_until(lambda: cluster.count_logged('ready to serve') == 3, 'all members to be ready', PATIENCE)
+            cluster.wait_until_ready(timeout=PATIENCE)
             leader = leader_of(cluster)
             url = cluster.client_url(leader)
             cluster.kill(next(name for name in cluster.names if name != leader))

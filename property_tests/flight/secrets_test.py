@@ -132,7 +132,7 @@ class Secrets(FlightTest):
             cluster.expect('m1')
             etcdctl(first, '--user', ROOT, 'member', 'add', 'm1', '--peer-urls', cluster.peer_url('m1'))
             cluster.join('m1')
-            wait_until(lambda: 'ready to serve' in cluster.last_words('m1', 1000), 'm1 to be ready', PATIENCE)
+            cluster.wait_until_ready('m1', timeout=PATIENCE)
             self.assertTrue((self.scratch / 'm1/store-2').exists(), 'it has received a snapshot')
             tokens += [token for name in cluster.names for token in use_secrets(cluster.client_ports[name])]
             etcdctl(first, '--user', ROOT, 'put', 'the last key', 'v')

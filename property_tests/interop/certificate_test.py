@@ -16,7 +16,6 @@ import socket
 import ssl
 import sys
 import tempfile
-import time
 import unittest
 from collections.abc import Iterator
 from unittest import mock
@@ -120,14 +119,11 @@ class ServerTest(unittest.TestCase):
             cluster.__exit__()
 
     def starts(self, cluster: Cluster) -> bool:
-        deadline = time.monotonic() + TIMEOUT
-        while 'serving client traffic' not in cluster.last_words('m0', 1000):
-            if not cluster.pids():
-                self.assertEqual(cluster.processes['m0'].returncode, 1, cluster.last_words('m0'))
-                return False
-            self.assertLess(time.monotonic(), deadline, cluster.last_words('m0'))
-            time.sleep(0.01)
-        return True
+        process = cluster.processes['m0']
+        if process.logs_before_exit('serving client traffic'):
+            return True
+        self.assertEqual(process.returncode, 1, cluster.last_words('m0'))
+        return False
 
 
 class CertificateTest(ServerTest):

@@ -4,7 +4,7 @@ import signal
 import subprocess
 import time
 
-from member import environment, free_port, metric, wait_until
+from member import READY, WAIT_SECONDS_MAX, ServerProcess, free_port, metric, wait_until
 from proxy import Proxy
 
 
@@ -67,8 +67,12 @@ class Cluster:
                 *self.flags]
 
     def start(self, name):
-        with open(os.path.join(self.directory, name + '.log'), 'ab') as log:
-            self.processes[name] = subprocess.Popen(self.command(name), stdout=log, stderr=log, env=environment())
+        self.processes[name] = ServerProcess(self.command(name), os.path.join(self.directory, name + '.log'))
+
+    def wait_until_ready(self, *names, timeout=WAIT_SECONDS_MAX):
+        """Until these members, or all, have logged since their last start that they serve. Fails if one of them exits first."""
+        for name in names or self.names:
+            self.processes[name].wait_for_log(READY, timeout)
 
     def kill(self, name):
         """kill -9; also what is paused dies."""

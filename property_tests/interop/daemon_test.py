@@ -11,13 +11,12 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import start_etcdctl  # noqa: E402
-from member import Member, environment, free_port, wait_until  # noqa: E402
+from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 60
@@ -104,20 +103,12 @@ class ConfigurationFile(Case):
 
     def test_a_member_starts_with_it(self):
         path = self.write()
-        with subprocess.Popen([PROGRAM, '--config-file', path, '--name=ignored'], stderr=subprocess.PIPE, text=True, env=environment()) as process:
-            try:
-                lines = []
-                for line in process.stderr:
-                    lines.append(line)
-                    if 'ready to serve client requests' in line:
-                        break
-                said = ''.join(lines)
-                self.assertIn('ready to serve client requests', said)
-                self.assertIn('so these flags are ignored', said)
-                self.assertIn('"name":"first"', said.replace('": "', '":"'))
-            finally:
-                process.terminate()
-                process.stderr.read()
+        with ServerProcess([PROGRAM, '--config-file', path, '--name=ignored']) as process:
+            process.wait_for_log()
+            said = process.output()
+            self.assertIn('so these flags are ignored', said)
+            self.assertIn('"name":"first"', said.replace('": "', '":"'))
+            process.stop()
 
     def test_a_check_says_what_a_start_would_do_and_does_nothing(self):
         result = run('--check', '--config-file', self.write())
@@ -254,25 +245,19 @@ class Life(Case):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as supervisor:
             supervisor.bind(path)
             supervisor.settimeout(SECONDS_MAX)
-            with subprocess.Popen(command, stderr=subprocess.DEVNULL, env=environment(NOTIFY_SOCKET=path)) as process:
-                try:
-                    self.assertEqual([supervisor.recv(100), supervisor.recv(100)], [b'EXTEND_TIMEOUT_USEC=60000000'] * 2)
-                    with socket.create_connection(('127.0.0.1', member.client_port), SECONDS_MAX) as client:
-                        client.sendall(b'GET /version HTTP/1.1\r\nHost: a\r\n\r\n')
-                        client.settimeout(1)
-                        with self.assertRaises(TimeoutError):
-                            client.recv(1)
-                finally:
-                    process.kill()
+            with ServerProcess(command, variables={'NOTIFY_SOCKET': path}):
+                self.assertEqual([supervisor.recv(100), supervisor.recv(100)], [b'EXTEND_TIMEOUT_USEC=60000000'] * 2)
+                with socket.create_connection(('127.0.0.1', member.client_port), SECONDS_MAX) as client:
+                    client.sendall(b'GET /version HTTP/1.1\r\nHost: a\r\n\r\n')
+                    client.settimeout(1)
+                    with self.assertRaises(TimeoutError):
+                        client.recv(1)
 
     def test_log_lines_never_go_into_data(self):
         member = Member(PROGRAM, self.data)
-        with subprocess.Popen(['sh', '-c', 'exec "$@" >&- 2>&-', 'sh', *member.command()], env=environment()) as process:
-            try:
-                wait_until(lambda: self.answers(member.client_port), 'a response')
-            finally:
-                process.terminate()
-        self.assertEqual(process.returncode, -signal.SIGTERM)
+        with ServerProcess(['sh', '-c', 'exec "$@" >&- 2>&-', 'sh', *member.command()]) as process:
+            wait_until(lambda: self.answers(member.client_port), 'a response')
+            self.assertEqual(process.stop(), -signal.SIGTERM)
         self.assertEqual(os.path.getsize(os.path.join(self.data, 'LOCK')), 0)
 
     @staticmethod
@@ -305,9 +290,7 @@ class Life(Case):
         with start_etcdctl(member.client_url, 'put', 'k', 'v'):
             wait_until(lambda: os.path.exists(hangs), 'the sync that hangs')
             member.process.send_signal(signal.SIGTERM)
-            while not any('received signal; shutting down' in line for line in member.lines):
-                self.assertIsNone(member.process.poll())
-                time.sleep(0.01)
+            member.process.wait_for_log('received signal; shutting down')
             self.assertEqual(member.stop(signal.SIGINT), -signal.SIGINT)
         os.remove(hang)
         member.prefix = []

@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, retry_etcdctl, wait_for  # noqa: E402
-from member import Member, environment, free_port, wait_until  # noqa: E402
+from member import Member, ServerProcess, environment, free_port  # noqa: E402
 
 LOCKSTEPD = os.path.abspath(sys.argv[1])
 REGISTRIES = [os.path.abspath(path) for path in sys.argv[1:3]]
@@ -105,7 +105,7 @@ class DiscoveryTest(unittest.TestCase):
         etcdctl(registry.client_url, 'put', '/_etcd/registry/early/_config/size', '1')
         registry.kill()
         cluster = self.begin('early', 1, ['--discovery-endpoints', f'127.0.0.1:{registry.client_port}'])
-        wait_until(lambda: 'retry connecting to discovery service' in cluster.last_words('m0', 1000), 'a failed connection')
+        cluster.processes['m0'].wait_for_log('retry connecting to discovery service')
         registry.start()
         self.has_met(cluster)
 
@@ -121,9 +121,8 @@ class DiscoveryTest(unittest.TestCase):
         command = [LOCKSTEPD, '--config-file', self.path('conf')]
         check = subprocess.run([*command, '--check'], capture_output=True, text=True, check=True, env=environment())
         self.assertIn(f'discovers its cluster with the token file at {registry.client_url}', check.stdout)
-        with subprocess.Popen(command, stderr=subprocess.DEVNULL, env=environment()) as process:
+        with ServerProcess(command):
             retry_etcdctl(f'http://127.0.0.1:{port}', 'put', 'k', 'v')
-            process.kill()
 
     def test_records_are_those_of_etcd(self) -> None:
         """The same member, once of lockstepd and once of etcd, at two registers."""

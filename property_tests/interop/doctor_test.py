@@ -23,7 +23,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, retry_etcdctl, wait_for  # noqa: E402
-from member import READY, environment, free_port, retry, wait_until  # noqa: E402
+from member import environment, free_port, retry, wait_until  # noqa: E402
 from mounts import IN_NAMESPACE, enter_namespace, mounted  # noqa: E402
 
 LOCKSTEP, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -62,7 +62,7 @@ class DoctorTest(unittest.TestCase):
 
     def start_ready(self, size: int, *flags: str, **more: Any) -> Cluster:
         cluster = self.start(size, *flags, **more)
-        wait_until(lambda: all(READY in cluster.last_words(name, lines=0) for name in cluster.names), 'all members to be ready')
+        cluster.wait_until_ready()
         wait_for(cluster)
         return cluster
 

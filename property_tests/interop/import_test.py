@@ -19,7 +19,7 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, retry_etcdctl, run_etcdctl, wait_for  # noqa: E402
-from member import READY, environment, free_port, wait_until  # noqa: E402
+from member import environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = shutil.which('etcdutl', path=os.path.dirname(ETCD)) or 'etcdctl'
@@ -57,11 +57,9 @@ class Case(unittest.TestCase):
 
     def start_all(self, program: str) -> None:
         self.cluster.program = program
-        wanted = {name: self.cluster.last_words(name, lines=0).count(READY) + 1 for name in self.cluster.names}
         for name in self.cluster.names:
             self.cluster.start(name)
-        wait_until(lambda: self.cluster.dead() or all(self.cluster.last_words(name, lines=0).count(READY) >= count
-                                                      for name, count in wanted.items()), 'all members')
+        self.cluster.wait_until_ready()
         self.assertFalse(self.cluster.dead(), ''.join(self.cluster.last_words(name, 3) for name in self.cluster.dead()))
 
     def restore_all(self, backup: Path) -> None:

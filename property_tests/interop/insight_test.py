@@ -23,7 +23,7 @@ import grpc
 from etcd3 import etcdrpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, environment, free_port, wait_until  # noqa: E402
+from member import Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 30
@@ -109,12 +109,10 @@ class Outputs(Case):
         with open(config, 'w', encoding='utf-8') as file:
             file.write(f'data-dir: {self.path("data")}\nlog-format: console\nlog-outputs: [{log}]\n'
                        f'listen-client-urls: http://127.0.0.1:{client}\nlisten-peer-urls: http://127.0.0.1:{free_port()}\n')
-        with subprocess.Popen([PROGRAM, '--config-file', config], stderr=subprocess.PIPE, env=environment()) as process:
-            try:
-                wait_until(lambda: '\tready to serve client requests' in text_of(log), 'the line in the file')
-            finally:
-                process.terminate()
-            self.assertEqual(process.communicate()[1], b'')
+        with ServerProcess([PROGRAM, '--config-file', config]) as process:
+            wait_until(lambda: '\tready to serve client requests' in text_of(log), 'the line in the file')
+            process.stop()
+            self.assertEqual(process.output(), '')
         self.assertRegex(text_of(log), r'(?m)^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z\tinfo\t\S+\t.+')
 
     def test_what_cannot_be_is_refused_also_by_a_check(self) -> None:

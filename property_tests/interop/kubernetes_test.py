@@ -26,7 +26,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import etcdctl  # noqa: E402
-from member import environment, metric, wait_until  # noqa: E402
+from member import ServerProcess, environment, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, ETCD = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDCTL, ETCDUTL = (os.path.join(os.path.dirname(ETCD), name) for name in ('etcdctl', 'etcdutl'))
@@ -111,7 +111,7 @@ class ApiClient:
 class KubernetesTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, ServerProcess] = {}
         self.addCleanup(lambda: self.stop(signal.SIGKILL, *self.processes))
         run('ip', 'link', 'set', 'lo', 'up')
         for address in ADDRESSES:
@@ -150,8 +150,7 @@ class KubernetesTest(unittest.TestCase):
 
     def start(self, program: str, *names: str) -> None:
         for name in names:
-            with open(self.folder / f'{name}.log', 'ab') as log:
-                self.processes[name] = subprocess.Popen([program, *self.commands[name]], stdout=log, stderr=log, env=environment())
+            self.processes[name] = ServerProcess([program, *self.commands[name]], self.folder / f'{name}.log')
 
     def stop(self, how: int, *names: str) -> None:
         for name in names:

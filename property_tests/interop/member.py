@@ -1,14 +1,16 @@
-"""A real lockstepd as a child process, for tests: on free ports of the loopback, with its data in a directory of the test."""
+"""Real servers as child processes of a test, on free loopback ports, and the loop that waits for them."""
+import io
 import json
 import os
 import random
 import signal
 import socket
 import subprocess
-import threading
 import time
 import urllib.request
-from collections.abc import Callable
+import weakref
+from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any
 
 READY = 'ready to serve client requests'
@@ -18,6 +20,7 @@ START_SECONDS_MAX = 60
 PORT_CLAIMS = []
 PORT_CLAIMS_MAX = 100
 WAIT_SECONDS_MAX = 60
+LOG_TAIL_LENGTH = 10_000  # characters of a log in a failure message
 
 
 def free_port():
@@ -87,6 +90,49 @@ def environment(**more):
     return kept
 
 
+class ServerProcess(subprocess.Popen[bytes]):
+    """A running server. The tests start all their servers with this class. The end of a `with` block kills the process.
+
+    If `log` names a file, stdout and stderr are appended to it. Otherwise stderr is kept in memory. The process has the variables of
+    environment(), and `variables`.
+    """
+
+    def __init__(self, command: Sequence[str | Path], log: str | Path | None = None, *, cwd: str | Path | None = None,
+                 variables: dict[str, str] | None = None) -> None:
+        self._log = os.open(log, os.O_RDWR | os.O_APPEND | os.O_CREAT, 0o666) if log else os.memfd_create('stderr')
+        weakref.finalize(self, os.close, self._log)  # the output stays readable after the process has exited
+        self._log_start = os.fstat(self._log).st_size
+        super().__init__(command, stdin=subprocess.DEVNULL, stdout=self._log if log else None, stderr=self._log, cwd=cwd,
+                         env=environment(**(variables or {})))
+
+    def output(self) -> str:
+        """Returns the log from the start of this process on. While it runs, an incomplete last line is left out."""
+        is_running = self.poll() is None
+        text = os.pread(self._log, os.fstat(self._log).st_size, self._log_start).decode(errors='replace')
+        return text[:text.rfind('\n') + 1] if is_running else text
+
+    def logs_before_exit(self, text: str, timeout: float = WAIT_SECONDS_MAX) -> bool:
+        """Waits until the process logs `text` or exits, and returns whether it has logged it."""
+        wait_until(lambda: self.poll() is not None or text in self.output(), f'the log line "{text}"', timeout, interval=0.01,
+                   details=lambda: self.output()[-LOG_TAIL_LENGTH:])
+        return text in self.output()
+
+    def wait_for_log(self, text: str = READY, timeout: float = WAIT_SECONDS_MAX) -> None:
+        """Waits until the process logs `text`, by default that it is ready. Fails at once if it exits without doing so."""
+        if not self.logs_before_exit(text, timeout):
+            raise AssertionError(f'{self.args!r} exited with {self.returncode} before it logged "{text}":\n'
+                                 + self.output()[-LOG_TAIL_LENGTH:])
+
+    def stop(self, how: int = signal.SIGTERM) -> int:
+        """Sends the signal unless the process has exited, waits for the exit, and returns `returncode`."""
+        self.send_signal(how)
+        return self.wait(START_SECONDS_MAX)
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+        self.wait()
+
+
 class Member:
     """`with Member(program, directory) as member:` is ready when the body begins, and stopped gracefully behind it."""
 
@@ -95,7 +141,6 @@ class Member:
         self.flags, self.prefix = list(flags), list(prefix)
         self.client_port, self.peer_port = free_port(), free_port()
         self.process = None
-        self.lines = []  # of stderr, since the last start
         self.start_seconds = None
 
     @property
@@ -112,23 +157,19 @@ class Member:
     def start(self):
         """Starts it and waits until it serves."""
         begin = time.monotonic()
-        self.lines = []
-        self._ready = threading.Event()
-        self.process = subprocess.Popen(self.command(), stderr=subprocess.PIPE, text=True, errors='replace', env=environment())
-        self._reader = threading.Thread(target=self._read, args=(self.process.stderr,), daemon=True)
-        self._reader.start()
-        while not self._ready.wait(0.01):
-            if self.process.poll() is not None or time.monotonic() - begin > START_SECONDS_MAX:
-                self.kill()
-                raise AssertionError('lockstepd did not become ready:\n' + ''.join(self.lines))
+        self.process = ServerProcess(self.command())
+        try:
+            self.process.wait_for_log(READY, START_SECONDS_MAX)
+        except AssertionError:
+            self.kill()
+            raise
         self.start_seconds = time.monotonic() - begin
         return self
 
-    def _read(self, stderr):
-        for line in stderr:
-            self.lines.append(line)
-            if READY in line:
-                self._ready.set()
+    @property
+    def lines(self):
+        """Of stderr, since the last start."""
+        return io.StringIO(self.process.output()).readlines() if self.process else []
 
     def log(self):
         """The log lines as objects; a line that is no JSON fails."""
@@ -136,18 +177,11 @@ class Member:
 
     def stop(self, how=signal.SIGTERM):
         """Asks it to stop; returns how it ended, as subprocess tells it."""
-        self.process.send_signal(how)
-        code = self.process.wait(START_SECONDS_MAX)
-        self._reader.join()
-        self.process.stderr.close()
-        return code
+        return self.process.stop(how)
 
     def kill(self):
-        if self.process.poll() is None:
-            self.process.kill()
+        self.process.kill()
         self.process.wait()
-        self._reader.join()
-        self.process.stderr.close()
 
     def __enter__(self):
         return self.start()

@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import etcdctl, etcdctl_error  # noqa: E402
-from member import Member, environment  # noqa: E402
+from member import Member, ServerProcess, environment  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 HEALTHY_SECONDS = 6  # connections must have stood for five before a voter is added or removed
@@ -61,10 +61,8 @@ class MembershipTest(unittest.TestCase):
         named = re.search(r'ETCD_INITIAL_CLUSTER="(.*)"', said).group(1)
         self.assertIn(f'{name}={self.peer_url(name)}', named.split(','))
 
-    def exits(self, one):
-        code = one.process.wait(30)
-        one._reader.join()
-        one.process.stderr.close()
+    def exits(self, one, seconds=30):
+        code = one.process.wait(seconds)
         self.assertIn('the member has been permanently removed from the cluster', ''.join(one.lines))
         return code
 
@@ -110,10 +108,8 @@ class MembershipTest(unittest.TestCase):
         id_of_b = self.listed('a')['b'][0]
         self.assertRegex(self.etcdctl('c', 'member', 'remove', id_of_b), r'Member +[0-9a-f]+ removed from cluster')
         self.assertEqual(self.exits(b), 0)
-        b.process = subprocess.Popen(b.command(), stderr=subprocess.PIPE, text=True, errors='replace', env=environment())
-        said = b.process.communicate(timeout=60)[1]
-        self.assertEqual(b.process.returncode, 0, said)
-        self.assertIn('the member has been permanently removed from the cluster', said)
+        b.process = ServerProcess(b.command())
+        self.assertEqual(self.exits(b, 60), 0, b.process.output())
         self.assertEqual(self.etcdctl('a', 'get', 'k', '--print-value-only'), 'w\n')
 
         # Whoever would join must say who is there.

@@ -22,7 +22,6 @@ from etcdctl import etcdctl, etcdctl_error, retry_etcdctl  # noqa: E402
 from member import free_port, wait_until  # noqa: E402
 
 LOCKSTEP, PROGRAM = (os.path.abspath(path) for path in sys.argv[1:3])
-READY = 'ready to serve client requests'
 SECONDS = int(sys.argv[3]) if len(sys.argv) > 3 else 35
 COMMAND_TIMEOUT = '--command-timeout=8s'
 
@@ -51,16 +50,6 @@ class MembershipTest(unittest.TestCase):
         wait_until(lambda: not self.members()[name][1], f'the promotion of {name}', 10)
         self.assertEqual(self.members()[name][1:], (False, True))
 
-    def serves(self, name, times=1):
-        path = os.path.join(self.cluster.directory, name + '.log')
-        deadline = time.monotonic() + 30
-        while time.monotonic() < deadline:
-            with open(path, encoding='utf-8', errors='replace') as log:
-                if log.read().count(READY) >= times:
-                    return
-            time.sleep(0.05)
-        self.fail(f'{name} does not serve:\n' + self.cluster.last_words(name))
-
     def ends(self, name):
         """By itself."""
         try:
@@ -82,7 +71,7 @@ class MembershipTest(unittest.TestCase):
         self.retried('member', 'add', 'm3', '--learner', f'--peer-urls={cluster.peer_url("m3")}', endpoints=self.first)
         self.assertEqual(self.members()[cluster.peer_url('m3')][1:], (True, False))
         cluster.join('m3')
-        self.serves('m3')
+        cluster.wait_until_ready('m3')
         # What a learner serves.
         learner = f'127.0.0.1:{cluster.client_ports["m3"]}'
         self.assertIn('rpc not supported for learner', etcdctl_error(learner, COMMAND_TIMEOUT, 'get', 'k'))
@@ -95,7 +84,7 @@ class MembershipTest(unittest.TestCase):
         cluster.expect('m4')
         self.retried('member', 'add', 'm4', f'--peer-urls={cluster.peer_url("m4")}', endpoints=self.first)
         cluster.join('m4')
-        self.serves('m4')
+        cluster.wait_until_ready('m4')
         self.retried('endpoint', 'health')
         self.assertEqual({name for name, (_, is_learner, has_started) in self.members().items() if has_started and not is_learner},
                          set(cluster.names))
@@ -107,7 +96,7 @@ class MembershipTest(unittest.TestCase):
         self.cluster.peer_ports[name] = free_port()
         self.retried('member', 'update', self.members()[name][0], f'--peer-urls={self.cluster.peer_url(name)}', endpoints=self.first)
         self.cluster.start(name)
-        self.serves(name, 2)
+        self.cluster.wait_until_ready(name)
         self.retried('get', 'k', endpoints=f'127.0.0.1:{self.cluster.client_ports[name]}')
 
     def replace(self, name):
@@ -118,7 +107,7 @@ class MembershipTest(unittest.TestCase):
         self.retried('member', 'add', name, f'--peer-urls={self.cluster.peer_url(name)}', endpoints=self.first)
         self.cluster.initial[name] = ['m0', 'm1', 'm2']
         self.cluster.join(name)
-        self.serves(name, 2)
+        self.cluster.wait_until_ready(name)
         self.retried('get', 'k', endpoints=f'127.0.0.1:{self.cluster.client_ports[name]}')
 
     @unittest.skipIf(shutil.which('etcdctl') is None, 'no etcdctl')
@@ -128,8 +117,7 @@ class MembershipTest(unittest.TestCase):
         with Cluster(PROGRAM, folder, 3) as cluster:
             self.cluster = cluster
             self.first = cluster.endpoints
-            for name in cluster.names:
-                self.serves(name)
+            cluster.wait_until_ready()
             drive = Drive(LOCKSTEP, cluster.endpoints, os.path.join(folder, 'history'), SECONDS)
             self.grow()
             self.move('m4')

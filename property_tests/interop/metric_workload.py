@@ -6,7 +6,6 @@ import re
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import grpc
@@ -43,7 +42,7 @@ class Workload:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         for name in cluster.names:
-            self.wait_for_start(name, 1)
+            self.wait_for_start(name)
         wait_until(lambda: any(self.value(name, 'etcd_server_is_leader') for name in cluster.names), 'a leader')
         names = sorted(cluster.names, key=lambda name: -self.value(name, 'etcd_server_is_leader'))
         self.running = dict(zip(['leader', 'follower1', 'follower2'], names))
@@ -72,10 +71,9 @@ class Workload:
     def member_id(self, name: str) -> str:
         return str(re.findall(r'etcd_server_id\{server_id="(\w+)"', self.page(name))[0])
 
-    def wait_for_start(self, name: str, count: int) -> None:
+    def wait_for_start(self, name: str) -> None:
         """By the log, because a probe would change the metrics."""
-        log = Path(self.cluster.directory, name + '.log')
-        wait_until(lambda: log.read_bytes().count(b'serving client traffic') >= count, f'{name} to start')
+        self.cluster.processes[name].wait_for_log('serving client traffic')
 
     def wait_for_followers(self) -> None:
         wait_until(lambda: len({self.value(name, 'etcd_server_proposals_applied_total') for name in self.running.values()}) == 1,
@@ -223,7 +221,7 @@ class Workload:
             with refused():
                 self.http('/v3/cluster/member/promote', {'ID': member})
         self.cluster.join('new')
-        self.wait_for_start('new', 1)
+        self.wait_for_start('new')
         self.running['learner'] = 'new'
 
     def promote(self) -> None:
@@ -241,7 +239,7 @@ class Workload:
         self.cluster.processes[name].terminate()
         self.cluster.processes[name].wait(TIMEOUT)
         self.cluster.start(name)
-        self.wait_for_start(name, 2)
+        self.wait_for_start(name)
 
     def after_restart(self) -> None:
         with self.connect('leader') as channel:

@@ -6,7 +6,6 @@ usage: prometheus_test.py LOCKSTEPD PROMETHEUS
 import contextlib
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import threading
@@ -21,7 +20,7 @@ import etcd3
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import PATIENCE, etcdctl, leader_of, start_watch, wait_for  # noqa: E402
-from member import free_port, wait_until  # noqa: E402
+from member import ServerProcess, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, PROMETHEUS = (os.path.abspath(path) for path in sys.argv[1:3])
 
@@ -57,17 +56,14 @@ class Prometheus:
         with open(settings, 'w', encoding='utf-8') as file:
             job = {'job_name': 'etcd', 'static_configs': [{'targets': targets}]}
             json.dump({'global': {'scrape_interval': '1s'}, 'scrape_configs': [job]}, file)
-        with open(os.path.join(folder, 'prometheus.log'), 'wb') as log:
-            self.process = subprocess.Popen(
-                [PROMETHEUS, '--config.file=' + settings, '--storage.tsdb.path=' + os.path.join(folder, 'prometheus'),
-                 f'--web.listen-address=127.0.0.1:{self.port}'], stdout=log, stderr=log)
+        self.process = ServerProcess([PROMETHEUS, '--config.file=' + settings, '--storage.tsdb.path=' + os.path.join(folder, 'prometheus'),
+                                      f'--web.listen-address=127.0.0.1:{self.port}'])
 
     def __enter__(self) -> 'Prometheus':
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.process.terminate()
-        self.process.wait()
+        self.process.stop()
 
     def value(self, expression: str) -> float:
         """At its last look; 0: it knows of no such thing."""

@@ -8,7 +8,6 @@ DOCS is the page of the manual that has the configuration of HAProxy.
 import os
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -16,7 +15,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, retry_etcdctl, start_watch, wait_for  # noqa: E402
-from member import environment, free_port, wait_until  # noqa: E402
+from member import ServerProcess, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, PAGE = (os.path.abspath(path) for path in sys.argv[1:3])
 ETCD = os.path.abspath(sys.argv[3]) if len(sys.argv) > 3 else None
@@ -44,10 +43,7 @@ class ProxiesTest(unittest.TestCase):
         wait_for(self.cluster)
 
     def start(self, *command: str) -> None:
-        with open(os.path.join(self.folder, 'proxies.log'), 'ab') as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.folder, env=environment())
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.enterContext(ServerProcess(command, os.path.join(self.folder, 'proxies.log'), cwd=self.folder))
 
     @unittest.skipUnless(ETCD and os.path.exists(ETCD), 'etcd 3.7 is not installed')
     def test_the_gateway_and_the_grpc_proxy_of_etcd(self) -> None:

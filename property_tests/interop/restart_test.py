@@ -18,34 +18,22 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Drive  # noqa: E402
 
 LOCKSTEP, LOCKSTEPD = (os.path.abspath(path) for path in sys.argv[1:3])
-READY = 'ready to serve client requests'
 SECONDS = 14
 
 
 class RestartTest(unittest.TestCase):
-    def serves_again(self, cluster, name, times):
-        path = os.path.join(cluster.directory, name + '.log')
-        deadline = time.monotonic() + 20
-        while time.monotonic() < deadline:
-            with open(path, encoding='utf-8', errors='replace') as log:
-                if log.read().count(READY) >= times:
-                    return
-            time.sleep(0.02)
-        self.fail(f'{name} does not serve:\n' + cluster.last_words(name))
-
     def test_a_rolling_restart_loses_nothing(self):
         folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, folder, True)
         with Cluster(LOCKSTEPD, folder, 3) as cluster:
-            for name in cluster.names:
-                self.serves_again(cluster, name, 1)
+            cluster.wait_until_ready()
             drive = Drive(LOCKSTEP, cluster.endpoints, os.path.join(folder, 'history'), SECONDS)
             for name in cluster.names:
                 time.sleep(2)
                 cluster.processes[name].send_signal(signal.SIGTERM)
                 self.assertEqual(cluster.processes[name].wait(20), -signal.SIGTERM)
                 cluster.start(name)
-                self.serves_again(cluster, name, 2)
+                cluster.wait_until_ready(name, timeout=20)
             code, out, err = drive.finish(120)
         self.assertEqual(code, 0, out + err)
         report = json.loads(out)

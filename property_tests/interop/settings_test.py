@@ -14,13 +14,12 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import threading
 import unittest
 from collections.abc import Iterator, Mapping
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
-from member import READY, environment, free_port  # noqa: E402
+from member import READY, ServerProcess, environment, free_port  # noqa: E402
 
 IS_ETCD = len(sys.argv) > 2
 PROGRAM = os.path.abspath(sys.argv[2 if IS_ETCD else 1])
@@ -99,22 +98,10 @@ class Case(unittest.TestCase):
     @contextlib.contextmanager
     def started(self, flags: list[str], until: str = READY, **variables: str) -> Iterator[str]:
         """Yields the log up to the line with `until`, or to the end of the process."""
-        with subprocess.Popen([PROGRAM, *flags], cwd=self.folder, env=environment(**variables), stderr=subprocess.PIPE, encoding='utf-8',
-                              errors='replace') as process:
-            assert process.stderr is not None
-            watchdog = threading.Timer(SECONDS_MAX, process.kill)
-            watchdog.start()
-            log = ''
-            while until not in log and (line := process.stderr.readline()):
-                log += line
-            drain = threading.Thread(target=process.stderr.read)
-            drain.start()
-            try:
-                yield log
-            finally:
-                watchdog.cancel()
-                process.kill()
-                drain.join()
+        with ServerProcess([PROGRAM, *flags], cwd=self.folder, variables=variables) as process:
+            process.logs_before_exit(until)
+            before, found, after = process.output().partition(until)
+            yield before + found + after.partition('\n')[0]
 
     def assert_starts(self, flags: list[str], **variables: str) -> None:
         with self.started(flags, READY, **variables) as log:

@@ -25,7 +25,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
-from member import READY, environment, free_port, metric, wait_until  # noqa: E402
+from member import environment, free_port, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOURCE), 'etcdutl')
@@ -76,7 +76,7 @@ class StandbyTest(unittest.TestCase):
     def start(self, program: str, size: int, *flags: str, **more: Any) -> Cluster:
         cluster = Cluster(program, tempfile.mkdtemp(dir=self.folder), size, flags=flags, **more)
         self.enterContext(cluster)
-        wait_until(lambda: all(READY in cluster.last_words(name, lines=0) for name in cluster.names), 'all members to be ready')
+        cluster.wait_until_ready()
         return cluster
 
     def start_standby(self, *flags: str, size: int = 1) -> None:

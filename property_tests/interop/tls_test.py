@@ -104,7 +104,7 @@ class TlsTest(unittest.TestCase):
         cluster = self.start(3, '--auto-tls', '--peer-auto-tls')
         for name in cluster.names:
             fixtures = os.path.join(self.folder, name, 'fixtures')
-            self.wait_for_line(cluster, name, 'ready to serve client requests')
+            cluster.wait_until_ready(name)
             self.assertEqual(os.stat(os.path.join(fixtures, 'client', 'key.pem')).st_mode & 0o777, 0o600)
         trusted = os.path.join(self.folder, 'm0', 'fixtures', 'client', 'cert.pem')
         self.assertEqual(etcdctl(cluster.client_url('m0'), '--cacert', trusted, 'put', 'a', '1'), 'OK\n')
@@ -126,7 +126,7 @@ class TlsTest(unittest.TestCase):
         flags = [argument if argument != self.authority.path('crt') else trusted for argument in [*self.side(), *self.side('peer-')]]
         cluster = self.start(3, *flags, '--client-crl-file', self.revocations)
         for name in cluster.names:
-            self.wait_for_line(cluster, name, 'ready to serve client requests')
+            cluster.wait_until_ready(name)
         load = Load([cluster.client_ports[name] for name in cluster.names], trusted, self.client)
         try:
             load.wait_for_calls()
@@ -158,10 +158,8 @@ class TlsTest(unittest.TestCase):
 
         def restart(name: str) -> None:
             cluster.kill(name)
-            with open(os.path.join(self.folder, name + '.log'), 'w', encoding='utf-8'):
-                pass
             cluster.start(name)
-            self.wait_for_line(cluster, name, 'ready to serve client requests')
+            cluster.wait_until_ready(name)
             self.assertEqual(self.etcdctl(plain[name], 'get', 'a', '--print-value-only'), '1\n')
 
         # First each one learns to speak TLS, and goes on listening without.
