@@ -21,8 +21,9 @@ import tempfile
 import time
 from typing import Callable, NamedTuple
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from servers import field, framed, free_port  # noqa: E402
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
+from member import ServerProcess, free_port, wait_until  # noqa: E402
+from servers import field, framed  # noqa: E402
 
 MIB = 1 << 20
 VALUE = b'v' * 1_000_000
@@ -95,19 +96,16 @@ class Member:
     def __init__(self, binary: str, limit: int, directory: str, keys: str) -> None:
         self.ports = {name: free_port() for name in ('client', 'tls', 'peer', 'metrics')}
         url = {name: f'{"https" if name == "tls" else "http"}://127.0.0.1:{port}' for name, port in self.ports.items()}
-        self.process = subprocess.Popen(
+        self.process = ServerProcess(
             [binary, f'--data-dir={directory}/data', f'--memory-limit={limit}', f'--listen-client-urls={url["client"]},{url["tls"]}',
              f'--advertise-client-urls={url["client"]}', f'--listen-peer-urls={url["peer"]}', f'--initial-cluster=default={url["peer"]}',
              f'--initial-advertise-peer-urls={url["peer"]}', f'--listen-metrics-urls={url["metrics"]}', f'--cert-file={keys}/cert',
-             f'--key-file={keys}/key'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+             f'--key-file={keys}/key'])
 
     def await_start(self) -> None:
         """Until it serves."""
-        deadline = time.monotonic() + 60
-        while not self.call(PUT, field(1, b'first')):
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                sys.exit('the member does not start')
-            time.sleep(0.05)
+        self.process.wait_for_log()
+        wait_until(lambda: self.call(PUT, field(1, b'first')), 'the first put', interval=0.05)
 
     def mib(self, what: str) -> int:
         """A line of its status."""

@@ -12,6 +12,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import json
+import math
 import os
 import shutil
 import subprocess
@@ -26,7 +27,8 @@ from typing import Any
 import grpc
 from etcd3 import etcdrpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
+from member import retry, wait_until  # noqa: E402
 from servers import Server  # noqa: E402
 
 MIB = 1 << 20
@@ -100,12 +102,15 @@ def restart(server: Server) -> float:
     server.end()
     begin = time.monotonic()
     server.process = server.processes[0] = server.launch(0)
-    while server.process.poll() is None:
-        with contextlib.suppress(grpc.RpcError), connect(server) as channel:
+
+    def read() -> None:
+        if server.process.poll() is not None:
+            sys.exit(f'{server.name} does not start; see {server.log.name}')
+        with connect(server) as channel:
             revision_of(channel)
-            return time.monotonic() - begin
-        time.sleep(0.01)
-    sys.exit(f'{server.name} does not start; see {server.log.name}')
+
+    retry(read, 'a read', grpc.RpcError, math.inf, interval=0.01)
+    return time.monotonic() - begin
 
 
 def measure(options: argparse.Namespace, server: Server) -> Iterator[tuple[str, float]]:
@@ -162,8 +167,8 @@ def soak(options: argparse.Namespace, server: Server) -> None:
             return process
 
         loads = [start(bench_command(options, server, 'txn', '--fill', '--clients', 300, '--rate', options.rate, '--seconds', seconds))]
-        while (revision := revision_of(channel)) <= options.keys and loads[0].poll() is None:
-            time.sleep(1)
+        wait_until(lambda: revision_of(channel) > options.keys or loads[0].poll() is not None, 'all keys', math.inf, interval=1)
+        revision = revision_of(channel)
         loads.append(start(bench_command(options, server, 'lease', '--leases', 5000, '--rate', 500, '--operations', 500 * seconds)))
         start(['etcdctl', '--endpoints', server.endpoint, 'watch', '--prefix', '/registry/secrets/'], subprocess.DEVNULL)
         begin, periods = time.monotonic(), int(seconds / options.compaction_seconds)

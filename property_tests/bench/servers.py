@@ -4,10 +4,13 @@ import os
 import shutil
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'interop'))
+from etcdctl import etcdctl  # noqa: E402
+from member import ServerProcess, free_port, wait_until  # noqa: E402
 
 TICKS = os.sysconf('SC_CLK_TCK')
 
@@ -36,11 +39,6 @@ def framed(message):
 
 # --- servers ---
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(('127.0.0.1', 0))
-        return probe.getsockname()[1]
-
 
 class Server:
     """A single member with fresh data, or a cluster of several; stop() removes it. Requests go to the leader."""
@@ -59,23 +57,24 @@ class Server:
         cluster = ','.join(f'bench{i}={url}' for i, url in enumerate(peer_urls))
         url = f'http://127.0.0.1:{self.client_ports[i]}'
         data = f'{self.directory}/data' if i == 0 else f'{self.directory}/data{i}'
-        return subprocess.Popen(
+        return ServerProcess(
             [self.binary, f'--name=bench{i}', f'--data-dir={data}', f'--listen-client-urls={url}',
              f'--advertise-client-urls={url}', f'--listen-peer-urls={peer_urls[i]}',
              f'--initial-advertise-peer-urls={peer_urls[i]}', f'--initial-cluster={cluster}', '--log-level=warn',
              f'--quota-backend-bytes={64 << 30}'],  # some loads write more than the usual two gigabytes
-            stdout=self.log, stderr=self.log)
+            self.log.name)
 
     def await_port(self, i):
-        deadline = time.monotonic() + 120
-        while True:
+        def listens():
+            if self.processes[i].poll() is not None:
+                sys.exit(f'{self.name} does not start; see {self.log.name}')
             try:
                 with socket.create_connection(('127.0.0.1', self.client_ports[i]), 1):
-                    return
+                    return True
             except OSError:
-                if time.monotonic() > deadline or self.processes[i].poll() is not None:
-                    sys.exit(f'{self.name} does not start; see {self.log.name}')
-                time.sleep(0.05)
+                return False
+
+        wait_until(listens, f'{self.name} to listen; see {self.log.name}', 120, interval=0.05)
 
     def start(self):
         self.processes = [self.launch(i) for i in range(len(self.client_ports))]
@@ -92,8 +91,7 @@ class Server:
         if len(self.client_ports) == 1:
             return 0
         endpoints = ','.join(f'127.0.0.1:{port}' for port in self.client_ports)
-        out = subprocess.run(['etcdctl', '--endpoints', endpoints, 'endpoint', 'status', '-w', 'json'],
-                             env={**os.environ, 'ETCDCTL_API': '3'}, capture_output=True, text=True, check=True).stdout
+        out = etcdctl(endpoints, 'endpoint', 'status', '-w', 'json')
         for i, one in enumerate(json.loads(out)):
             if one['Status']['leader'] == one['Status']['header']['member_id']:
                 return i

@@ -12,17 +12,19 @@ import argparse
 import glob
 import itertools
 import json
+import math
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable
 from typing import IO, Any
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ('.', '../interop')]
 from bare import Connection, Others, percentile, watch_request  # noqa: E402
+from etcdctl import etcdctl  # noqa: E402
+from member import retry  # noqa: E402
 from servers import Server, field  # noqa: E402
 
 KV, LEASE, MAINTENANCE = '/etcdserverpb.KV/', '/etcdserverpb.Lease/', '/etcdserverpb.Maintenance/'
@@ -230,8 +232,7 @@ ALONE = (ranges_at_once, page, read_only_transaction, writing_transaction, every
 
 def status(server: Server, i: int = 0) -> dict[str, Any]:
     endpoint = f'127.0.0.1:{server.client_ports[i]}'
-    out = subprocess.run(['etcdctl', '--command-timeout', '60s', '--endpoints', endpoint, 'endpoint', 'status', '-w', 'json'],
-                         env={**os.environ, 'ETCDCTL_API': '3'}, capture_output=True, text=True, check=True).stdout
+    out = etcdctl(endpoint, '--command-timeout=60s', 'endpoint', 'status', '-w', 'json', timeout=120)
     return dict(json.loads(out)[0]['Status'])
 
 
@@ -243,8 +244,7 @@ def promotion(bench: Bench) -> None:
     to = (leader + 1) % 3
 
     def move() -> None:
-        subprocess.run(['etcdctl', '--endpoints', server.endpoint, 'move-leader', f'{status(server, to)["header"]["member_id"]:x}'],
-                       env={**os.environ, 'ETCDCTL_API': '3'}, capture_output=True, check=True)
+        etcdctl(server.endpoint, 'move-leader', f'{status(server, to)["header"]["member_id"]:x}')
         time.sleep(LEAST_SECONDS)
     bench.measure('another leader, with so many leases', move, repeats=False, version_port=server.client_ports[to])
 
@@ -260,13 +260,10 @@ def install(bench: Bench) -> None:
     goal = int(status(server)['raftIndex'])
 
     def wait() -> None:
-        while True:
-            try:
-                if int(status(server, away)['raftIndex']) >= goal:
-                    return
-            except subprocess.CalledProcessError:
-                pass
-            time.sleep(0.1)
+        def check() -> None:
+            assert int(status(server, away)['raftIndex']) >= goal
+
+        retry(check, 'the member to catch up', timeout=math.inf)
     bench.measure('a member that gets a snapshot', wait, repeats=False, version_port=server.client_ports[away])
 
 
