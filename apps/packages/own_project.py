@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
-from member import free_port  # noqa: E402
+from member import ServerProcess, free_port  # noqa: E402
 
 TIMEOUT_SECONDS = 60
 
@@ -40,14 +40,9 @@ def copy_seats(project: Path) -> None:
 
 def start_members(test: unittest.TestCase, commands: list[list[str]], cwd: Path = Path('/')) -> None:
     """Returns when all members are ready. They stop at the end of the test."""
-    logs = []
-    for command in commands:
-        process = test.enterContext(subprocess.Popen(command, stderr=subprocess.PIPE, text=True, cwd=cwd))
-        test.addCleanup(process.terminate)
-        assert process.stderr is not None
-        logs.append(process.stderr)
-    for log in logs:
-        test.assertTrue(any('ready to serve client requests' in line for line in log))
+    members = [test.enterContext(ServerProcess(command, cwd=cwd)) for command in commands]
+    for member in members:
+        member.wait_for_log()
 
 
 def check_new_project(test: unittest.TestCase, project: Path, command: Callable[..., list[str]]) -> None:

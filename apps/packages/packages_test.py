@@ -8,7 +8,6 @@ import json
 import os
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import sys
@@ -24,7 +23,7 @@ ROOT = HERE.parent.parent
 sys.path[:0] = [str(HERE), str(ROOT / 'property_tests/interop')]
 from framework_headers import named_headers  # noqa: E402
 from fresh_root import FreshRoot  # noqa: E402
-from member import free_port  # noqa: E402
+from member import ServerProcess, free_port  # noqa: E402
 from mounts import enter_namespace  # noqa: E402
 from own_project import check_new_project, code_block, copy_seats, follow_tutorial, start_members  # noqa: E402
 
@@ -64,15 +63,14 @@ class Service:
             notices.chmod(0o777)
             heard.settimeout(TIMEOUT_SECONDS)
             command = self.root.command(*self.setting('ExecStart').split(), user=user)
-            environment = {'NOTIFY_SOCKET': '/run/notify', 'PATH': '/usr/sbin:/usr/bin'}
-            self.process = subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL, cwd='/')
+            environment = ('NOTIFY_SOCKET=/run/notify', 'PATH=/usr/sbin:/usr/bin')
+            self.process = ServerProcess(['env', '-i', *environment, *command], cwd='/')
             while heard.recv(4096) != b'READY=1':
                 pass
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait(TIMEOUT_SECONDS)
+        self.process.stop()
 
     def ask(self, path: str, **fields: str) -> dict[str, object]:
         body = json.dumps({name: base64.b64encode(value.encode()).decode() for name, value in fields.items()}).encode()

@@ -84,9 +84,7 @@ class SourceTest(unittest.TestCase):
     def sit(self, program: Path) -> None:
         port = member.free_port()
         command = [str(program), '1', f'127.0.0.1:{port}', f'1=127.0.0.1:{member.free_port()}', str(self.folder / 'data')]
-        process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait, TIMEOUT_SECONDS)
-        self.addCleanup(process.terminate)
+        self.enterContext(member.ServerProcess(command))
         with grpc.insecure_channel(f'127.0.0.1:{port}') as channel:
             channel.unary_unary('/seats.Seats/Write')(b'take 7 ann', wait_for_ready=True, timeout=TIMEOUT_SECONDS)
             self.assertIn(b' 7=ann', channel.unary_unary('/seats.Seats/Read')(b'', wait_for_ready=True, timeout=TIMEOUT_SECONDS))

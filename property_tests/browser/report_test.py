@@ -250,6 +250,6 @@ class SmallFailure(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    assert chromium.find(), 'there is no chromium (./test --all installs it)'
+    assert chromium.find(), 'there is no chromium (./test --nightly installs it)'
     LOCKSTEP, TRACE, BUGGY = map(pathlib.Path, sys.argv[1:4])
     unittest.main(argv=sys.argv[:1])

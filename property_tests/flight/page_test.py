@@ -57,5 +57,5 @@ class Page(FlightTest):
 
 
 if __name__ == '__main__':
-    assert chromium.find(), 'there is no chromium (./test --all installs it)'
+    assert chromium.find(), 'there is no chromium (./test --nightly installs it)'
     unittest.main(argv=sys.argv[:1])

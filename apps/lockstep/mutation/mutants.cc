@@ -20,7 +20,7 @@ using Json = nlohmann::ordered_json;
 bool is_source(const std::string& path) {
   const std::string name = fs::path(path).filename().string();
   const auto has = [&path](std::string_view part) { return path.find(part) != std::string::npos; };
-  return fs::path(path).extension() == ".cc" && !has("_test.cc") && !has("_bench.cc") && !has("/testing/") && name.rfind("test_", 0) != 0;
+  return fs::path(path).extension() == ".cc" && !has("_test.cc") && !has("/testing/") && name.rfind("test_", 0) != 0;
 }
 
 std::set<std::string> sources_at(const fs::path& tree, const std::string& path) {
