@@ -16,8 +16,9 @@ OURS = {'lockstep', 'lockstep_internal'}
 GENERATED = {'authpb', 'etcdserverpb', 'leasepb', 'membershippb', 'mvccpb', 'v3electionpb', 'v3lockpb'}
 # Our objects have copies of these libraries' templates and inline functions.
 DEPENDENCIES = {'__gnu_cxx', '__pstl', 'absl', 'cxxopts', 'google', 'nlohmann', 'rc', 'std', 'tl'}
-# jemalloc looks for these two by name. protoc's tables are named after the path of their .proto file.
-GLOBAL_NAMES = re.compile(r'malloc_conf|malloc_message|\w+_2eproto\w*|DW\.ref\..*|__clang_call_terminate')
+# jemalloc looks for these two by name. protoc's tables are named after the path of their .proto file. The rest are the compiler's own,
+# including the type information of function pointers.
+GLOBAL_NAMES = re.compile(r'malloc_conf|malloc_message|\w+_2eproto\w*|DW\.ref\..*|__clang_call_terminate|_ZT[IS]P?(Do)?F\w+')
 
 
 def symbols(*options: str) -> set[str]:
@@ -28,7 +29,7 @@ def symbols(*options: str) -> set[str]:
 def outermost_name(symbol: str) -> str:
     """The first part of the qualified name: a top-level namespace, or else a global class, function or variable."""
     # After the Itanium ABI: an optional vtable, type information, thunk or guard, then local and nested scopes with their qualifiers.
-    prefix = re.match(r'_Z(T[VTCISHW]P?K?F?[a-z]?|T[hv][n\d_]+_|G[VR])?(Z|N|K|R|O|V)*', symbol)
+    prefix = re.match(r'_Z(T[VTCISHW]P?|T[hv][n\d_]+_|G[VR])?(Z|N|K|R|O|V)*', symbol)
     if prefix is None:
         return symbol
     rest = symbol[prefix.end():]

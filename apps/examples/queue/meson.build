@@ -10,5 +10,6 @@ jobs_sim_exe = executable('jobs_sim', 'sim_main.cc', dependencies: [jobs_dep, si
 test('jobs_property', executable('queue_test', 'queue_test.cc', dependencies: [jobs_dep, simulation_dep, test_dep]))
 test('jobs_sim', jobs_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
   args: ['sim', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('service_trace', jobs_sim_exe, suite: 'sim', args: ['replay', files('../../../traces/service/queue-with-protobuf-3.21.trace.json')])
 test('jobs_sim_long', jobs_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--seeds', '21..500', '--jobs', '2', '--traces', meson.current_build_dir()])
