@@ -34,7 +34,7 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
   for (int i = 0; i < service.method_count(); ++i) {
     const google::protobuf::MethodDescriptor& method = *service.method(i);
     const std::optional<std::size_t> own = &service == &schema.descriptor() ? schema.find_method(method.name()) : std::nullopt;
-    routes.push_back({std::string(method.name()), std::string(method.full_name()), own && schema.definition().methods[*own].may_wait});
+    routes.push_back({method.name(), method.full_name(), own && schema.definition().methods[*own].may_wait});
   }
   port.server().add_http("/" + std::string(service.full_name()) + "/",
                          port.make<node::JsonGateway>(context, port.server(), routes, node::GatewayStyle{true, true}));
