@@ -80,10 +80,9 @@ else
   test_main_lib = static_library('lockstep_test_main', 'property_tests/test_main.cc',
     include_directories: root_inc, implicit_include_directories: false)
   # Tests are mostly doctest's and rapidcheck's templates, which take half as long again with -O1 and twice as long with -O2; what they
-  # test is optimised. Under sanitizers they run for minutes, and keep -O1. Where a debugger stops for a failed assertion is all that
-  # DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
+  # test is optimised. Where a debugger stops for a failed assertion is all that DOCTEST_CONFIG_SUPER_FAST_ASSERTS changes.
   test_dep = declare_dependency(link_with: test_main_lib, include_directories: root_inc, dependencies: [rapidcheck_dep],
-    compile_args: [get_option('b_sanitize') == 'none' ? '-O0' : '-O1', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
+    compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
 endif
 
 # One static library per row of the folder table (docs/architecture.md); its dependency list is that row.

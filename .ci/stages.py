@@ -34,7 +34,7 @@ ASAN_TESTS = ('base', 'tls', 'rpc', 'peer', 'node', 'service', 'etcd', 'redactio
 # Threads exist only in io/real, TLS included, in the store's shared index and in the flight recorder, so only their tests can race.
 TSAN_TESTS = ('io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
 # What another protobuf could break, beyond the quick tests.
-TOOLCHAIN_TESTS = ('own_project', 'service_trace')
+TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
 EVERYTHING = ('all',)

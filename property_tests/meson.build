@@ -16,10 +16,7 @@ foreach name : ['changes', 'process', 'runner', 'tally']
 endforeach
 test('ci_stages', python, args: [files('../.ci/stages_test.py'), meson.project_build_root()], suite: 'tree')
 
-# This build's simulator against that of the GCC build, with this many seeds.
-digests = [files('../.ci/digests.py'), meson.project_source_root() / 'build/apps/lockstep/lockstep', lockstep_exe]
-test('digests', python, args: digests + ['20'], suite: 'compilers', timeout: 900)
-test('digests_long', python, args: digests + ['100'], suite: 'compilers', timeout: 900, is_parallel: false)
+subdir('digests')
 
 test('patches', python, args: [files('tidy/patches_test.py'), meson.project_source_root()], suite: 'tree')
 

@@ -1,14 +1,14 @@
 #!/usr/bin/python3
-"""One seed is one run, whichever compiler: the digests of simulated runs, compared between two builds of the tool.
+"""One seed is one run, whichever compiler: the digests of simulated runs, compared between two builds.
 
-usage: digests.py LOCKSTEP LOCKSTEP SEEDS
+usage: digests_test.py SIMULATOR SIMULATOR SEEDS
 """
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-PROGRAMS = [Path(name) for name in sys.argv[1:3]]
+PROGRAMS = [Path(name).resolve() for name in sys.argv[1:3]]
 SEEDS = int(sys.argv[3])
 
 
@@ -19,7 +19,7 @@ class Digests(unittest.TestCase):
         """Runs the seeds with each simulator."""
         digests = []
         for program in PROGRAMS:
-            file = program.with_name('digests')
+            file = program.with_name('digests.txt')
             file.unlink(missing_ok=True)
             subprocess.run([program, 'sim', '--scenario', scenario, '--seeds', f'1..{seeds}', '--jobs', '2',
                             '--traces', program.parent, '--digests', file], check=True)
