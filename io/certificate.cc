@@ -11,7 +11,7 @@ namespace {
 
 base::Error refused(std::string text) { return {base::Code::invalid, std::move(text)}; }
 
-std::string quoted(std::string_view text) { return '"' + base::escaped_utf8(text) + '"'; }
+std::string in_quotes(std::string_view text) { return '"' + base::escaped_utf8(text) + '"'; }
 
 std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
   std::string all;
@@ -56,8 +56,8 @@ base::Status check_caller_names(const std::vector<std::string>& dns_names, const
     else if (contains(*addresses, ip_address)) return {};
   }
   std::string listed;
-  for (const std::string& name : dns_names) listed += (listed.empty() ? "" : " ") + quoted(name);
-  return base::fail(refused("tls: " + quoted(ip_address) + " does not match any of DNSNames [" + listed + "]" +
+  for (const std::string& name : dns_names) listed += (listed.empty() ? "" : " ") + in_quotes(name);
+  return base::fail(refused("tls: " + in_quotes(ip_address) + " does not match any of DNSNames [" + listed + "]" +
                             (failure ? "" : " (" + failure.error().detail + ")")));
 }
 
