@@ -83,11 +83,11 @@ QUICK = Stage('quick', GCC, is_quick)
 ALL = (
     FAST,
     Stage('promises', GCC, suites('promise')),
-    Stage('clang-tidy', GCC, suites('clang_tidy'), EVERYTHING),
-    Stage('tsan', TSAN, named(*TSAN_TESTS)),
     Stage('asan', ASAN, named(*ASAN_TESTS)),
     # One build for two purposes: the digests are Clang's, and the simulator runs under the sanitizers.
     Stage('digests', ASAN, named('digests'), gcc_targets=SIMULATOR),
+    Stage('clang-tidy', GCC, suites('clang_tidy'), EVERYTHING),
+    Stage('tsan', TSAN, named(*TSAN_TESTS)),
 )
 
 NIGHTLY_BUILDS = (
