@@ -8,9 +8,9 @@
 namespace etcd {
 
 // Converts to and from node::ErrorId, and has its names too.
-struct ErrorId : node::ErrorId {
+struct ErrorId : node::ErrorId {  // NOLINTBEGIN(readability-identifier-naming): the constants are named like enumerators
   using WireError = node::WireError;
-  constexpr ErrorId(const WireError& error) : node::ErrorId(error) {}  // NOLINT(google-explicit-constructor)
+  constexpr ErrorId(const WireError& error) : node::ErrorId(error) {}
 
   // Keys and transactions.
   static constexpr WireError empty_key{Code::invalid_argument, "etcdserver: key is not provided"};
@@ -62,7 +62,7 @@ struct ErrorId : node::ErrorId {
   static constexpr WireError login_not_applied{Code::unavailable, "etcdserver: this member has not applied the token's login yet; try again"};
   static constexpr WireError standby{Code::failed_precondition, "etcdserver: this cluster is a standby and serves only serializable reads and watches; use its source, or run `lockstep promote`"};
   static constexpr WireError standby_copying{Code::failed_precondition, "etcdserver: this cluster is a standby and has not copied its source yet"};
-};
+};  // NOLINTEND(readability-identifier-naming)
 
 using node::to_status;
 using node::wire_error;

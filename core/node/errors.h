@@ -20,7 +20,7 @@ struct WireError {
 
   // Lets errors be the labels of a `switch`, like enumerators. The value is the FNV-1a hash of the text.
   enum class Label : std::uint64_t {};
-  constexpr operator Label() const {  // NOLINT(google-explicit-constructor)
+  constexpr operator Label() const {
     std::uint64_t hash = 0xcbf29ce484222325;
     for (const char letter : text) hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3;
     return Label{hash};
@@ -28,9 +28,9 @@ struct WireError {
 };
 
 // Holds any error, including an application's, and names those of the node.
-struct ErrorId : WireError {
+struct ErrorId : WireError {  // NOLINTBEGIN(readability-identifier-naming): the constants are named like enumerators
   using Code = rpc::StatusCode;
-  constexpr ErrorId(const WireError& error) : WireError(error) {}  // NOLINT(google-explicit-constructor)
+  constexpr ErrorId(const WireError& error) : WireError(error) {}
 
   // Requests.
   static constexpr WireError invalid_client_api_version{Code::invalid_argument, "etcdserver: invalid client api version"};
@@ -88,7 +88,7 @@ struct ErrorId : WireError {
   static constexpr WireError auth_failed{Code::invalid_argument, "etcdserver: authentication failed, invalid user ID or password"};
   static constexpr WireError auth_not_enabled{Code::failed_precondition, "etcdserver: authentication is not enabled"};
   static constexpr WireError auth_old_revision{Code::invalid_argument, "etcdserver: revision of auth store is old"};
-};
+};  // NOLINTEND(readability-identifier-naming)
 
 constexpr WireError wire_error(ErrorId id) { return id; }
 rpc::Status to_status(ErrorId id);
