@@ -32,6 +32,10 @@ OptionPtr make_option() {
   // Closed streams would be kept only for the priority tree, which costs a sixth of a request.
   nghttp2_option_set_no_closed_streams(option, 1);
   nghttp2_option_set_stream_reset_rate_limit(option, UINT64_MAX, UINT64_MAX);
+#if NGHTTP2_VERSION_NUM >= 0x014300
+  // Since 1.67 nghttp2 limits "glitches" by the real clock. The rest of a refused request counts as such, and would end the connection.
+  nghttp2_option_set_glitch_rate_limit(option, UINT64_MAX, UINT64_MAX);
+#endif
   return OptionPtr(option);
 }
 
