@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes one static library with the objects of several others, which may be thin archives.
+"""Writes one static library with the objects of several others, in their order. They may be thin archives.
 
 usage: merge_archives.py AR OUTPUT LIBRARY...
 """
@@ -10,7 +10,8 @@ from pathlib import Path
 
 def merge(ar: str, output: Path, libraries: list[str]) -> None:
     # Only ar's script mode can add an archive's members. It cannot quote, but the paths are relative to the build directory.
-    script = [f'create {output}', *(f'addlib {library}' for library in libraries), 'save', 'end']
+    # Each `addlib` puts its members first.
+    script = [f'create {output}', *(f'addlib {library}' for library in reversed(libraries)), 'save', 'end']
     output.unlink(missing_ok=True)
     subprocess.run([ar, '-DM'], input='\n'.join(script) + '\n', text=True, check=True)
 
