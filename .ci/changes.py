@@ -99,10 +99,18 @@ def affected(tests: Sequence[Test], dependencies: Dependencies, changed: set[str
 
 
 def nearest(tests: Sequence[Test], changed: set[str]) -> list[Test]:
-    """The unit tests that are built in the folder of a changed file, or else in the closest folder above it."""
+    """The unit test programs that are built in the folder of a changed file, or else in the closest folder above it."""
     by_folder: dict[Path, list[Test]] = defaultdict(list)
     for test in tests:
-        if test.suite == '' and test.targets:
+        if test.suite == '' and test.targets and len(test.command) == 1:
             by_folder[Path(test.targets[0]).parent].append(test)
     closest = {next((folder for folder in Path(path).parents if folder in by_folder), None) for path in changed}
     return [test for folder, there in by_folder.items() if folder in closest for test in there]
+
+
+def case_filter(programs: Sequence[Test], changed: set[str]) -> tuple[str, ...]:
+    """If the changes lie in subfolders of these programs, doctest's option that selects the test cases of those subfolders."""
+    folders = {Path(path).parent for path in changed}
+    if any(Path(program.targets[0]).parent in folders for program in programs):
+        return ()
+    return ('--source-file=' + ','.join(f'*/{folder}/*' for folder in sorted(folders)),)

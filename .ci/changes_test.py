@@ -3,6 +3,7 @@
 import unittest
 
 import changes
+from builds import Test
 from sample_project import FILES, SampleProjectTest
 
 
@@ -23,8 +24,12 @@ class Changes(SampleProjectTest):
                 self.assertCountEqual([test.name for test in changes.affected(self.build.tests(), dependencies, {path})], expected.split())
 
     def test_the_nearest_tests_are_those_of_the_closest_folder_above(self) -> None:
+        programs = [Test(name, '', (f'{name}/{name}_test',), (f'{name}/{name}_test',)) for name in ('low', 'high')]
+        script = Test('script', '', ('python3', 'script.py', 'high/tool'), ('high/tool',))
         for changed, expected in (({'high/inner/high.cc'}, ['high']), ({'low/low.h', 'README.md'}, ['low']), ({'README.md'}, [])):
-            self.assertEqual([test.name for test in changes.nearest(self.build.tests(), changed)], expected)
+            self.assertEqual([test.name for test in changes.nearest([*programs, script], changed)], expected)
+        self.assertEqual(changes.case_filter(programs, {'high/inner/high.cc'}), ('--source-file=*/high/inner/*',))
+        self.assertEqual(changes.case_filter(programs, {'high/inner/high.cc', 'low/low.h'}), ())
 
     def test_edited_new_deleted_and_moved_files_have_changed(self) -> None:
         self.assertEqual(changes.changed_files(self.root, 'HEAD'), set())

@@ -92,9 +92,10 @@ def run_changed(runner: Runner, since: str) -> None:
 
     # The parts come in the order in which they are likely to find a bug. Each part runs only if the earlier ones found nothing.
     first = changes.nearest(fast, changed)
-    others = [test for test in fast if test not in first]
+    some_cases = changes.case_filter(first, changed)
+    others = [test for test in fast if some_cases or test not in first]
     if first:
-        runner.run(Stage('nearest', GCC, first.__contains__))
+        runner.run(Stage('nearest', GCC, first.__contains__, test_arguments=some_cases))
     if not runner.failed:
         lint(runner, sorted(path for path in changed if (ROOT / path).is_file()))
     if others and not runner.failed:

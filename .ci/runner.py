@@ -1,6 +1,7 @@
 """Runs stages, prints how long each part took, and counts the results."""
 import math
 import os
+import shlex
 import time
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -70,7 +71,7 @@ class Runner:
         tests = [test for test in self.configure(stage.build) if stage.selects(test)]
         assert tests, f'the stage {stage.name} selects no test'
         self._build(stage.name, stage.build, [*stage.targets, *(target for test in tests for target in test.targets)])
-        self._test(stage.name, stage.build, tests)
+        self._test(stage, tests)
 
     def _build(self, name: str, build: Build, targets: Iterable[str]) -> None:
         begin = time.monotonic()
@@ -78,10 +79,12 @@ class Runner:
         self._step(f'{name}: build', build.ninja_command(['build.ninja', *sorted(set(targets))]), build.directory / 'build.log')
         print(f'[{name}: built in {build.folder}: {time.monotonic() - begin:.0f} s]')
 
-    def _test(self, name: str, build: Build, tests: Sequence[Test]) -> None:
+    def _test(self, stage: Stage, tests: Sequence[Test]) -> None:
+        name, build = stage.name, stage.build
         results, log = build.directory / 'meson-logs' / f'{name}.json', build.directory / f'{name}.log'
         results.unlink(missing_ok=True)
-        command = build.test_command(['--num-processes', str(SLOTS), '--logbase', name, *(test.name for test in tests)])
+        options = ['--num-processes', str(SLOTS), '--logbase', name, f'--test-args={shlex.join(stage.test_arguments)}']
+        command = build.test_command([*options, *(test.name for test in tests)])
         begin = time.monotonic()
         try:
             status = process.run(command, log, self.deadline)

@@ -75,6 +75,7 @@ class Stage:
     selects: Selection
     targets: tuple[str, ...] = ()  # built in addition
     gcc_targets: tuple[str, ...] = ()  # what the tests use from the GCC build
+    test_arguments: tuple[str, ...] = ()  # for each test program
 
 
 FAST = Stage('fast', GCC, is_fast, EVERYTHING)
