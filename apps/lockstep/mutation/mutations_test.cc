@@ -76,10 +76,10 @@ TEST_CASE("a program enables only the mutant that LOCKSTEP_MUTANT names") {
       "}\n";
   const auto mutations = find_mutations(kSource);
   std::vector<Planted> planted;
-  for (const auto& [line, what] : std::vector<std::pair<std::size_t, std::string>>{
+  for (const auto& wanted : std::vector<std::pair<std::size_t, std::string>>{
            {10, "`>` is `>=`"}, {11, "`!=` is `==`"}, {12, "`two` and `one` are exchanged"}, {13, "`>` is `>=`"}}) {
     const auto found = std::find_if(mutations.begin(), mutations.end(),
-                                    [&, line = line, what = what](const Mutation& one) { return one.line == line && one.what == what; });
+                                    [&](const Mutation& one) { return one.line == wanted.first && one.what == wanted.second; });
     REQUIRE(found != mutations.end());
     planted.push_back({static_cast<unsigned>(planted.size() + 1), *found});
   }
