@@ -171,6 +171,7 @@ test('directories', python, suite: 'process', timeout: 300,
   args: directories_test + (etcd.found() ? [etcd.full_path()] : []))
 test('directories_etcd_3_7', needs, suite: 'long', timeout: 300, args: with_etcd_3_7 + directories_test + [etcd_3_7])
 test('snapshot_tool', python, args: [files('interop/snapshot_tool_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('lineage', python, args: [files('interop/lineage_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 300)
 restore_test = [files('interop/restore_test.py'), lockstep_exe, lockstepd_exe, files('../docs/etcd/vectors/hashes.json')]
 test('restore', python, args: restore_test + (has_etcd_3_4 ? [etcd.full_path()] : []), suite: 'process', timeout: 600)
 test('restore_etcd_3_7', needs, args: with_etcd_3_7 + restore_test + [etcd_3_7], suite: 'long', timeout: 600)

@@ -20,8 +20,9 @@ enum class Level : std::uint32_t {
   volumes = 8,            // stores keep large values in volumes, which earlier versions cannot open
   standby = 9,            // the commands of a standby cluster
   planned_restarts = 10,  // voters agree on a restart (restart/planned_restart.h)
+  lineage = 11,           // the cluster commits a lineage (lineage/lineage.h)
 };
-inline constexpr Level kNewestLevel = Level::planned_restarts;
+inline constexpr Level kNewestLevel = Level::lineage;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

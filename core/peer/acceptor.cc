@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/peer/connection_log.h"
+#include "core/peer/lineage_guard.h"
 #include "core/peer/message_receiver.h"
 #include "core/peer/snapshot_receiver.h"
 
@@ -87,6 +88,12 @@ std::optional<Hello> Acceptor::let_in(rpc::StreamCall& call) {
   }
   // Also of one that means another member, which is to be here by now: it may know more than this one.
   const bool is_another_of_ours = hello->version == kProtocolVersion && hello->cluster == identity_.cluster && hello->from != identity_.self;
+  if (is_another_of_ours && options_.lineage_guard != nullptr) {
+    if (const std::optional<std::string> why = options_.lineage_guard->refusal(*hello, call)) {
+      turn_away(call, hello->from, rpc::StatusCode::failed_precondition, *why);
+      return std::nullopt;
+    }
+  }
   if (is_another_of_ours && hello_listener_ != nullptr && !hello->addresses.empty()) {
     hello_listener_->on_addresses_said(hello->from, hello->addresses);
   }

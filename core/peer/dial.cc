@@ -1,5 +1,7 @@
 #include "core/peer/dial.h"
 
+#include "core/peer/lineage_guard.h"
+
 namespace peer {
 
 namespace {
@@ -17,6 +19,7 @@ std::unique_ptr<rpc::Channel> dial(const io::World& world, const Options& option
   auto channel = std::make_unique<rpc::Channel>(world, address, channel_options, nullptr);
   rpc::CallOptions call_options;
   call_options.metadata = metadata_of(hello);
+  add_claim(options.lineage_guard, hello.to, call_options);
   channel->open_stream(path_of(lane), call_options, call);
   return channel;
 }

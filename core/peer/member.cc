@@ -14,7 +14,7 @@ constexpr base::Duration kLookPatience = std::chrono::seconds(5);
 }  // namespace
 
 Member::Member(const io::World& world, replica::StateMachine& machine, replica::ReplicaListener& listener, Options options)
-    : world_(world), network_(world_), machine_(machine), listener_(listener), options_(std::move(options)) {}
+    : world_(world), network_(world_, options.lineage_guard), machine_(machine), listener_(listener), options_(std::move(options)) {}
 
 Member::~Member() {
   world_.clock.disarm(*this);

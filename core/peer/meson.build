@@ -9,7 +9,7 @@ peer_proto_dep = declare_dependency(link_with: peer_proto_lib, sources: peer_gen
   dependencies: [protobuf_dep])
 
 peer_deps = [replica_dep, rpc_dep]
-peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.cc', 'hello.cc', 'incoming.cc', 'member.cc', 'message_codec.cc', 'message_receiver.cc',
+peer_sources = files('acceptor.cc', 'bootstrap.cc', 'bootstrap_check.cc', 'dial.cc', 'hello.cc', 'incoming.cc', 'lineage_guard.cc', 'member.cc', 'message_codec.cc', 'message_receiver.cc',
   'network.cc', 'outgoing.cc', 'packet.cc', 'peer_question.cc', 'reachability.cc', 'reverse_dialer.cc', 'reverse_pool.cc', 'sealed.cc',
   'seen_peers.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc', 'transport.cc', 'tunnel.cc')
 peer_lib = static_library('lockstep_peer', peer_sources, kwargs: library_settings, dependencies: peer_deps + [peer_proto_dep])

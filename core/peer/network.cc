@@ -32,8 +32,12 @@ void ListeningNetwork::on_accept(std::unique_ptr<io::Stream> stream) {
   if (listener_ != nullptr) listener_->on_accept(std::move(stream));
 }
 
-Network::Network(const io::World& outer)
-    : outer_(outer.network), listening_(outer_), world_(with_network(outer, *this)), server_world_(with_network(outer, listening_)) {}
+Network::Network(const io::World& outer, const LineageGuard* guard)
+    : outer_(outer.network),
+      listening_(outer_),
+      world_(with_network(outer, *this)),
+      server_world_(with_network(outer, listening_)),
+      guard_(guard) {}
 
 base::Result<std::unique_ptr<io::Listener>> Network::listen(const io::Address& address, io::ListenHandler& handler) {
   return outer_.listen(address, handler);

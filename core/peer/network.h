@@ -11,6 +11,8 @@
 
 namespace peer {
 
+class LineageGuard;
+
 // A way to connect without dialing.
 class AlternateRoute {
  public:
@@ -41,7 +43,7 @@ class ListeningNetwork final : public io::Network, public io::ListenHandler {
 
 class Network final : public io::Network {
  public:
-  explicit Network(const io::World& outer);
+  explicit Network(const io::World& outer, const LineageGuard* guard = nullptr);
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
@@ -50,6 +52,7 @@ class Network final : public io::Network {
   // `outer` with the ListeningNetwork, for the peer server.
   const io::World& server_world() const { return server_world_; }
   ListeningNetwork& listening() { return listening_; }
+  const LineageGuard* lineage_guard() const { return guard_; }
   // Null removes the route. Open connections are not affected.
   void set_alternate_route(AlternateRoute* route) { route_ = route; }
 
@@ -61,6 +64,7 @@ class Network final : public io::Network {
   ListeningNetwork listening_;
   const io::World world_;
   const io::World server_world_;
+  const LineageGuard* const guard_;
   AlternateRoute* route_ = nullptr;
 };
 

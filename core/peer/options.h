@@ -9,6 +9,8 @@
 
 namespace peer {
 
+class LineageGuard;
+
 struct Options {
   // Unsent, per connection. Beyond it messages are dropped, but one that is larger goes when nothing else waits.
   std::size_t control_bytes_max = 1U << 20U;
@@ -38,6 +40,8 @@ struct Options {
   base::Duration silence_timeout = std::chrono::seconds(5);          // no receipt of what was sent: the connection is given up
   base::Duration snapshot_stall_timeout = std::chrono::seconds(60);  // the other side's disk takes no more: the source goes free
   base::Duration snapshot_idle_timeout = std::chrono::seconds(10);   // no packet of a snapshot, while its sink waits for one
+
+  LineageGuard* lineage_guard = nullptr;  // outlives the member; null: IDs alone identify a peer
 };
 
 // For the server that the members call: it asks a connection on which nothing has come for so long whether anybody is there. Members

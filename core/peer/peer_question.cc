@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/peer/lineage_guard.h"
 #include "core/peer/sealed.h"
 
 namespace peer {
@@ -36,6 +37,7 @@ void PeerQuestion::try_next() {
   channel_ = std::make_unique<rpc::Channel>(world_, addresses_[next_address_++], options, nullptr);
   rpc::CallOptions call;
   call.deadline = world_.clock.now() + timeout_;
+  add_claim(world_, call);
   channel_->unary(path_, request_, call, *this);
 }
 

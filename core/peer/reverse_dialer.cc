@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/peer/lineage_guard.h"
 #include "core/peer/tunnel.h"
 #include "core/rpc/client.h"
 
@@ -23,6 +24,7 @@ class ReverseDialer::End final : public rpc::ClientCall, public TunnelCarrier {
     channel_ = std::make_unique<rpc::Channel>(dialer.world_, address_, channel_options, nullptr);
     rpc::CallOptions call_options;
     call_options.metadata = metadata_of(dialer.hello_);
+    add_claim(dialer.options_.lineage_guard, dialer.hello_.to, call_options);
     channel_->open_stream(kReversePath, call_options, *this);
   }
   ~End() {

@@ -17,6 +17,7 @@
 #include "apps/daemon/directory/paths.h"
 #include "apps/daemon/directory/volume_names.h"
 #include "apps/flight/recording_directory.h"
+#include "core/node/lineage/record.h"
 #include "core/node/repair/files.h"
 #include "core/node/restore/restore.h"
 #include "core/peer/seen_peers.h"
@@ -133,7 +134,8 @@ base::Result<LogPlace> look_in_place(const Program& program, const std::string& 
 
 bool is_made_by_member(std::string_view name) {
   return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName || name == peer::SeenPeers::kDirectory ||
-         name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name.starts_with("store-");
+         name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name == node::kLineageDirectory ||
+         name.starts_with("store-");
 }
 
 base::Result<std::string> log_link_target(const std::string& data_directory, const std::string& log_directory) {

@@ -18,9 +18,7 @@ class PublishedMembers final : public peer::MemberHistory {
   explicit PublishedMembers(const Machine& machine) : machine_(machine) {}
 
   bool has_run(base::MemberId member) const override {
-    if (!machine_.is_open()) return false;  // the store is fenced
-    const auto found = machine_.members().all().find(member);
-    return found != machine_.members().all().end() && found->second.has_member_attributes();
+    return machine_.is_open() && machine_.members().is_published(member);  // a fenced store is not open
   }
 
   std::string_view fallback_path() const override { return kPeerMembersPath; }

@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/group.h"
+#include "core/peer/lineage_guard.h"
 #include "core/peer/sealed.h"
 
 namespace node {
@@ -39,6 +40,7 @@ bool LeaderChannel::ask(LeaderAsk& question, std::string_view path, std::string_
   asked_.push_back(question);
   rpc::CallOptions options;
   options.deadline = deadline;
+  peer::add_claim(world_, options);
   channel_->unary(path, peer::seal(request, path), options, question.begin_call(path));
   return true;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/peer/lineage_guard.h"
 
 namespace node {
 
@@ -46,6 +47,7 @@ void LeaderQuestion::on_connected() {
   stage_ = Stage::asked;
   rpc::CallOptions options;
   options.deadline = deadline_;
+  peer::add_claim(world_, options);
   channel_->unary(path_, request_, options, *this);
 }
 

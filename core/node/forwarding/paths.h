@@ -15,5 +15,6 @@ inline constexpr std::string_view kPeerReportPath = "/lockstep.etcd.Peers/Repair
 inline constexpr std::string_view kPeerRepairPath = "/lockstep.etcd.Peers/Repair";
 inline constexpr std::string_view kPeerFencePath = "/lockstep.etcd.Peers/Fence";
 inline constexpr std::string_view kPeerRestartPath = "/lockstep.etcd.Peers/Restart";
+inline constexpr std::string_view kPeerLineagePath = "/lockstep.etcd.Peers/Lineage";
 
 }  // namespace node

@@ -54,6 +54,12 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   return options;
 }
 
+peer::Options peer_options(const Tuning& tuning, peer::LineageGuard& lineage) {
+  peer::Options options = tuning.peer;
+  options.lineage_guard = &lineage;
+  return options;
+}
+
 wal::Options log_options(const Tuning& tuning) {
   wal::Options options;
   options.segment_bytes = tuning.log_segment_bytes;

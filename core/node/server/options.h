@@ -13,6 +13,7 @@ namespace node {
 rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io::MemoryLedger& memory, io::MemoryLedger& http_memory,
                                   rpc::HttpAccess& access, rpc::CallObserver* watch);
 sqlite::BackendOptions store_options(const Tuning& tuning);
+peer::Options peer_options(const Tuning& tuning, peer::LineageGuard& lineage);
 wal::Options log_options(const Tuning& tuning);
 // Leaves out the identity and the initial configuration, which only a member without a WAL needs.
 replica::Options replica_options(const Config& config, const Tuning& tuning);

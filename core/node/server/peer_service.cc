@@ -20,30 +20,38 @@ void PeerService::add_to(rpc::Server& server) {
     add(kPeerDamagedPath, std::bind_front(&PeerService::report_damage, this));
     add(kPeerStatePath, std::bind_front(&PeerService::say_state, this));
   }
+  if (understood_ >= Level::lineage) add_ungated(kPeerLineagePath, [this](std::string_view /*request*/) { return lineage_.report(); });
   add(kPeerMembersPath, std::bind_front(&PeerService::list_members, this));
   add(kPeerRemovedPath, std::bind_front(&PeerService::list_removed, this));
   add(kPeerChangeMemberPath, std::bind_front(&PeerService::change_member, this));
   server.add_http("/members", members_page_);
 }
 
+void PeerService::add_handler(std::string_view path, Method method) {
+  server_->add_unary(path, handlers_.emplace_back([this, path, handle = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+    // As unavailable, because a forwarded request ends with this status, and its client should try another member.
+    if (const std::optional<std::string> why = lineage_.refusal(path, call)) return call.fail({rpc::StatusCode::unavailable, *why});
+    handle(call, request);
+  }));
+}
+
 void PeerService::add(std::string_view path, Method method) {
-  server_->add_unary(path, handlers_.emplace_back([this, gated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+  add_handler(path, [this, gated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     if (context_ != nullptr) return gated(call, request);
     call.fail({rpc::StatusCode::unavailable, "this member is still opening its data directory"});
-  }));
+  });
 }
 
 void PeerService::add_constant(std::string_view path, std::string_view text) {
-  server_->add_unary(
-      path, handlers_.emplace_back([sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view) { call.respond(sealed); }));
+  add_handler(path, [sealed = peer::seal(text, path)](rpc::UnaryCall& call, std::string_view) { call.respond(sealed); });
 }
 
 void PeerService::add_ungated(std::string_view path, UngatedMethod method) {
-  server_->add_unary(path, handlers_.emplace_back([path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
+  add_handler(path, [path, ungated = std::move(method)](rpc::UnaryCall& call, std::string_view request) {
     const std::optional<std::string_view> bytes = request.empty() ? request : peer::unseal(request, path);
     const std::optional<std::string> response = bytes ? ungated(*bytes) : std::nullopt;
     response ? call.respond(peer::seal(*response, path)) : call.fail({rpc::StatusCode::unavailable, "the member cannot respond now"});
-  }));
+  });
 }
 
 void PeerService::list_members(rpc::UnaryCall& call, std::string_view /*request*/) {

@@ -10,6 +10,7 @@
 //   /lockstep.etcd.Peers/Repair         lockstep.records.RepairRequest -> (); only the leader acts
 //   /lockstep.etcd.Peers/Fence          lockstep.records.FenceRequest -> () when that store is durably fenced, or replaced
 //   /lockstep.etcd.Peers/Restart        lockstep.records.RestartRequest -> RestartResponse, from a member that serves clients
+//   /lockstep.etcd.Peers/Lineage        () -> encode_lineage_report(); members of another lineage may call it too
 //
 // Requests that have a message, and all responses, are sealed (core/peer/sealed.h). The methods are unavailable until the member has opened
 // its files, except for Level. So is GET /members (cluster/members_page.h). The application adds its own methods.
@@ -24,6 +25,7 @@
 #include "core/node/cluster/member_operation.h"
 #include "core/node/cluster/members_page.h"
 #include "core/node/level.h"
+#include "core/node/lineage/lineage.h"
 #include "core/node/maintenance/corrupt_alarm.h"
 #include "core/node/pool.h"
 #include "core/node/request/context.h"
@@ -36,7 +38,7 @@ class PeerService {
   using Method = std::function<void(rpc::UnaryCall& call, std::string_view request)>;
 
   // A member that supports only the first level does not serve Level, like the release of that level.
-  explicit PeerService(Level understood) : understood_(understood) {}
+  PeerService(Level understood, const Lineage& lineage) : understood_(understood), lineage_(lineage) {}
   // Registers the node's methods. `server` is where add() registers the application's.
   void add_to(rpc::Server& server);
   rpc::Server& server() { return *server_; }
@@ -63,6 +65,7 @@ class PeerService {
     const Method method;
   };
 
+  void add_handler(std::string_view path, Method method);
   void list_members(rpc::UnaryCall& call, std::string_view request);
   void report_damage(rpc::UnaryCall& call, std::string_view request);
   void say_state(rpc::UnaryCall& call, std::string_view request);
@@ -70,6 +73,7 @@ class PeerService {
   void change_member(rpc::UnaryCall& call, std::string_view request);
 
   const Level understood_;
+  const Lineage& lineage_;
   rpc::Server* server_ = nullptr;
   Context* context_ = nullptr;
   CorruptAlarm* alarm_ = nullptr;

@@ -12,6 +12,7 @@
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
+#include "core/node/lineage/lineage.h"
 #include "core/node/maintenance/damage_notice.h"
 #include "core/node/repair/self_repair.h"
 #include "core/node/restart/planned_restart.h"
@@ -41,6 +42,7 @@ class Server::Impl final : private io::EndOfTurn,
                            private DamageNoticeListener,
                            private io::Completion,
                            private FoundingListener,
+                           private LineageListener,
                            private RepairHost,
                            private PlannedRestart::Listener,
                            private RunningMember::Listener {
@@ -70,10 +72,11 @@ class Server::Impl final : private io::EndOfTurn,
     bool is_asked() const { return is_asked_; }
 
    private:
-    enum class Step : std::uint8_t { none, requests, group, store, repair, workers, done };
+    enum class Step : std::uint8_t { none, requests, group, store, repair, lineage, workers, done };
     void leave_group();
     void close_store();
     void wait_for_repair();
+    void wait_for_lineage();
     void wait_for_workers();
 
     Impl& impl_;
@@ -99,6 +102,8 @@ class Server::Impl final : private io::EndOfTurn,
   void on_damage_reported(bool is_confirmed) override;
   void complete(base::Status status) override;  // of the initial check
   void on_founded() override;
+  void on_publication_allowed() override;
+  void on_foreign_history(const base::Error& why) override { fail(why); }
   void on_repair_step(RepairStep step) override;
   void on_fenced() override;
   void restart() override;
@@ -138,7 +143,8 @@ class Server::Impl final : private io::EndOfTurn,
   // In dependency order; destroyed in reverse.
   Machine& machine_ = application_->machine();
   PublishedMembers published_members_{machine_};
-  PeerService peer_service_{config_.understood_level};
+  Lineage lineage_{world_, config_, machine_, *this};
+  PeerService peer_service_{config_.understood_level, lineage_};
   Startup startup_;
   SelfRepair repair_;
   peer::Member member_;  // its server's handlers belong to the fields above
@@ -164,11 +170,11 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
       listener_(listener),
       startup_(world_, config_, log_options(tuning_), names, finder, *this),
       repair_(world_, config_, tuning_, log_options(tuning_), machine_.store_options(), member_, machine_, *this),
-      member_(world_, machine_, *this, tuning_.peer),
+      member_(world_, machine_, *this, peer_options(tuning_, lineage_)),
       timeouts_(world_.clock, config_.request_timeout()),
       membership_notifier_(world_, *this),
       early_listener_(world_, tuning_),
-      damage_notice_(world_, *this),
+      damage_notice_(member_.world(), *this),
       stopping_(*this) {
   ASSERT(validate(config_, tuning_).has_value());
   machine_.set_group_listener(*this);
@@ -176,6 +182,7 @@ Server::Impl::Impl(const io::World& world, std::unique_ptr<Application> applicat
 
 Server::Impl::~Impl() {
   if (running_ != nullptr) running_->context().is_stopped = true;  // calls that end now must start no new work
+  lineage_.stop();
   repair_.stop();
   repair_.release();
   world_.loop.forget(*this);
@@ -241,6 +248,7 @@ void Server::Impl::on_startup_over(base::Result<Joined> beginning) {
   ASSERT(stage_ == Stage::starting);
   if (!beginning && startup_.has_asked_to_join()) repair_.on_empty({});
   if (!beginning) return repair_.on_start_failed(beginning.error(), false, base::MemberId::none);
+  if (base::Status loaded = lineage_.load(startup_.lineage()); !loaded) return fail(loaded.error());
   const bool has_log = beginning->identity.member == base::MemberId::none;
   had_log_ = has_log;
   if (config_.is_joining && !has_log) listener_.on_identified(beginning->identity.member);
@@ -264,6 +272,7 @@ void Server::Impl::on_started() {
   listener_.on_identified(identity.member);
   world_.observer.log(io::Level::info, had_log_ ? "restarting local member" : "starting local member",
                       {{"cluster-id", to_text(identity.cluster)}, {"local-member-id", to_text(identity.member)}});
+  lineage_.start(member_);
   if (member_.replica().is_fenced()) {
     serve_repair_probes();
     return repair_.on_started_fenced();
@@ -302,6 +311,10 @@ void Server::Impl::found(AgreedLevel level) {
 void Server::Impl::on_founded() {
   const AgreedLevel* const own_level = running_->application().own_level();
   if (own_level != nullptr && foundings_.size() == 1) return found(*own_level);
+  lineage_.prepare_publication();
+}
+
+void Server::Impl::on_publication_allowed() {
   PublisherListener& publisher_listener = *this;
   publisher_ = std::make_unique<Publisher>(world_, config_, member_.replica(), publisher_listener);
   publisher_->start();
@@ -448,6 +461,7 @@ void Server::Impl::stop_background() {
 
 void Server::Impl::stop_serving_work() {
   repair_.stop_running();
+  lineage_.stop();
   membership_notifier_.forget();
   probes_.reset();
   if (!foundings_.empty()) foundings_.back()->stop();
@@ -539,7 +553,8 @@ void Server::Impl::Stopping::complete(base::Status /*status*/) {
     case Step::requests: impl_.world_.clock.disarm(*this); return leave_group();
     case Step::group: return close_store();
     case Step::store: return wait_for_repair();
-    case Step::repair: return wait_for_workers();
+    case Step::repair: return wait_for_lineage();
+    case Step::lineage: return wait_for_workers();
     case Step::workers: break;
     case Step::done: ASSERT(false && "stopped twice");
   }
@@ -566,6 +581,11 @@ void Server::Impl::Stopping::close_store() {
 void Server::Impl::Stopping::wait_for_repair() {
   step_ = Step::repair;
   if (!impl_.repair_.wait(*this)) complete({});
+}
+
+void Server::Impl::Stopping::wait_for_lineage() {
+  step_ = Step::lineage;
+  if (!impl_.lineage_.wait(*this)) complete({});
 }
 
 void Server::Impl::Stopping::wait_for_workers() {

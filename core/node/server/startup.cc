@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/node/group.h"
 #include "core/node/ids.h"
+#include "io/retrying_disk.h"
 #include "storage/wal/wal.h"
 
 namespace node {
@@ -34,7 +35,20 @@ bool Startup::stop(io::Completion& done) {
   return !is_looking_;
 }
 
-void Startup::run() { has_log_.emplace(wal::exists(world_.disk, log_)); }
+void Startup::run() { has_log_.emplace(read_directory()); }
+
+// Returns whether there is a WAL.
+base::Result<bool> Startup::read_directory() {
+  base::Result<bool> has_log = wal::exists(world_.disk, log_);
+  if (!has_log) return has_log;
+  io::RetryingDisk disk(world_.disk);
+  // A record without a WAL is left over from another member.
+  if (base::Status removed = *has_log ? base::Status() : write_lineage(disk, {}); !removed) return base::fail(removed.error());
+  const base::Result<LineageRecord> record = read_lineage(disk);
+  if (!record) return base::fail(record.error());
+  lineage_ = *record;
+  return has_log;
+}
 
 void Startup::finished() {
   ASSERT(has_log_.has_value());

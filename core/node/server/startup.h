@@ -15,6 +15,7 @@
 #include "core/node/cluster/url_addresses.h"
 #include "core/node/config.h"
 #include "core/node/discovery/cluster_finder.h"
+#include "core/node/lineage/record.h"
 #include "io/completion.h"
 #include "io/world.h"
 
@@ -43,10 +44,13 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   // Stops notifying the listener. Returns false if a job is running, which cannot be cancelled; `done` then completes when it ends.
   bool stop(io::Completion& done);
   bool has_asked_to_join() const { return has_asked_to_join_; }
+  // Empty for a member without a WAL. Requires: the startup is over.
+  const LineageRecord& lineage() const { return lineage_; }
 
  private:
   void run() override;       // checks for a WAL
   void finished() override;  // that check has ended
+  base::Result<bool> read_directory();
   void on_joined(base::Result<Joined> joined) override;
   void on_addresses_learnt(bool is_over) override;
   void on_cluster_found(base::Result<FoundCluster> found) override;
@@ -64,6 +68,7 @@ class Startup final : private io::Job, private JoinListener, private AddressSear
   bool is_looking_ = false;
   bool has_asked_to_join_ = false;
   std::optional<base::Result<bool>> has_log_;  // owned by the job until it has finished
+  LineageRecord lineage_;                      // likewise
   io::Completion* stopped_ = nullptr;
   UrlAddresses addresses_;
   std::unique_ptr<AddressSearch> search_;

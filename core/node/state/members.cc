@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/api/level.pb.h"
 #include "core/base/assert.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
@@ -44,6 +43,7 @@ void Members::on_level_row(const sqlite::RowView& row) {
     return;
   }
   level_ = Level{record.level()};
+  lineage_ = record.lineage();
   level_hash_ = hash(row);
   if (level_ <= kNewestLevel) return;
   status_ = base::fail(base::Code::invalid, "the cluster has feature level " + std::to_string(record.level()) + ", but this version supports levels only up to " +
@@ -114,11 +114,28 @@ void Members::raise_level(Level level) {
   ASSERT(level <= kNewestLevel);
   if (level <= level_) return;
   const bool is_stored = level_ > Level::first;
-  const base::Hash128 replaced = level_hash_;
   level_ = level;
   if (level_ >= Level::volumes) backend_.use_volumes();
+  write_level_row(is_stored);
+}
+
+void Members::set_lineage(const lockstep::Lineage& lineage) {
+  if (level_ < Level::lineage || lineage.id() == 0 || lineage.previous() != lineage_.id()) return;
+  lineage_ = lineage;
+  lineage_.DiscardUnknownFields();
+  write_level_row(true);
+}
+
+bool Members::is_published(base::MemberId member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && found->second.has_member_attributes();
+}
+
+void Members::write_level_row(bool is_stored) {
+  const base::Hash128 replaced = level_hash_;
   lockstep::FeatureLevel record;
-  record.set_level(to_number(level));
+  record.set_level(to_number(level_));
+  if (lineage_.id() != 0) *record.mutable_lineage() = lineage_;
   sqlite::Row row{sqlite::Bucket::members, kLevelRow, 0, 0, record.SerializeAsString()};
   level_hash_ = hash(row);
   backend_.put(std::move(row), is_stored ? &replaced : nullptr);

@@ -3,7 +3,7 @@
 //
 // A row of the bucket `members` is a serialized membershippb.Member; its id is a running number from 1, since member
 // ids take all 64 bits. One with nothing but an id was removed, for ever. Row 0 is the cluster version, a membershippb.ClusterVersionSetRequest.
-// The row kLevelRow is the feature level above the first, a lockstep.FeatureLevel. All of them are in memory.
+// The row kLevelRow is the feature level above the first, with the lineage: a lockstep.FeatureLevel. All of them are in memory.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "core/api/level.pb.h"
 #include "core/api/membership.pb.h"
 #include "core/base/hash.h"
 #include "core/base/ids.h"
@@ -55,6 +56,14 @@ class Members {
   // Nothing above it may be proposed.
   Level level() const { return level_; }
 
+  // Within an entry. Ignored below its feature level, and unless `previous` is the current ID: two leaders may have proposed.
+  void set_lineage(const lockstep::Lineage& lineage);
+  // Its ID is 0 until one is set.
+  const lockstep::Lineage& lineage() const { return lineage_; }
+
+  // Whether this member has announced its name and client URLs, as each one does before it serves.
+  bool is_published(base::MemberId member) const;
+
   // By id, ascending. One without a name has not published itself yet.
   const std::map<base::MemberId, membershippb::Member>& all() const { return members_; }
 
@@ -65,6 +74,7 @@ class Members {
   };
 
   void on_level_row(const sqlite::RowView& row);
+  void write_level_row(bool is_stored);
   void write(base::MemberId id, const membershippb::Member& member);
 
   sqlite::Backend& backend_;
@@ -75,6 +85,7 @@ class Members {
   membershippb::ClusterVersionSetRequest cluster_version_;
   base::Hash128 cluster_version_hash_;
   Level level_ = kFirstLevel;
+  lockstep::Lineage lineage_;
   base::Hash128 level_hash_;
   base::Status status_;
 };

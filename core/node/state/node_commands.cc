@@ -24,6 +24,7 @@ bool apply_level(Members& members, std::string_view message) {
   lockstep::FeatureLevel request;
   if (!parse(request, message) || Level{request.level()} > kNewestLevel) return false;
   members.raise_level(Level{request.level()});
+  members.set_lineage(request.lineage());
   return true;
 }
 

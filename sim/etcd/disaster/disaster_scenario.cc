@@ -19,6 +19,7 @@
 #include "core/etcd/restore/test_backup.h"
 #include "core/etcd/server/server.h"
 #include "core/node/ids.h"
+#include "core/node/lineage/record.h"
 #include "core/node/parse.h"
 #include "core/node/server/options.h"
 #include "core/rpc/client.h"
@@ -78,7 +79,8 @@ class RestoredMember final : public io::sim::Program, io::Observer, io::Job, nod
     const ::etcd::RestorePlan plan{node::initial_ids(config_), 0, node::store_options(config_.tuning), node::log_options(config_.tuning)};
     const base::Result<::etcd::BackupFile> file = ::etcd::BackupFile::open(source);
     const auto restored = file ? ::etcd::restore_member(world_.disk, world_.random, *file, plan, *this) : base::fail(file.error());
-    if (!restored) status_ = base::fail(restored.error());
+    // Its peers would reject a member with another backup. This one passes for a member that has run, and has diverged since.
+    status_ = restored ? node::write_lineage(world_.disk, {.stage = node::LineageRecord::Stage::published}) : base::fail(restored.error());
   }
   void finished() override {
     node::ServerListener& listener = *this;

@@ -1,0 +1,244 @@
+#include "core/node/lineage/lineage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/base/text.h"
+#include "core/node/command.h"
+#include "core/node/forwarding/paths.h"
+#include "core/node/level_list.h"
+
+namespace node {
+
+namespace {
+
+using LineageStage = LineageRecord::Stage;
+
+constexpr const char* kCorruptClaim = "the caller's lineage was corrupted in transit";
+
+base::Error superseded_by(const std::string& caller) {
+  return {base::Code::invalid,
+          "lineage mismatch: this member founded a cluster alone, but " + caller +
+              " has called it as a member of another history with the same IDs. If this member had lost its data, remove it from that "
+              "cluster, delete its data directory and add it again; the writes that it has accepted meanwhile are only in this directory. "
+              "If the other history is obsolete, start this member once with --force-new-cluster"};
+}
+
+std::uint64_t draw_lineage(io::Random& random) { return std::max<std::uint64_t>(random.draw("lineage", {}), 1); }
+
+}  // namespace
+
+// --- what this member knows ---------------------------------------------------------------------------
+
+bool Lineage::is_on() const { return config_.understood_level >= Level::lineage; }
+
+const Members* Lineage::members() const { return member_ != nullptr && machine_.is_open() ? &machine_.members() : nullptr; }
+
+base::MemberId Lineage::self() const { return member_ != nullptr ? member_->replica().identity().member : base::MemberId::none; }
+
+std::uint64_t Lineage::id() const {
+  if (forced_id_ != 0) return forced_id_;
+  if (members() != nullptr && members()->lineage().id() != 0) return members()->lineage().id();
+  return writer_ ? writer_->wanted().id : 0;
+}
+
+// An earlier release does not update the record, so the state counts too.
+bool Lineage::is_new() const {
+  if (!writer_ || writer_->wanted().stage != LineageStage::is_new) return false;
+  return members() == nullptr || !members()->is_published(self());
+}
+
+LineageClaim Lineage::own_claim(base::MemberId other) const {
+  LineageClaim own{.member = self(), .id = id(), .is_new = is_new()};
+  if (own.is_new) own.origin = writer_->wanted().origin;
+  if (members() == nullptr) return own;
+  if (members()->lineage().id() != 0) own.origin = members()->lineage().origin();
+  own.knows_other = members()->is_published(other);
+  return own;
+}
+
+// --- start and stop -----------------------------------------------------------------------------------
+
+base::Status Lineage::load(const LineageRecord& record) {
+  ASSERT(!writer_);
+  if (!is_on()) return {};
+  if (record.is_superseded && !config_.force_new_cluster) return base::fail(superseded_by("another member"));
+  // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
+  if (config_.force_new_cluster) forced_id_ = draw_lineage(world_.random);
+  writer_.emplace(world_, record, [this] { advance(); });
+  return {};
+}
+
+void Lineage::start(peer::Member& member) {
+  ASSERT(member_ == nullptr);
+  member_ = &member;
+  if (!is_on()) return;
+  is_running_ = true;
+  poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
+  if (writer_->wanted().stage == LineageStage::unknown) writer_->write(first_record());
+  world_.clock.arm(*this, world_.clock.now() + config_.election_timeout);
+}
+
+// Whatever has created the data directory, its member has never run if its log has no entry and it has never received a snapshot.
+LineageRecord Lineage::first_record() const {
+  const replica::Replica& replica = member_->replica();
+  const bool has_entries = replica.log().last() != replica.log().last_dropped();
+  const bool is_untouched = !has_entries && replica.store_generation() == base::StoreGeneration(1);
+  LineageRecord record = writer_->wanted();
+  if (!is_untouched || members() == nullptr || members()->is_published(self())) return record;
+  record.stage = LineageStage::is_new;
+  if (machine_.applied() != base::LogIndex()) {
+    const base::Hash128 state = machine_.state_hash();
+    record.origin = std::max(base::mix64(state.high, state.low), kEmptyOrigin + 1);
+  } else if (!config_.is_joining && replica.status().term == base::Term()) {
+    record.origin = kEmptyOrigin;
+  }
+  return record;
+}
+
+void Lineage::prepare_publication() {
+  if (!is_on()) return listener_.on_publication_allowed();
+  is_publication_due_ = true;
+  on_timer();
+}
+
+void Lineage::stop() {
+  if (writer_) writer_->stop();
+  if (!std::exchange(is_running_, false)) return;
+  poll_->stop();
+  world_.clock.disarm(*this);
+  member_->replica().abandon(*this);
+}
+
+// --- drawing and recording the lineage ------------------------------------------------------------------
+
+void Lineage::on_timer() {
+  // A member that waits to publish itself has a leader, and notices the lineage without a long delay.
+  const base::Duration interval = is_publication_due_ ? config_.heartbeat_interval / 10 : config_.election_timeout;
+  world_.clock.arm(*this, world_.clock.now() + interval);
+  if (!is_publication_due_) poll_if_leaderless();
+  advance();
+}
+
+bool Lineage::is_drawing_due() const {
+  if (members() == nullptr || members()->level() < Level::lineage) return false;
+  const std::uint64_t committed = members()->lineage().id();
+  return committed == 0 || (forced_id_ != 0 && committed != forced_id_);
+}
+
+void Lineage::advance() {
+  if (!stranger_.empty()) {
+    // Without the record, a supervisor would restart this member and let it accept more writes.
+    if (!writer_->is_writing()) listener_.on_foreign_history(superseded_by(stranger_));
+    return;
+  }
+  if (is_drawing_due()) return draw_if_leader();
+
+  LineageRecord record = writer_->wanted();
+  if (members() != nullptr && members()->lineage().id() != 0 && members()->lineage().id() != record.id) {
+    record.id = members()->lineage().id();
+    record.is_superseded = false;
+    world_.observer.log(io::Level::info, "adopted the cluster's lineage", {{"lineage", base::hex(record.id)}});
+  }
+  if (record.stage == LineageStage::is_new && (is_publication_due_ || !is_new())) {
+    record.stage = LineageStage::published;
+    record.origin = 0;
+  }
+  writer_->write(record);
+
+  const bool may_return_as_new = record.stage == LineageStage::published && writer_->durable().stage != LineageStage::published;
+  if (!is_publication_due_ || may_return_as_new) return;
+  ASSERT(!is_new());
+  is_publication_due_ = false;
+  listener_.on_publication_allowed();
+}
+
+void Lineage::draw_if_leader() {
+  replica::Replica& replica = member_->replica();
+  const replica::Status status = replica.status();
+  // Until a leader has applied an entry of its own term, its state may lack a lineage that is committed.
+  if (status.role != raft::Role::leader || status.applied_term != status.term || proposed_in_ == status.term) return;
+  lockstep::FeatureLevel request;
+  request.set_level(to_number(members()->level()));
+  lockstep::Lineage& lineage = *request.mutable_lineage();
+  lineage.set_id(forced_id_ != 0 ? forced_id_ : draw_lineage(world_.random));
+  lineage.set_previous(members()->lineage().id());
+  if (forced_id_ == 0) lineage.set_origin(own_claim(base::MemberId::none).origin);
+  replica.abandon(*this);
+  if (replica.propose(encode_command(kRaiseLevelCommand, request), {}, 0, *this)) proposed_in_ = status.term;
+}
+
+void Lineage::on_applied(std::string /*response*/) { world_.clock.arm(*this, world_.clock.now()); }
+
+void Lineage::on_refused(const base::Error& /*error*/) { proposed_in_ = base::Term(); }
+
+// --- peers --------------------------------------------------------------------------------------------
+
+std::string Lineage::claim(base::MemberId callee) const { return is_on() ? encode_claim(own_claim(callee)) : std::string(); }
+
+std::optional<std::string> Lineage::mismatch(const LineageClaim& caller) const {
+  return lineage_mismatch(own_claim(caller.member), caller);
+}
+
+std::optional<std::string> Lineage::refusal(const peer::Hello& hello, const rpc::CallContext& call) {
+  const bool is_for_this_member = hello.to == self();
+  if (is_for_this_member) note_caller(hello, call);
+  const std::optional<std::string_view> text = call.metadata(peer::kLineageName);
+  if (!is_on() || !text) return std::nullopt;  // released versions send no claim
+  std::optional<LineageClaim> caller = decode_claim(*text);
+  if (!caller) return kCorruptClaim;
+  caller->knows_other = caller->knows_other && is_for_this_member;
+  return mismatch(*caller);
+}
+
+std::optional<std::string> Lineage::refusal(std::string_view path, const rpc::CallContext& call) const {
+  const std::optional<std::string_view> text = call.metadata(peer::kLineageName);
+  if (!is_on() || !text || path == kPeerLineagePath) return std::nullopt;
+  const std::optional<LineageClaim> caller = decode_claim(*text);
+  if (!caller) return kCorruptClaim;
+  // The members that --force-new-cluster has dropped may learn that they are removed.
+  const bool was_dropped = caller->id != 0 && members() != nullptr && caller->id == members()->lineage().previous();
+  if (was_dropped && path == kPeerRemovedPath) return std::nullopt;
+  // A single call does not say whether the caller knows a publication of the callee. If it does, it must not get this member's hashes.
+  if (is_new() && id() == 0 && !caller->is_new && path != kPeerLevelPath) return "this member has not joined the cluster yet";
+  return mismatch(*caller);
+}
+
+std::optional<std::string> Lineage::report() const {
+  if (member_ == nullptr) return std::nullopt;
+  return encode_lineage_report(member_->replica().identity(), id());
+}
+
+void Lineage::poll_if_leaderless() {
+  const bool is_leaderless = !member_->replica().status().is_led;
+  const bool was_leaderless = std::exchange(was_leaderless_, is_leaderless);
+  if (is_leaderless && was_leaderless && id() != 0) poll_->ask(id());
+}
+
+// The only voter of a cluster has no majority to outvote it. But once it leads, it knows every member that its history ever had. So a
+// stranger that has seen it running belongs to another history, in which this member has lost its data.
+void Lineage::note_caller(const peer::Hello& hello, const rpc::CallContext& call) {
+  // `has_seen` has a checksum over the IDs, so they were not corrupted in transit.
+  if (!is_running_ || members() == nullptr || forced_id_ != 0 || !stranger_.empty() || !hello.has_seen.value_or(false)) return;
+  // After --force-new-cluster or an upgrade the origin is unknown, and this history may be the one that the operator has chosen.
+  const std::uint64_t origin = members()->lineage().origin();
+  const replica::Replica& replica = member_->replica();
+  const replica::Status status = replica.status();
+  const bool leads_alone = replica.configuration().voter_count() == 1 && status.role == raft::Role::leader;
+  if (origin == 0 || !leads_alone || status.applied_term != status.term) return;
+  const bool is_known = replica.configuration().find(hello.from) != nullptr || replica.first_configuration().find(hello.from) != nullptr ||
+                        members()->all().contains(hello.from) || members()->is_removed(hello.from);
+  if (is_known) return;
+
+  // An operator restores a backup on purpose, so a single member that is left over does not stop the result.
+  strangers_.insert(hello.from);
+  if (strangers_.size() < (origin == kEmptyOrigin ? 1U : 2U)) return;
+  stranger_ = "member " + to_text(hello.from) + " at " + call.peer_text();
+  LineageRecord record = writer_->wanted();
+  record.id = id();
+  record.is_superseded = true;
+  writer_->write(record);
+}
+
+}  // namespace node
