@@ -10,6 +10,7 @@
 #include "apps/runs/arguments.h"
 #include "apps/runs/program.h"
 #include "sim/etcd/disaster/disaster_scenario.h"
+#include "sim/etcd/disaster/lineage_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"
 #include "sim/etcd/import/import_scenario.h"
 #include "sim/etcd/scenario/checks.h"
@@ -30,6 +31,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_discovery());
   program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_disaster());
+  program.scenarios.push_back(sim::etcd::make_lineage());
   program.scenarios.push_back(sim::etcd::make_repair());
   program.scenarios.push_back(sim::etcd::make_renewal());
   program.scenarios.push_back(sim::etcd::make_standby());

@@ -90,6 +90,8 @@ test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'import', '--seeds', '1..40', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_repair', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'repair', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_lineage', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'lineage', '--seeds', '1..14', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_disaster', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'disaster', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_renewal', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,

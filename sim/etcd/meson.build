@@ -26,7 +26,7 @@ sim_etcd_sources = files(
   'text/answer_text.cc', 'text/command_text.cc', 'text/json_text.cc', 'text/request_text.cc', 'text/watch_text.cc', 'text/wire_field.cc',
   'watch/gateway_stream.cc', 'watch/side_read.cc', 'watch/watch_clients.cc', 'watch/watch_oracle.cc', 'watch/watch_plan.cc',
   'watch/watch_stream.cc', 'watch/watched.cc', 'watch/watcher.cc',
-  'disaster/disaster_scenario.cc',
+  'disaster/disaster_scenario.cc', 'disaster/lineage_scenario.cc',
   'standby/cutover_clients.cc', 'standby/promoter.cc', 'standby/standby_oracle.cc', 'standby/standby_scenario.cc',
 )
 # Meson 1.0 names one object too many in apps/packages for such a library.

@@ -1,7 +1,7 @@
 # Runs any lockstep::Service in the simulator. It links nothing of core/etcd.
 sim_service_deps = [sim_node_dep, service_dep, service_client_dep]
 sim_service_lib = static_library('lockstep_sim_service',
-  'action_run.cc', 'call.cc', 'draw.cc', 'execution.cc', 'line.cc', 'local_run.cc', 'reference.cc', 'rows.cc', 'workload.cc',
+  'action_run.cc', 'call.cc', 'draw.cc', 'execution.cc', 'line.cc', 'lineages.cc', 'local_run.cc', 'reference.cc', 'rows.cc', 'workload.cc',
   'client_program.cc', 'inspection.cc', 'oracle.cc', 'replay.cc', 'scenario.cc', 'sizes.cc', 'teller.cc',
   'backups.cc', 'members.cc', 'service_run.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)

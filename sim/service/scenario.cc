@@ -20,6 +20,7 @@
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/swarm.h"
 #include "sim/service/draw.h"
+#include "sim/service/lineages.h"
 #include "sim/service/members.h"
 #include "sim/service/service_run.h"
 #include "sim/service/sizes.h"
@@ -142,6 +143,7 @@ std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload) 
   std::vector<std::unique_ptr<Scenario>> scenarios;
   scenarios.push_back(std::make_unique<ServiceScenario>(workload, nullptr));
   for (const ScenarioKind& kind : kScenarioKinds) scenarios.push_back(std::make_unique<ServiceScenario>(workload, &kind));
+  scenarios.push_back(make_lineage(workload));
   return scenarios;
 }
 

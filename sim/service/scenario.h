@@ -9,7 +9,7 @@
 
 namespace sim::service {
 
-// `mixed`, which is the default and draws one of the others for each seed, and then those of sim/node/scenario/shapes.h.
+// `mixed`, which is the default and draws one of the others for each seed, then those of sim/node/scenario/shapes.h, and `lineage`.
 std::vector<std::unique_ptr<Scenario>> make_scenarios(const Workload& workload);
 
 }  // namespace sim::service

@@ -97,7 +97,8 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
   }
   for (std::size_t index = 1; index < scenarios.size(); ++index) {
     CAPTURE(index);
-    CHECK_EQ(drawn[index] == 0, scenarios[index]->name() == "repair" || scenarios[index]->name() == "renewal");  // only by name
+    const std::string_view name = scenarios[index]->name();
+    CHECK_EQ(drawn[index] == 0, name == "repair" || name == "renewal" || name == "lineage");  // only by name
   }
 }
 

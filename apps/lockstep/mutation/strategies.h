@@ -17,7 +17,7 @@ struct Strategy {
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 22> kStrategies = {{
+inline constexpr std::array<Strategy, 23> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"exhaustive", "", "core/raft/raft_search_test", "$program", 0},
@@ -35,6 +35,7 @@ inline constexpr std::array<Strategy, 22> kStrategies = {{
     {"seeds", "discovery", kSimulatorProgram, "--scenario discovery", 1},
     {"seeds", "import", kSimulatorProgram, "--scenario import", 1},
     {"seeds", "disaster", kSimulatorProgram, "--scenario disaster", 1},
+    {"seeds", "lineage", kSimulatorProgram, "--scenario lineage", 1},
     {"seeds", "repair", kSimulatorProgram, "--scenario repair", 2},
     {"seeds", "standby", kSimulatorProgram, "--scenario standby", 1},
     {"seeds", "renewal", kSimulatorProgram, "--scenario renewal", 1},

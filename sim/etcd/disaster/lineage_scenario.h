@@ -1,0 +1,12 @@
+// sim/etcd/disaster/lineage_scenario.h: the scenario `lineage` (sim/node/lineage/lineage_scenario.h) with members that run etcd.
+#pragma once
+
+#include <memory>
+
+#include "sim/tenant.h"
+
+namespace sim::etcd {
+
+std::unique_ptr<Scenario> make_lineage();
+
+}  // namespace sim::etcd

@@ -1,0 +1,13 @@
+// sim/service/lineages.h: the scenario `lineage` (sim/node/lineage/lineage_scenario.h) with members that run a service.
+#pragma once
+
+#include <memory>
+
+#include "sim/service/workload.h"
+#include "sim/tenant.h"
+
+namespace sim::service {
+
+std::unique_ptr<Scenario> make_lineage(const Workload& workload);
+
+}  // namespace sim::service
