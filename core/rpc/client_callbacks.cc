@@ -46,6 +46,8 @@ int client_send_data(nghttp2_session*, nghttp2_frame* frame, const std::uint8_t*
 CallbacksPtr make_client_callbacks() {
   CallbacksPtr callbacks = make_callbacks();
   nghttp2_session_callbacks_set_on_header_callback(callbacks.get(), client_on_header);
+  // etcd and earlier releases send a grpc-message with spaces at its ends. Without this, nghttp2 resets the stream and the status is lost.
+  nghttp2_session_callbacks_set_on_invalid_header_callback(callbacks.get(), client_on_header);
   nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks.get(), client_on_frame_recv);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks.get(), client_on_data_chunk_recv);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks.get(), client_on_stream_close);

@@ -249,4 +249,27 @@ TEST_CASE("what is not a gRPC server is UNAVAILABLE") {
   }
 }
 
+TEST_CASE("a status arrives although its message is not a valid header value") {
+  for (const std::string message : {"no account is called alice ", " alice", "bell\a"}) {
+    CAPTURE(message);
+    io::sim::Simulation sim(1);
+    io::sim::Node& server = sim.add_node("server");
+    io::sim::Node& client = sim.add_node("client");
+    io::sim::testing::TestServer other;
+    other.listener = std::move(*server.world().network.listen({"", 80}, other));
+    {
+      Channel channel(client.world(), {"server", 80}, {}, nullptr);
+      TestCall call;
+      channel.unary("/test.Echo/Unary", "x", {}, call);
+      REQUIRE(sim.run_until([&] { return !other.peers.empty() && !other.peers[0]->received.empty(); }, 5s));
+      const std::string trailers = header_block({{":status", "200"}, {"grpc-status", "5"}, {"grpc-message", message}});
+      other.peers[0]->send(encode({kSettings, 0, 0, ""}) + encode({kHeaders, kEndHeaders | kEndStream, 1, trailers}));
+      REQUIRE(sim.run_until([&] { return call.done(); }, 5s));
+      CHECK_EQ(*call.status, Status{StatusCode::not_found, message});
+    }
+    other.peers.clear();
+    other.listener.reset();
+  }
+}
+
 }  // namespace rpc::testing

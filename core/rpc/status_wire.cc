@@ -19,6 +19,13 @@ int hex_value(char c) {
   return -1;
 }
 
+// A header's value must not begin or end with a space (RFC 9113 §8.2.1).
+bool is_sent_as_is(std::string_view message, std::size_t at) {
+  const char c = message[at];
+  if (c == ' ') return at > 0 && at + 1 < message.size();
+  return c > ' ' && c <= '~' && c != '%';
+}
+
 }  // namespace
 
 std::string_view status_code_value(StatusCode code) {
@@ -38,8 +45,9 @@ std::string percent_encode(std::string_view message) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string value;
   value.reserve(message.size());
-  for (const char c : message) {
-    if (c >= ' ' && c <= '~' && c != '%') {
+  for (std::size_t at = 0; at < message.size(); ++at) {
+    const char c = message[at];
+    if (is_sent_as_is(message, at)) {
       value.push_back(c);
       continue;
     }

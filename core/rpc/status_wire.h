@@ -15,6 +15,7 @@ std::string_view status_code_value(StatusCode code);
 StatusCode parse_status_code(std::string_view value);
 
 // `grpc-message`: printable ASCII but `%` as it is, every other byte as %XX (gRPC over HTTP/2, "Responses").
+// A space at either end is encoded too.
 std::string percent_encode(std::string_view message);
 // Lenient, as the specification asks: a malformed escape stays as it is.
 std::string percent_decode(std::string_view value);

@@ -26,6 +26,8 @@ TEST_CASE("a status message is printable ASCII on the wire") {
       {"line\nbreak", "line%0Abreak"},
       {"caf\xC3\xA9 ~", "caf%C3%A9 ~"},
       {"\x7F", "%7F"},
+      {"  a b  ", "%20 a b %20"},
+      {" ", "%20"},
   };
   for (const Case& c : cases) {
     CAPTURE(c.message);
@@ -44,6 +46,8 @@ PROPERTY("any message survives the wire") {
     const std::string value = percent_encode(message);
     RC_ASSERT(percent_decode(value) == message);
     for (const char c : value) RC_ASSERT((c >= ' ' && c <= '~'));
+    RC_ASSERT(!value.starts_with(' '));
+    RC_ASSERT(!value.ends_with(' '));
   });
 }
 
