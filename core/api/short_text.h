@@ -9,13 +9,16 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/text_format.h>
 
+#include "core/api/nesting.h"
+
 namespace lockstep::detail {
 
 // Returns the bytes that ShortDebugString() returns in protobuf 3.21. TextFormat parses them, unless the message has unknown fields.
+// If the message exceeds the limits of nesting.h, each Any is shown as its type and its bytes.
 inline std::string short_text(const google::protobuf::Message& message) {
   google::protobuf::TextFormat::Printer printer;
   printer.SetSingleLineMode(true);
-  printer.SetExpandAny(true);
+  printer.SetExpandAny(NestingCheck::of(*message.GetDescriptor(), message.SerializePartialAsString()) != Nesting::too_deep);
   std::string text;
   static_cast<void>(printer.PrintToString(message, &text));  // Only an output stream can fail.
   if (text.ends_with(' ')) text.pop_back();

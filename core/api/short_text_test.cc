@@ -55,6 +55,19 @@ TEST_CASE("short text expands Any") {
   check_text(any, "[type.googleapis.com/google.protobuf.BoolValue] { value: true }");
 }
 
+TEST_CASE("short text shows an Any that nests too deeply as bytes, which can be parsed") {
+  google::protobuf::Any any;
+  for (int i = 0; i < 1000; ++i) {
+    any.set_value(any.SerializeAsString());
+    any.set_type_url("type.googleapis.com/google.protobuf.Any");
+  }
+  const std::string text = short_text(any);
+  CHECK(text.starts_with("type_url: "));
+  google::protobuf::Any parsed;
+  REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &parsed));
+  CHECK(parsed.value() == any.value());
+}
+
 TEST_CASE("short text shows unknown fields and unknown enumerators by number") {
   google::protobuf::Field field;
   REQUIRE(field.ParseFromString("\x08\x63\x60\x07\x6a\x01\xff\x72\x02\x08\x01\x7d\x01\x02\x03\x04"));

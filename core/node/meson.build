@@ -11,7 +11,7 @@ node_lib = static_library('lockstep_node',
   'forwarding/leader_channel.cc', 'forwarding/leader_question.cc', 'forwarding/peer_round.cc',
   'gateway/gateway_method.cc', 'gateway/gateway_response.cc', 'gateway/json.cc', 'gateway/json_call.cc', 'gateway/json_gateway.cc',
   'gateway/json_input.cc', 'gateway/json_number.cc', 'gateway/json_output.cc', 'gateway/json_reader.cc', 'gateway/json_stream.cc',
-  'gateway/json_syntax.cc', 'gateway/json_writer.cc', 'gateway/web_socket_call.cc',
+  'gateway/json_syntax.cc', 'gateway/json_writer.cc', 'gateway/standard_json.cc', 'gateway/web_socket_call.cc',
   'lineage/claim.cc', 'lineage/lineage.cc', 'lineage/record.cc', 'lineage/record_writer.cc', 'lineage/voter_poll.cc',
   'maintenance/admin_service.cc', 'maintenance/alarm_list.cc', 'maintenance/corrupt_alarm.cc', 'maintenance/damage_notice.cc',
   'maintenance/health_page.cc', 'maintenance/leader_check.cc', 'maintenance/move_leader_operation.cc', 'maintenance/read_check.cc',
@@ -36,13 +36,17 @@ node_lib = static_library('lockstep_node',
   kwargs: library_settings, dependencies: node_deps)
 node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
 
+json_test_proto = custom_target('json_test_proto', input: 'gateway/standard_json_test.proto',
+  output: ['standard_json_test.pb.cc', 'standard_json_test.pb.h'],
+  command: api_generate + [protoc, meson.current_source_dir() / 'gateway', '@OUTDIR@', 'standard_json_test.proto'])
+
 # These test single classes. Tests that need a whole member are in core/etcd and core/service.
 test('node', executable('node_test',
   '../api/short_text_test.cc', 'ids_test.cc',
   'backup/sha256_test.cc',
   'cluster/join_test.cc', 'cluster/member_change_test.cc',
   'discovery/register_test.cc',
-  'gateway/json_test.cc',
+  'gateway/gateway_response_test.cc', 'gateway/standard_json_test.cc', json_test_proto,
   'lineage/claim_test.cc', 'lineage/record_test.cc',
   'maintenance/state_comparison_test.cc',
   'repair/survey_test.cc',

@@ -3,9 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/node/gateway/json.h"
+#include "core/rpc/http_syntax.h"
 
 namespace node {
+namespace {
+
+// A handler's message may hold anything. Clients reject a header with control characters, with spaces at either end, or of a great length.
+// The body has the whole message.
+std::string as_header_value(std::string_view message) {
+  constexpr std::size_t kValueBytesMax = 1U << 10U;
+  std::string value(message.substr(0, kValueBytesMax));
+  std::replace_if(value.begin(), value.end(), rpc::is_control, ' ');
+  return std::string(base::trimmed(value));
+}
+
+}  // namespace
 
 int http_status_of(rpc::StatusCode code) {
   switch (code) {
@@ -43,12 +57,7 @@ rpc::HttpResponse gateway_error(const rpc::Status& status) {
   response.status = http_status_of(status.code);
   response.content_type = "application/json";
   response.body = error_as_json(static_cast<int>(status.code), status.message);
-  if (status.code == rpc::StatusCode::unauthenticated) {
-    std::string value = status.message;
-    std::replace_if(
-        value.begin(), value.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
-    response.headers = {{"WWW-Authenticate", std::move(value)}};
-  }
+  if (status.code == rpc::StatusCode::unauthenticated) response.headers = {{"WWW-Authenticate", as_header_value(status.message)}};
   return response;
 }
 

@@ -1,18 +1,15 @@
 #include "core/node/gateway/json.h"
 
 #include <google/protobuf/message.h>
-#include <google/protobuf/util/json_util.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 
 #include "core/base/assert.h"
-#include "core/base/utf8.h"
 #include "core/node/gateway/json_reader.h"
 #include "core/node/gateway/json_syntax.h"
 #include "core/node/gateway/json_writer.h"
-#include "core/node/parse.h"
 
 namespace node {
 namespace {
@@ -24,23 +21,6 @@ std::unique_ptr<Message> make(const Descriptor& type) {
   const Message* const prototype = google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type);
   ASSERT(prototype != nullptr);
   return std::unique_ptr<Message>(prototype->New());
-}
-
-// Current protobuf repeats the spaces of its "invalid JSON" messages at random. The message becomes part of a response, which must be the same
-// when a run or a recording is replayed.
-std::string without_random_spaces(const std::string& message) {
-  std::string collapsed;
-  for (const char c : message) {
-    if (c != ' ' || !collapsed.ends_with(' ')) collapsed += c;
-  }
-  return collapsed.starts_with("invalid JSON") ? collapsed : message;
-}
-
-// Protobuf 26 renamed the option.
-template <typename Options>
-void print_default_values(Options& options) {
-  if constexpr (requires { options.always_print_fields_with_no_presence; }) options.always_print_fields_with_no_presence = true;
-  else options.always_print_primitive_fields = true;
 }
 
 }  // namespace
@@ -81,25 +61,6 @@ std::string to_json(const Descriptor& type, std::string_view message) {
   std::string out;
   JsonWriter(type, parts).write(out, SIZE_MAX);
   return out;
-}
-
-base::Result<std::string> from_standard_json(const Descriptor& type, std::string_view json) {
-  if (without_blanks_before(json).empty()) return std::string();
-  const std::unique_ptr<Message> message = make(type);
-  const auto status = google::protobuf::util::JsonStringToMessage({json.data(), json.size()}, message.get());
-  if (status.ok()) return message->SerializeAsString();
-  return base::fail(base::Code::invalid, "the body is not a " + std::string(type.full_name()) +
-                                             " in JSON: " + base::to_valid_utf8(without_random_spaces(std::string(status.message()))));
-}
-
-base::Result<std::string> to_standard_json(const Descriptor& type, std::string_view message) {
-  const std::unique_ptr<Message> parsed = make(type);
-  google::protobuf::util::JsonPrintOptions options;
-  print_default_values(options);
-  std::string json;
-  if (parse(*parsed, message) && google::protobuf::util::MessageToJsonString(*parsed, &json, options).ok()) return json + "\n";
-  return base::fail(base::Code::invalid,
-                    "the " + std::string(type.full_name()) + " cannot be written as JSON; a string field may not be UTF-8");
 }
 
 std::string error_as_json(int code, std::string_view message) {

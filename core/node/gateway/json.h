@@ -1,7 +1,6 @@
-// core/node/gateway/json.h: converts messages to and from JSON, as etcd's gateway does (behaviour reference §10.3) or in protobuf's own way.
+// core/node/gateway/json.h: converts messages to and from JSON, as etcd's gateway does (behaviour reference §10.3).
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -19,11 +18,6 @@ base::Result<std::string> from_json(const google::protobuf::Descriptor& type, st
 
 // All at once, without blanks. json_writer.h says what `message` must be like.
 std::string to_json(const google::protobuf::Descriptor& type, std::string_view message);
-
-inline constexpr std::size_t kStandardJsonOnLoopBytes = 4U << 10U;  // a worker converts larger messages
-// The same two with protobuf's own JSON mapping, which covers every type of field. Fields with default values are written too.
-base::Result<std::string> from_standard_json(const google::protobuf::Descriptor& type, std::string_view json);
-base::Result<std::string> to_standard_json(const google::protobuf::Descriptor& type, std::string_view message);
 
 // `{"code":5,"message":"…"}`
 std::string error_as_json(int code, std::string_view message);

@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/node/gateway/gateway_response.h"
-#include "core/node/gateway/json.h"
+#include "core/node/gateway/standard_json.h"
 #include "core/rpc/timeout.h"
 #include "io/work_list.h"
 
@@ -55,7 +55,7 @@ void JsonCall::start(rpc::HttpCall& call, const GatewayMethod& method, rpc::Unar
 }
 
 void JsonCall::on_request(base::Result<std::string> request) {
-  input_.stop();  // what follows the first value is ignored
+  input_.stop();  // etcd ignores what follows the first value
   if (!request) return refuse({rpc::StatusCode::invalid_argument, request.error().detail});
   counted_.begin(*counts_, connection(), rpc_path_);
   counted_.receive(*request);

@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/node/gateway/gateway_context.h"
 #include "core/node/gateway/json.h"
+#include "core/node/gateway/standard_json.h"
 #include "io/slice.h"
 #include "io/work_list.h"
 
@@ -18,6 +19,9 @@ constexpr std::size_t kConvertedOnLoopBytes = 16U << 10U;
 base::Result<std::string> convert(const GatewayStyle& style, const google::protobuf::Descriptor& type, std::string_view json) {
   return style.is_standard ? from_standard_json(type, json) : from_json(type, json);
 }
+
+// etcd takes one value after the other, and a unary call ignores all but the first. In the standard style the whole text is one value.
+std::string_view next_value(const GatewayStyle& style, std::string_view text) { return style.is_standard ? text : first_json(text); }
 
 // Requires: `value` is a part of `text`.
 std::size_t end_offset(std::string_view value, std::string_view text) {
@@ -34,7 +38,7 @@ class LargeJsonQueue::Job final : public WorkerTask {
       : queue_(&queue), style_(style), type_(type), text_(std::move(text)) {}
 
   void run() override {
-    const std::string_view value = first_json(std::string_view(text_.json).substr(text_.converted));
+    const std::string_view value = next_value(style_, std::string_view(text_.json).substr(text_.converted));
     text_.converted = end_offset(value, text_.json);
     has_value_ = !value.empty();
     request_ = convert(style_, type_, value);
@@ -138,7 +142,7 @@ void JsonInput::convert_next() {
   Text& text = texts_.front();
   const std::string_view rest = std::string_view(text.json).substr(text.converted);
   const std::size_t bytes_max = context_.style.is_standard ? kStandardJsonOnLoopBytes : kConvertedOnLoopBytes;
-  const std::string_view value = first_json(rest.substr(0, bytes_max));
+  const std::string_view value = next_value(context_.style, rest.substr(0, bytes_max));
   const std::size_t size = end_offset(value, rest);
   context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + size / 1024);
   if (size == bytes_max && size < rest.size()) {
