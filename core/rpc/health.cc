@@ -47,8 +47,8 @@ class HealthService::Watcher final : public StreamReceiver {
     const std::optional<std::string_view> service = parse_request(request);
     if (!service) return finish(kMalformed);
     has_request_ = true;
-    is_overall_ = service->empty();
-    if (is_overall_) return tell();
+    is_known_ = health_.names_.contains(*service);
+    if (is_known_) return tell();
     call_.send(encode_response(ServingStatus::service_unknown));
   }
   void on_half_close() override {
@@ -58,7 +58,7 @@ class HealthService::Watcher final : public StreamReceiver {
   void on_cancelled() override { health_.watchers_.erase(number_); }
 
   void on_change() {
-    if (is_overall_) tell();
+    if (is_known_) tell();
   }
 
  private:
@@ -72,7 +72,7 @@ class HealthService::Watcher final : public StreamReceiver {
   StreamCall& call_;
   const std::uint64_t number_;
   bool has_request_ = false;
-  bool is_overall_ = false;
+  bool is_known_ = false;
 };
 
 HealthService::HealthService() = default;
@@ -82,6 +82,10 @@ HealthService::~HealthService() { ASSERT(watchers_.empty()); }
 void HealthService::add_to(Server& server) {
   server.add_unary("/grpc.health.v1.Health/Check", *this);
   server.add_stream("/grpc.health.v1.Health/Watch", *this);
+}
+
+void HealthService::add_names_of(const Server& server) {
+  server.each_call([this](std::string_view path, const CallCounts& /*counts*/) { names_.emplace(path.substr(1, path.rfind('/') - 1)); });
 }
 
 void HealthService::set_serving(bool serving) {
@@ -94,7 +98,7 @@ void HealthService::handle(UnaryCall& call, std::string_view request) {
   if (refusal_) return call.fail(*refusal_);
   const std::optional<std::string_view> service = parse_request(request);
   if (!service) return call.fail(kMalformed);
-  if (!service->empty()) return call.fail({StatusCode::not_found, "unknown service"});
+  if (!names_.contains(*service)) return call.fail({StatusCode::not_found, "unknown service"});
   call.respond(encode_response(overall(serving_)));
 }
 

@@ -1,10 +1,12 @@
-// core/rpc/health.h: the standard health service (grpc.health.v1.Health), which knows one service: "".
+// core/rpc/health.h: the standard health service (grpc.health.v1.Health).
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -12,7 +14,7 @@
 
 namespace rpc {
 
-// Check answers SERVING or NOT_SERVING for "" and NOT_FOUND for any other name; Watch sends the state at
+// Check answers SERVING or NOT_SERVING for a known name and NOT_FOUND for any other; Watch sends the state at
 // once and at each change, and SERVICE_UNKNOWN, for good, for any other name. Not serving until told so.
 class HealthService final : private UnaryHandler, private StreamHandler {
  public:
@@ -22,6 +24,8 @@ class HealthService final : private UnaryHandler, private StreamHandler {
   ~HealthService();  // Requires: the server is gone
 
   void add_to(Server& server);
+  // At first only "" is known, as in etcd. This adds the name of each service that the server has now. All share one state.
+  void add_names_of(const Server& server);
   void set_serving(bool serving);
   // New calls end with this, until told otherwise: the owner is of a kind that does not say how it is.
   void set_refusal(std::optional<Status> refusal) { refusal_ = std::move(refusal); }
@@ -32,6 +36,7 @@ class HealthService final : private UnaryHandler, private StreamHandler {
   void handle(UnaryCall& call, std::string_view request) override;
   StreamReceiver* open(StreamCall& call) override;
 
+  std::set<std::string, std::less<>> names_ = {""};
   bool serving_ = false;
   std::optional<Status> refusal_;
   std::map<std::uint64_t, std::unique_ptr<Watcher>> watchers_;  // by number of opening

@@ -486,7 +486,7 @@ TEST_CASE("listening twice on one address fails with the reason") {
   CHECK_FALSE(again.has_value());
 }
 
-TEST_CASE("the health service knows the whole server, and nothing else") {
+TEST_CASE("the health service knows the whole server, and the names that it is given") {
   io::sim::Simulation sim(1);
   io::sim::Node& node = sim.add_node("server");
   HealthService health;
@@ -523,6 +523,18 @@ TEST_CASE("the health service knows the whole server, and nothing else") {
   sim.run_for(1s);
   CHECK_EQ(overall.messages, std::vector<std::string>{"\x08\x01", "\x08\x02"});
   CHECK_EQ(other.messages, std::vector<std::string>{"\x08\x03"});
+
+  const std::string named = "\x0A\x15" "grpc.health.v1.Health";
+  CHECK_EQ(check(named), "NOT_FOUND: unknown service");
+  health.add_names_of(server);
+  CHECK_EQ(check(named), std::string("\x08\x02"));
+  TestCall by_name;
+  channel.open_stream("/grpc.health.v1.Health/Watch", {}, by_name);
+  channel.send(by_name, named);
+  REQUIRE(sim.run_until([&] { return by_name.messages.size() == 1; }, 5s));
+  health.set_serving(true);
+  REQUIRE(sim.run_until([&] { return by_name.messages.size() == 2; }, 5s));
+  CHECK_EQ(by_name.messages, std::vector<std::string>{"\x08\x02", "\x08\x01"});
 }
 
 }  // namespace rpc::testing

@@ -60,6 +60,7 @@ void RunningService::add_to(node::ClientPort& port) {
   port.add<Methods>(context_);
   if (has_log_api_) port.add<LogApi>(context_);
   port.add<Reflection>(context_.world.loop.budget());
+  port.health().add_names_of(port.server());
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
   add_json(port, context_, *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("lockstep.Sessions"));

@@ -52,6 +52,10 @@ std::string check_name(std::string_view kind, const std::string& name, std::set<
 std::string check_definition(const Definition& definition) {
   const google::protobuf::ServiceDescriptor* const descriptor = find_descriptor(definition);
   if (descriptor == nullptr) return "no .proto file in this program declares it; write its name with its package, as in \"jobs.Queue\"";
+  for (const std::string_view own :
+       {"etcdserverpb.Cluster", "etcdserverpb.Maintenance", "grpc.health.v1.Health", "lockstep.Sessions", "v3", "v3beta"}) {
+    if (definition.name == own) return "every member already serves this name; choose another";
+  }
   if (definition.version == 0) return "versions begin at 1";
   if (definition.session_timeout < std::chrono::milliseconds(1) || definition.session_timeout > std::chrono::years(1)) {
     return "the session timeout must be between a millisecond and a year";

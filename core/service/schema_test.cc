@@ -41,6 +41,8 @@ TEST_CASE("a wrong definition gets a message that says what to change") {
     REQUIRE_FALSE(status.has_value());
     CHECK_MESSAGE(status.error().detail.find(one.second) != std::string::npos, status.error().detail);
   }
+  Draft built_in("lockstep.Sessions");
+  CHECK(validate(built_in).error().detail.ends_with("every member already serves this name; choose another"));
   Draft without_package("Script");
   CHECK(validate(without_package).error().detail.find("with its package") != std::string::npos);
 }

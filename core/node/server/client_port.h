@@ -66,6 +66,7 @@ class ClientPort {
   // Serves the endpoint on the metrics listeners too.
   void add_monitoring(std::string_view path, rpc::HttpHandler& endpoint);
   rpc::Server& server() { return *server_; }
+  rpc::HealthService& health() { return health_; }
   StoreReaderPool& store_readers() { return store_readers_; }
 
  private:

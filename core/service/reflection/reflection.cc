@@ -10,6 +10,7 @@
 #include "core/base/utf8.h"
 #include "core/service/protocol.h"
 #include "core/service/reflection/reflection.pb.h"
+#include "core/service/reflection/standard_services.h"
 #include "io/work_list.h"
 #include "lockstep/encoding.h"
 
@@ -111,29 +112,33 @@ rpc::StreamReceiver* Reflection::open(rpc::StreamCall& call) {
   return streams_.emplace(number, std::make_unique<Stream>(*this, call, number)).first->second.get();
 }
 
+std::array<const google::protobuf::DescriptorPool*, 2> Reflection::pools() const {
+  return {google::protobuf::DescriptorPool::generated_pool(), &standard_pool_};
+}
+
 void Reflection::find_services() {
+  add_standard_services(standard_pool_);
   server_->each_call([this](std::string_view path, const rpc::CallCounts& /*counts*/) {
     const std::string name(path.substr(1, path.rfind('/') - 1));
     if (!services_.empty() && services_.back() == name) return;  // the paths are sorted
-    const google::protobuf::ServiceDescriptor* const found = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
-    if (found == nullptr) return;
-    services_.push_back(name);
-    add_with_dependencies(*found->file(), files_);
+    for (const google::protobuf::DescriptorPool* const pool : pools()) {
+      const google::protobuf::ServiceDescriptor* const found = pool->FindServiceByName(name);
+      if (found == nullptr) continue;
+      services_.push_back(name);
+      return add_with_dependencies(*found->file(), files_);
+    }
   });
 }
 
 void Reflection::respond(ReflectionResponse& response) const {
   const ReflectionRequest& request = response.original_request();
-  const google::protobuf::DescriptorPool& pool = *google::protobuf::DescriptorPool::generated_pool();
   response.set_valid_host(request.host());
   switch (request.kind_case()) {
     case ReflectionRequest::kListServices:
       for (const std::string& name : services_) response.mutable_services()->add_service()->set_name(name);
       return;
-    case ReflectionRequest::kFileByFilename:
-      return describe(pool.FindFileByName(request.file_by_filename()), request.file_by_filename(), response);
-    case ReflectionRequest::kFileContainingSymbol:
-      return describe(pool.FindFileContainingSymbol(request.file_containing_symbol()), request.file_containing_symbol(), response);
+    case ReflectionRequest::kFileByFilename: return describe(request.file_by_filename(), true, response);
+    case ReflectionRequest::kFileContainingSymbol: return describe(request.file_containing_symbol(), false, response);
     case ReflectionRequest::kFileContainingExtension:
     case ReflectionRequest::kAllExtensionNumbersOfType:
       // With this code a client goes on without the extensions.
@@ -143,7 +148,11 @@ void Reflection::respond(ReflectionResponse& response) const {
   }
 }
 
-void Reflection::describe(const FileDescriptor* file, const std::string& wanted, ReflectionResponse& response) const {
+void Reflection::describe(const std::string& wanted, bool is_file, ReflectionResponse& response) const {
+  const FileDescriptor* file = nullptr;
+  for (const google::protobuf::DescriptorPool* const pool : pools()) {
+    if (file == nullptr) file = is_file ? pool->FindFileByName(wanted) : pool->FindFileContainingSymbol(wanted);
+  }
   if (std::find(files_.begin(), files_.end(), file) == files_.end()) {
     return set_reflection_error(response, rpc::StatusCode::not_found,
                                 "\"" + base::to_valid_utf8(wanted.substr(0, 200)) + "\" is not part of any service of this server");

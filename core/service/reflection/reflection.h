@@ -1,10 +1,11 @@
 // core/service/reflection/reflection.h: gRPC server reflection (grpc.reflection.v1 and v1alpha), for clients such as grpcurl.
 //
-// It describes each service that the server has a method of, if the program has the service's descriptor. Other .proto files that are
-// linked into the program stay hidden.
+// It describes each service that the server has a method of, if that is one of gRPC's own or the program has its descriptor. Other .proto
+// files that are linked into the program stay hidden.
 #pragma once
 
 #include <google/protobuf/descriptor.h>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -39,11 +40,15 @@ class Reflection final : private rpc::StreamHandler {
   void find_services();
   // Fills in the rest of a response that has its original_request.
   void respond(lockstep::reflection::Response& response) const;
-  void describe(const google::protobuf::FileDescriptor* file, const std::string& wanted, lockstep::reflection::Response& response) const;
+  // `wanted` is the name of a file, or else of a symbol.
+  void describe(const std::string& wanted, bool is_file, lockstep::reflection::Response& response) const;
+  // In the order in which they are searched.
+  std::array<const google::protobuf::DescriptorPool*, 2> pools() const;
 
   io::Budget& budget_;
   const rpc::Server* server_ = nullptr;
-  // Both are empty until the first call.
+  // These three are empty until the first call.
+  google::protobuf::DescriptorPool standard_pool_;
   std::vector<std::string> services_;
   std::vector<const google::protobuf::FileDescriptor*> files_;  // of the services, with all dependencies
   std::map<std::uint64_t, std::unique_ptr<Stream>> streams_;

@@ -66,7 +66,9 @@ TEST_CASE("both versions of reflection list the services") {
     const Response response = stream.call(request);
     std::string names;
     for (const Response::Service& one : response.services().service()) names += one.name() + " ";
-    CHECK(names == "etcdserverpb.Cluster etcdserverpb.Maintenance lockstep.Sessions tokens.Tokens ");
+    CHECK(names ==
+          "etcdserverpb.Cluster etcdserverpb.Maintenance grpc.health.v1.Health grpc.reflection.v1.ServerReflection "
+          "grpc.reflection.v1alpha.ServerReflection lockstep.Sessions tokens.Tokens ");
     stream.channel->half_close(stream);
     CHECK(stream.end() == rpc::StatusCode::ok);
   }
@@ -84,6 +86,28 @@ TEST_CASE("reflection returns a file first, and then its transitive dependencies
     }
     CHECK(names == "tokens.proto api.proto source_context.proto type.proto any.proto ");
   }
+}
+
+TEST_CASE("reflection describes each service that it lists, and the health service knows each by name") {
+  ReflectionStream stream;
+  Request list;
+  list.set_list_services("");
+  const Response listed = stream.call(list);
+  for (const Response::Service& one : listed.services().service()) {
+    CAPTURE(one.name());
+    const Response described = stream.call(symbol(one.name()));
+    REQUIRE(described.files().file_descriptor_proto_size() > 0);
+    google::protobuf::FileDescriptorProto file;
+    REQUIRE(file.ParseFromString(described.files().file_descriptor_proto(0)));
+    CHECK(file.package() + "." + file.service(0).name() == one.name());
+    CHECK(stream.call(filename(file.name())).files().file_descriptor_proto(0) == described.files().file_descriptor_proto(0));
+
+    // A HealthCheckRequest has the same field as this message.
+    const auto check = stream.cluster.begin_call(0, "/grpc.health.v1.Health/Check", one.SerializeAsString());
+    stream.cluster.wait_until([&] { return check->status.has_value(); });
+    CHECK(check->message == "\x08\x01");  // SERVING
+  }
+  CHECK(stream.call(symbol("grpc.health.v1.Health.Check")).has_files());
 }
 
 TEST_CASE("reflection responds to what it cannot describe with an error, and the stream goes on") {
