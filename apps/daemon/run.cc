@@ -24,6 +24,7 @@
 #include "apps/daemon/process/process_files.h"
 #include "apps/daemon/settings/command_line.h"
 #include "apps/daemon/settings/config_file.h"
+#include "apps/daemon/settings/foreign_variables.h"
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/usage.h"
 #include "apps/daemon/settings/values.h"
@@ -102,6 +103,9 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   Parsed<Member> member = program.make_member(*settings, host, false);
   if (!member) return refused_settings(located(member.error(), *settings), *settings, is_check);
   ProcessOptions& options = member->options;
+  const Parsed<std::vector<std::string>> ignored = check_foreign_variables(*settings, environment(), options.has_log);
+  if (!ignored) return refused_settings(ignored.error(), *settings, is_check);
+  options.warnings.insert(options.warnings.end(), ignored->begin(), ignored->end());
   const bool imports = importer != nullptr && importer->is_needed(options);
   if (is_check) {
     const base::Result<std::string> import_text = imports ? importer->describe(*settings, host) : std::string();

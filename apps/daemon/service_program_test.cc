@@ -11,6 +11,7 @@
 #include "apps/daemon/directory/data_directory_check.h"
 #include "apps/daemon/directory/markers.h"
 #include "apps/daemon/settings/config_file.h"
+#include "apps/daemon/settings/foreign_variables.h"
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/usage.h"
 #include "io/real/test_directory.h"
@@ -69,6 +70,25 @@ TEST_CASE("a service has none of etcd's own flags, variables and keys") {
   CHECK_EQ(settings.get("data-dir"), "b");
   CHECK(settings.warnings.empty());
   CHECK_EQ(parse_config(kQueued, "enable-v2: true\n", "f.yml").value().warnings, Texts{"f.yml:1: unknown key enable-v2 has no effect"});
+}
+
+TEST_CASE("a service warns of etcd's variables, and founds no cluster if they say to join one") {
+  const Texts printed = {"ETCD_NAME=m4", "ETCD_INITIAL_CLUSTER_STATE=existing", "ETCD_DATA_DIR=", "ETCD_SERVICE_HOST=10.0.0.1"};
+  const auto check = [](const Settings& settings, const Texts& environment, bool has_log) {
+    const Parsed<Texts> warnings = check_foreign_variables(settings, environment, has_log);
+    return warnings ? *warnings : Texts{"refused: " + warnings.error().text};
+  };
+  const Texts name_warning = {
+      "environment variable ETCD_NAME is ignored; if it is meant for queued, write LOCKSTEP_ instead of ETCD_ in the variables' names"};
+  CHECK(check(Settings(kQueued), printed, false).at(0).starts_with("refused: ETCD_INITIAL_CLUSTER_STATE says to join a cluster"));
+  CHECK_EQ(check(Settings(kQueued), printed, true).size(), 2);
+  CHECK_EQ(check(Settings(kQueued), Texts{"ETCD_NAME=m4", "ETCD_VERSION=3.5.0"}, false), name_warning);
+  CHECK_EQ(check(parse_arguments(kQueued, Texts{"--initial-cluster-state=new"}).value(), printed, false), name_warning);
+
+  const Texts renamed = {"LOCKSTEP_NAME=m4", "LOCKSTEP_INITIAL_CLUSTER_STATE=existing"};
+  CHECK_EQ(check(add_environment(Settings(kQueued), renamed).value(), printed, false), Texts{});
+  const Texts with_file = check(parse_config(kQueued, "name: m4\n", "f.yml").value(), printed, false);
+  CHECK(with_file.at(0).find("put the settings into f.yml") != std::string::npos);
 }
 
 TEST_CASE("--admin-names needs verified client certificates") {

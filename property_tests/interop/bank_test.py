@@ -9,6 +9,7 @@ transfer is asked for until it is answered, so the answers are the whole history
 from balance to balance, up to those that are read at the end.
 """
 import concurrent.futures
+import json
 import os
 import random
 import shutil
@@ -19,11 +20,13 @@ import tempfile
 import threading
 import time
 import unittest
+import urllib.error
+import urllib.request
 
 import grpc
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, free_port, wait_until  # noqa: E402
+from member import Member, environment, free_port, wait_until  # noqa: E402
 
 BANKD, BANK = (os.path.abspath(program) for program in sys.argv[1:3])
 ROUNDS = int(sys.argv[3]) if len(sys.argv) > 3 else 6
@@ -215,6 +218,44 @@ class Bank(unittest.TestCase):
             self.assertEqual(read, balances)
         self.assertEqual(balances, end, 'what was answered is not what is there')
         return len(transfers)
+
+
+class OneMember(unittest.TestCase):
+    def setUp(self) -> None:
+        self.member = Member(BANKD, self.enterContext(tempfile.TemporaryDirectory()))
+
+    def post(self, method: str, body: str) -> tuple[int, dict[str, object]]:
+        try:
+            with urllib.request.urlopen(f'{self.member.client_url}/bank.Bank/{method}', body.encode(), PATIENCE_SECONDS) as response:
+                return response.status, json.load(response)
+        except urllib.error.HTTPError as error:
+            return error.code, json.load(error)
+
+    def test_an_error_that_ends_in_a_space_reaches_the_client(self) -> None:
+        with self.member:
+            command = [BANK, f'127.0.0.1:{self.member.client_port}', 'balance', 'alice ']
+            done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+        self.assertEqual(done.stderr, 'bank: no account is called alice \n')
+
+    def test_a_json_body_is_exactly_one_value(self) -> None:
+        with self.member:
+            for blanks in ('', ' ' * 10_000):  # A worker converts a large body.
+                self.assertEqual(self.post('Open', '{"account": "alice"}' + blanks)[0], 200)
+                self.assertEqual(self.post('Open', '{"account": "bob"}' + blanks + '{"account": "carol"}')[0], 400)
+                self.assertEqual(self.post('Balance', blanks), (200, {'lines': [{'account': 'alice', 'balance': '0'}], 'bookings': '0'}))
+
+    def test_the_variables_that_etcdctl_prints_found_no_cluster(self) -> None:
+        done = subprocess.run(self.member.command(), env=environment(ETCD_INITIAL_CLUSTER_STATE='existing'), capture_output=True, text=True,
+                              timeout=PATIENCE_SECONDS, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('write LOCKSTEP_ instead of ETCD_', done.stderr)
+        self.assertEqual(os.listdir(self.member.data_directory), [])
+
+        # A member that has data keeps starting.
+        self.member.start().stop()
+        self.member.prefix = ['env', 'ETCD_INITIAL_CLUSTER_STATE=existing']
+        with self.member:
+            self.assertIn('ETCD_INITIAL_CLUSTER_STATE is ignored', self.member.process.output())
 
 
 if __name__ == '__main__':
