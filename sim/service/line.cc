@@ -21,14 +21,22 @@ std::string to_text(const Line& line) {
   return line.is_noop() || call.request->ByteSizeLong() == 0 ? text : text + " " + lockstep::detail::short_text(*call.request);
 }
 
+bool is_workload_line(const std::string& text) {
+  std::istringstream in(text);
+  std::string name;
+  std::uint32_t milliseconds = 0;
+  std::string unit;
+  return in >> name >> milliseconds >> unit && unit == "ms";
+}
+
 base::Result<std::optional<Line>> parse_line(const Workload& workload, std::uint32_t member_count, const std::string& text) {
   const auto invalid = [&text](const std::string& why) { return base::fail(base::Code::invalid, "`" + text + "` is invalid: " + why); };
+  if (!is_workload_line(text)) return std::optional<Line>();
   std::istringstream in(text);
   std::string name;
   std::uint32_t milliseconds = 0;
   std::string unit;
   in >> name >> milliseconds >> unit >> std::ws;
-  if (unit != "ms") return std::optional<Line>();
   if (milliseconds == 0) return invalid("the timeout must be at least 1ms");
   Line line;
   line.call.timeout = std::chrono::milliseconds(milliseconds);

@@ -33,6 +33,8 @@ struct Line {
 };
 
 std::string to_text(const Line& line);
+// Whether the second word is a timeout such as `2000ms`. No other kind of client has such a line, so the first word may be any name.
+bool is_workload_line(const std::string& text);
 // The result points into `workload`. A shrunk plan may have fewer members than the line expects, so the member's number wraps around.
 // nullopt: the line belongs to another kind of client.
 base::Result<std::optional<Line>> parse_line(const Workload& workload, std::uint32_t member_count, const std::string& text);

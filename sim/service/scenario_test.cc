@@ -80,6 +80,34 @@ TEST_CASE("a cluster keeps its version while a member runs the old build") {
   CHECK_EQ(counts[probe_count("Later succeeds")], 0);
 }
 
+TEST_CASE("an action may have the name of another kind of client's line") {
+  const std::vector<std::string> names = {"collect", "member", "metrics",    "page",    "room", "round",
+                                          "save",    "traced", "unfinished", "version", "go!"};
+  lockstep::Simulation<Script> simulation([] { return std::make_unique<Script>(1); });
+  Plan plan;
+  plan.scenario = "single";
+  plan.members = 1;
+  plan.clients = 2;
+  plan.faults_until = 5s;
+  plan.duration = 60s;
+  for (const std::string& name : names) {
+    simulation.sometimes(name);
+    simulation.action(name, 1, [name](lockstep::TestClient& client) {
+      if (client.call<script::Text>("Write", text("put a 1"))) client.reached(name);
+    });
+    plan.operations.push_back({0, static_cast<std::uint32_t>(plan.operations.size()), 3s, name + " 2000ms #1"});
+  }
+  plan.operations.push_back({1, 0, 4s, "save 0"});
+  base::Result<Outcome> outcome = sim::run(*make_scenarios(*Workload::make(simulation.workload())).front(), plan);
+  REQUIRE_MESSAGE(outcome.has_value(), outcome.error().detail);
+  CHECK_MESSAGE(outcome->verdict.kind == VerdictKind::pass, outcome->verdict.message);
+  for (const std::string& name : names) CHECK_MESSAGE(outcome->counts[probe_count(name)] == 1, name);
+  CHECK_EQ(outcome->counts["backups"], 1);
+
+  simulation.action("!kill", 1, [](lockstep::TestClient& /*client*/) {});
+  CHECK(Workload::make(simulation.workload()).error().detail.ends_with("must not begin with `!` or `$`"));
+}
+
 TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and members accept it") {
   const std::vector<std::unique_ptr<Scenario>> scenarios = make_scenarios(script_workload());
   std::vector<int> drawn(scenarios.size());

@@ -116,6 +116,9 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     clients_ = &add_kind<WorkloadClients>(ClientContext{plan, workload, oracle_, findings});
   }
 
+  // The other kinds recognize their lines by the first word, which an action or a method of the service may have as its name.
+  base::Status take_line(const Operation& line) { return take(line, is_workload_line(line.what) ? clients_ : nullptr); }
+
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t /*member*/, MemberHost& host,
                                                      Findings& findings) override {
     return std::make_unique<Inspection>(node, oracle_, findings, host);
@@ -194,7 +197,7 @@ base::Result<std::unique_ptr<Tenant>> make_run(const Plan& plan, const Workload&
   if (!settings) return base::fail(settings.error());
   auto run = std::make_unique<ServiceRun>(plan, workload, *settings, findings);
   for (const Operation& line : plan.operations) {
-    if (base::Status taken = run->take(line); !taken) return base::fail(taken.error());
+    if (base::Status taken = run->take_line(line); !taken) return base::fail(taken.error());
   }
   return run;
 }

@@ -15,9 +15,13 @@ namespace {
 std::string check_actions(const Workload& workload) {
   std::set<std::string> names;
   for (const lockstep::detail::Action& action : workload.actions) {
-    const auto is_allowed = [](char c) { return c > ' ' && c <= '~' && c != '!' && c != '$'; };
+    const auto is_allowed = [](char c) { return c > ' ' && c <= '~'; };
     if (action.name.empty() || !std::all_of(action.name.begin(), action.name.end(), is_allowed)) {
       return "the action \"" + action.name + "\" needs a name of one ASCII word, such as \"take-job\"";
+    }
+    // In a trace, these begin the faults of a client's process and the simulator's own calls.
+    if (action.name.starts_with('!') || action.name.starts_with('$')) {
+      return "the name of the action \"" + action.name + "\" must not begin with `!` or `$`";
     }
     if (!names.insert(action.name).second) return "two actions are named \"" + action.name + "\"";
     if (!action.body) return "the action \"" + action.name + "\" has no function";

@@ -67,8 +67,10 @@ NodeRun::NodeRun(const Plan& plan, node::Config config, Levels levels, Findings&
 
 void NodeRun::add_operators() { add_kind<Operators>(plan_, founded(shared_config_), roster_, context_.findings); }
 
-base::Status NodeRun::take(const Operation& line) {
+base::Status NodeRun::take(const Operation& line, const ClientKind* owner) {
+  if (owner == nullptr && line.what.starts_with("unfinished ")) has_unfinished_requests_ = true;
   for (const auto& kind : kinds_) {
+    if (owner != nullptr && kind.get() != owner) continue;
     const base::Result<bool> taken = kind->take(line);
     if (!taken) return base::fail(taken.error());
     if (*taken) break;
@@ -115,9 +117,7 @@ bool NodeRun::stop_member(io::sim::Program& program) {
 MemberStats NodeRun::figures(const io::sim::Program& program) const {
   MemberStats figures = idle_stats(static_cast<const MemberProgram&>(program).metrics());
   // A member ends unfinished requests after half a minute, or sooner if memory is short.
-  const auto is_unfinished = [](const Operation& one) { return one.what.starts_with("unfinished "); };
-  if (std::any_of(plan_.operations.begin(), plan_.operations.end(), is_unfinished))
-    figures.trouble.erase("lockstep_client_memory_waits_total");
+  if (has_unfinished_requests_) figures.trouble.erase("lockstep_client_memory_waits_total");
   return figures;
 }
 

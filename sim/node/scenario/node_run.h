@@ -28,8 +28,8 @@ std::string_view node_promise(std::string_view oracle);
 
 class NodeRun : public Tenant, private CommittedListener {
  public:
-  // Returns Code::invalid if no kind of client accepts the line.
-  base::Status take(const Operation& line);
+  // Returns Code::invalid if no kind of client accepts the line. With an `owner`, which is one of the kinds, only that is offered the line.
+  base::Status take(const Operation& line, const ClientKind* owner = nullptr);
 
   void use(Machines& machines) override;
   std::unique_ptr<io::sim::Program> start_member(io::sim::Node& node, std::uint32_t member, MemberHost& host) final;
@@ -84,6 +84,7 @@ class NodeRun : public Tenant, private CommittedListener {
   Renewals renewals_;
   MemberContext context_;
   std::vector<std::unique_ptr<ClientKind>> kinds_;
+  bool has_unfinished_requests_ = false;
   std::optional<base::LogIndex> repairs_from_;
   const io::sim::Node* node_ = nullptr;  // any node of the run; null until one has started
 };
