@@ -13,6 +13,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from licences import COMPILED_IN, copy_licences, package_of
+
 SOURCE = Path(__file__).resolve().parents[2]
 TAG = '3.7.1'  # the etcd version that the server reports; kubeadm replaces an image with a lower tag when it upgrades
 ARCHITECTURES = {'x86_64': 'amd64', 'aarch64': 'arm64'}
@@ -38,9 +40,7 @@ def add_libraries(program: Path, sysroot: Path, cpu: str, root: Path) -> None:
             continue
         copy(next(path for path in (sysroot / directory / name, sysroot / 'usr' / directory / name) if path.exists()), target)
         if not name.startswith('ld-linux'):
-            package = next(line for line in run('dpkg-query', '--search', f'*-linux-gnu/{name}').splitlines() if '-cross:' not in line)
-            licence = f'usr/share/doc/{package.partition(":")[0]}/copyright'
-            copy(Path('/', licence), root / licence)
+            copy_licences([package_of(name)], root / 'usr/share')
         add_libraries(target, sysroot, cpu, root)
     for loader in re.findall(r'program interpreter: /(.+)\]', headers):
         copy(sysroot / directory / Path(loader).name, root / loader)
@@ -57,6 +57,7 @@ def make_root(build: Path, cpu: str, sysroot: Path, strip: str) -> Path:
     (root / 'usr/local/bin/etcd').symlink_to('lockstepd')
     copy(SOURCE / 'LICENSE', root / 'usr/share/doc/lockstep/copyright')
     copy(Path('/', CA_BUNDLE), root / CA_BUNDLE)
+    copy_licences(['ca-certificates', *COMPILED_IN], root / 'usr/share')
     (root / 'usr/lib/ssl').mkdir(parents=True)
     (root / 'usr/lib/ssl/cert.pem').symlink_to('/' + CA_BUNDLE)  # where Debian's OpenSSL looks
     (root / 'etc/nsswitch.conf').write_text('hosts: files dns\n', encoding='utf-8')

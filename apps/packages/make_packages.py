@@ -13,6 +13,8 @@ import tarfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from licences import COMPILED_IN, copy_licences, package_of
+
 HERE = Path(__file__).parent
 MAINTAINER = 'The Lockstep authors <lockstep@localhost>'
 
@@ -96,6 +98,7 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
     documents = root / 'usr/share/doc' / package.name
     documents.mkdir(parents=True)
     shutil.copy2(HERE.parent.parent / 'LICENSE', documents / 'copyright')
+    copy_licences(COMPILED_IN, documents / 'third-party')
     depends = shared_libraries(into, sorted(root.glob('usr/bin/*'))) + package.depends
     control = root / 'DEBIAN'
     control.mkdir()
@@ -121,19 +124,29 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
     return Path(run('dpkg-deb', '--root-owner-group', '--build', root, into).split("'")[-2])
 
 
-def make_tarball(tree: Path, version: str, into: Path) -> Path:
-    """Bundles the programs with the libraries that a minimal Debian lacks. A wrapper script sets the library path."""
-    name = f'lockstep-{version}-{os.uname().machine}'
-    root = into / name
+def add_programs(programs: list[Path], root: Path) -> None:
+    """Adds the programs to the tarball's `root`, with their libraries and the licences of those. A wrapper script sets the library path."""
     (root / 'lib/programs').mkdir(parents=True)
     (root / 'bin').mkdir()
-    for program in ('lockstepd', 'lockstep'):
-        shutil.copy2(tree / 'usr/bin' / program, root / 'lib/programs' / program)
-        for library in re.findall(r'=> (/\S+)', run('ldd', tree / 'usr/bin' / program)):
-            if not re.match(r'(libc|libm|ld-linux.*|libpthread|libdl)\.so', Path(library).name):
-                shutil.copy2(library, root / 'lib' / Path(library).name)
-        shutil.copy2(HERE / 'start.sh', root / 'bin' / program)
-        (root / 'bin' / program).chmod(0o755)
+    libraries: set[Path] = set()
+    for program in programs:
+        shutil.copy2(program, root / 'lib/programs' / program.name)
+        shutil.copy2(HERE / 'start.sh', root / 'bin' / program.name)
+        (root / 'bin' / program.name).chmod(0o755)
+        libraries.update(Path(path) for path in re.findall(r'=> (/\S+)', run('ldd', program)))
+    packages = set(COMPILED_IN)
+    for library in libraries:
+        # The parts of glibc use each other's private symbols, so all of them must come from the machine that runs the programs.
+        if (package := package_of(library.name)) != 'libc6':
+            shutil.copy2(library, root / 'lib' / library.name)
+            packages.add(package)
+    copy_licences(packages, root / 'share')
+
+
+def make_tarball(tree: Path, version: str, into: Path) -> Path:
+    name = f'lockstep-{version}-{os.uname().machine}'
+    root = into / name
+    add_programs([tree / 'usr/bin/lockstepd', tree / 'usr/bin/lockstep'], root)
     shutil.copytree(tree / 'usr/share/man', root / 'share/man')
     shutil.copy2(tree / 'etc/lockstep/lockstepd.yml', root / 'lockstepd.yml')
     shutil.copy2(HERE.parent.parent / 'LICENSE', root / 'LICENSE')

@@ -96,6 +96,7 @@ packages = run_target('packages',
   depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help])
 test('packages', python, suite: 'promise', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
+test('distribution', python, suite: 'promise', timeout: 300, args: [files('distribution_test.py'), lockstepd_exe, lockstep_exe])
 
 # A user's project on the installed framework, with this build's compiler.
 test('own_project', python, suite: 'promise', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],

@@ -11,6 +11,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import tarfile
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -127,6 +128,17 @@ class PackagesTest(unittest.TestCase):
         self.assertFalse((self.root.path / 'usr/bin/lockstepd').exists())
         self.assertTrue((self.root.path / 'var/lib/lockstep/member').exists())
         self.root.run('id', 'lockstep')
+
+    def test_the_tarball_runs_and_everything_has_licences(self) -> None:
+        with tarfile.open(next(PACKAGES.glob('*.tar.gz'))) as archive:
+            archive.extractall(self.root.path / 'run/tarball')
+        [folder] = (self.root.path / 'run/tarball').iterdir()
+        self.assertIn('etcd Version', self.root.run(f'/run/tarball/{folder.name}/bin/lockstepd', '--version'))
+        self.assertEqual(list(folder.glob('lib/libresolv*')), [])
+        self.assertTrue((folder / 'share/doc/zlib1g/copyright').exists())
+        for name in ('lockstepd', 'lockstep', 'liblockstep-dev'):
+            files = subprocess.check_output(['dpkg-deb', '--contents', package(name)], text=True)
+            self.assertIn(f'/usr/share/doc/{name}/third-party/doc/nlohmann-json3-dev/copyright', files)
 
     def test_each_named_header_compiles_alone(self) -> None:
         self.install(package('liblockstep-dev'))

@@ -2,7 +2,7 @@
 #
 # Creates the library TARGET from the files. Imports and generated headers are relative to ROOT, by default the current source directory:
 # ROOT/a/b.proto is imported as "a/b.proto", and included as "a/b.pb.h". List the imported files too, or link TARGET to the library that
-# has them.
+# has them, whatever its ROOT is.
 function(lockstep_add_proto target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" ROOT "")
   if(TARGET "${target}" OR NOT arg_UNPARSED_ARGUMENTS)
@@ -10,8 +10,13 @@ function(lockstep_add_proto target)
   endif()
   find_program(LOCKSTEP_PROTOC protoc REQUIRED)
   get_filename_component(root "${arg_ROOT}" ABSOLUTE)
-  set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}.generated")
-  file(MAKE_DIRECTORY "${out}")
+  set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}.lockstep_proto")
+
+  # protoc needs the ROOT of each linked library too. Before version 3.30, CMake passes only its own properties along links. So each library
+  # leaves its ROOT in an argument file for protoc, in its include directory. The target's own directory comes first.
+  file(GENERATE OUTPUT "${out}/proto_path" CONTENT "--proto_path=${root}\n")
+  set(directories "$<FILTER:$<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>,INCLUDE,\\.lockstep_proto$>")
+  set(argument_files "@$<JOIN:${directories},/proto_path$<SEMICOLON>@>/proto_path")
 
   set(sources)
   foreach(file IN LISTS arg_UNPARSED_ARGUMENTS)
@@ -23,9 +28,10 @@ function(lockstep_add_proto target)
     string(REGEX REPLACE "\\.proto$" ".pb" stem "${name}")
     add_custom_command(
       OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
-      COMMAND "${LOCKSTEP_PROTOC}" "--proto_path=${root}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
+      COMMAND "${LOCKSTEP_PROTOC}" "${argument_files}" "--cpp_out=${out}" "--dependency_out=${out}/${stem}.d" "${file}"
       DEPENDS "${file}" "${LOCKSTEP_PROTOC}"
       DEPFILE "${out}/${stem}.d"
+      COMMAND_EXPAND_LISTS
       VERBATIM)
     list(APPEND sources "${out}/${stem}.cc" "${out}/${stem}.h")
   endforeach()

@@ -1,0 +1,28 @@
+"""Copies the licences of other projects' code that a package, the tarball or the image contains. They come from Debian's packages."""
+import re
+import shutil
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+
+# The programs and the static library contain code from the headers of these packages.
+COMPILED_IN = ('libabsl-dev', 'libcxxopts-dev', 'libexpected-dev', 'nlohmann-json3-dev')
+COMMON_LICENCES = Path('/usr/share/common-licenses')
+
+
+def package_of(library: str) -> str:
+    """Returns the Debian package that has the shared library with this file name."""
+    found = subprocess.run(['dpkg-query', '--search', f'*-linux-gnu/{library}'], stdout=subprocess.PIPE, text=True, check=True).stdout
+    return next(line for line in found.splitlines() if '-cross:' not in line).partition(':')[0]
+
+
+def copy_licences(packages: Iterable[str], share: Path) -> None:
+    """Writes `share`/doc/PACKAGE/copyright for each package, and the texts that these files refer to in `share`/common-licenses."""
+    for package in packages:
+        text = Path('/usr/share/doc', package, 'copyright').read_bytes()
+        (share / 'doc' / package).mkdir(parents=True, exist_ok=True)
+        (share / 'doc' / package / 'copyright').write_bytes(text)
+        for name in re.findall(r'/common-licenses/([\w.-]*\w)', text.decode(errors='replace')):
+            if (COMMON_LICENCES / name).exists():
+                (share / COMMON_LICENCES.name).mkdir(exist_ok=True)
+                shutil.copyfile(COMMON_LICENCES / name, share / COMMON_LICENCES.name / name)
