@@ -1,6 +1,7 @@
 #include "core/node/gateway/standard_json.h"
 
 #include <google/protobuf/message.h>
+#include <google/protobuf/stubs/common.h>
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver.h>
@@ -122,7 +123,8 @@ void adapt_proto2_fields(const google::protobuf::Descriptor& descriptor, google:
     field.set_name(extension->full_name());
     field.set_json_name("[" + field.name() + "]");
     field.set_kind(static_cast<google::protobuf::Field::Kind>(extension->type()));
-    field.set_cardinality(extension->is_repeated() ? field.CARDINALITY_REPEATED : field.CARDINALITY_OPTIONAL);
+    field.set_cardinality(extension->is_repeated() ? google::protobuf::Field::CARDINALITY_REPEATED
+                                                   : google::protobuf::Field::CARDINALITY_OPTIONAL);
     if (extension->message_type() != nullptr) field.set_type_url(type_url(extension->message_type()->full_name()));
     if (extension->enum_type() != nullptr) field.set_type_url(type_url(extension->enum_type()->full_name()));
     type.add_oneofs("_" + field.name());

@@ -10,6 +10,7 @@
 #include <google/protobuf/empty.pb.h>
 #include <google/protobuf/field_mask.pb.h>
 #include <google/protobuf/struct.pb.h>
+#include <google/protobuf/stubs/common.h>
 #include <google/protobuf/timestamp.pb.h>
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/wrappers.pb.h>
@@ -113,7 +114,10 @@ TEST_CASE("map entries are printed in the order of the response's bytes") {
 }
 
 TEST_CASE("Any nests equally deep in both directions") {
-  const auto json = [](int depth) { return times(depth, "{" + std::string(kAnyKey) + R"(,"value":)") + "{}" + times(depth, "}"); };
+  const auto json = [](int depth) {
+    const std::string innermost = R"({"@type":"type.googleapis.com/google.protobuf.BoolValue","value":true})";
+    return times(depth - 1, "{" + std::string(kAnyKey) + R"(,"value":)") + innermost + times(depth - 1, "}");
+  };
   CHECK_EQ(printed_again<pb::Any>(json(kAnyDepthMax)), json(kAnyDepthMax));
   for (const int depth : {kAnyDepthMax + 1, 1000}) {
     CHECK(has_text(printed_again<pb::Any>(json(depth)), "the body is not a google.protobuf.Any in JSON: " + std::string(kTooDeep)));
