@@ -15,6 +15,7 @@
 #include <google/protobuf/message.h>
 
 #include "lockstep/context.h"
+#include "lockstep/field_order.h"
 #include "lockstep/result.h"
 
 namespace lockstep::detail {
@@ -77,7 +78,8 @@ struct Definition {
   std::vector<TableDefinition> tables;
   std::vector<Gauge> gauges;
   std::size_t condition_count = 0;
-  Rows* rows = nullptr;  // while a handler runs
+  Rows* rows = nullptr;                            // while a handler runs
+  FieldOrder field_order = FieldOrder::by_number;  // of rows, and of the responses to writes
 };
 
 Definition& definition_of(Service& service);

@@ -18,7 +18,7 @@ bool take_number(std::string_view& in, std::uint64_t& number) {
   return true;
 }
 
-void append_message(std::string& out, const google::protobuf::Message& message) {
+void append_message(std::string& out, const google::protobuf::Message& message, FieldOrder order) {
   const std::size_t begin = out.size();
   const std::size_t size = message.ByteSizeLong();
   out.resize(begin + size);
@@ -27,7 +27,20 @@ void append_message(std::string& out, const google::protobuf::Message& message) 
   google::protobuf::io::CodedOutputStream stream(&array);
   stream.SetSerializationDeterministic(true);
   message.SerializeWithCachedSizes(&stream);
+  stream.Trim();  // the stream buffers the last bytes
+  if (order == FieldOrder::by_number) sort_fields(*message.GetDescriptor(), {out.data() + begin, size});
 }
+
+// protobuf offers its process-wide switch only to friends, and nothing else reaches a handler's call of PackFrom(). An explicit
+// instantiation may name a private member. If a release of protobuf removes the function, this no longer compiles.
+template <void (*kSwitchOn)()>
+struct DeterministicDefault {
+  friend void switch_on_deterministic_default() { kSwitchOn(); }
+};
+template struct DeterministicDefault<&google::protobuf::io::CodedOutputStream::SetDefaultSerializationDeterministic>;
+void switch_on_deterministic_default();
+
+void serialize_maps_in_order() { switch_on_deterministic_default(); }
 
 bool parse_message(std::string_view in, google::protobuf::Message& message) {
   return in.size() <= std::numeric_limits<int>::max() && message.ParseFromArray(in.data(), static_cast<int>(in.size()));

@@ -16,6 +16,8 @@
 
 #include <google/protobuf/message.h>
 
+#include "lockstep/field_order.h"
+
 namespace lockstep::detail {
 
 // append() adds the bytes of a value to `out`, and take() removes them from the front of `in`. `is_last`: nothing follows the value.
@@ -32,8 +34,10 @@ concept ProtobufMessage = std::derived_from<T, google::protobuf::Message>;
 
 void append_number(std::string& out, std::uint64_t number);
 bool take_number(std::string_view& in, std::uint64_t& number);
-// Deterministic, also for map fields.
-void append_message(std::string& out, const google::protobuf::Message& message);
+// Maps are in the order of their keys.
+void append_message(std::string& out, const google::protobuf::Message& message, FieldOrder order);
+// From now on protobuf's own functions, such as Any::PackFrom(), also write maps in that order, in the whole process.
+void serialize_maps_in_order();
 bool parse_message(std::string_view in, google::protobuf::Message& message);
 
 // Every width takes eight bytes, so a later version of a service may widen a type. It may not change its signedness.
@@ -111,9 +115,9 @@ template <Encodable First, Encodable Second>
 struct Encoding<std::pair<First, Second>> : TupleEncoding<std::pair<First, Second>> {};
 
 template <typename T>
-std::string encode(const T& value) {
+std::string encode(const T& value, [[maybe_unused]] FieldOrder order = FieldOrder::by_number) {
   std::string bytes;
-  if constexpr (ProtobufMessage<T>) append_message(bytes, value);
+  if constexpr (ProtobufMessage<T>) append_message(bytes, value, order);
   else if constexpr (Encodable<T>) Encoding<T>::append(bytes, value, true);
   return bytes;
 }

@@ -18,24 +18,26 @@ template <typename T>
 struct Returned {
   using Response = T;
   static constexpr bool kMayWait = false;
-  static Outcome deliver(const T& response, std::string& out) {
-    append_message(out, response);
+  static Outcome deliver(const T& response, FieldOrder order, std::string& out) {
+    append_message(out, response, order);
     return {};
   }
 };
 
 template <typename T>
 struct Returned<Result<T>> : Returned<T> {
-  static Outcome deliver(const Result<T>& result, std::string& out) { return result ? Returned<T>::deliver(*result, out) : result.error(); }
+  static Outcome deliver(const Result<T>& result, FieldOrder order, std::string& out) {
+    return result ? Returned<T>::deliver(*result, order, out) : result.error();
+  }
 };
 
 template <typename T>
 struct Returned<OrWait<T>> {
   using Response = T;
   static constexpr bool kMayWait = true;
-  static Outcome deliver(const OrWait<T>& result, std::string& out) {
+  static Outcome deliver(const OrWait<T>& result, FieldOrder order, std::string& out) {
     if (const Wait* const wait = std::get_if<Wait>(&result.value)) return *wait;
-    return Returned<Result<T>>::deliver(std::get<Result<T>>(result.value), out);
+    return Returned<Result<T>>::deliver(std::get<Result<T>>(result.value), order, out);
   }
 };
 
@@ -88,13 +90,18 @@ constexpr bool check_handler() {
 }
 
 template <typename Pointer>
-Method make_method(std::string name, typename Signature<Pointer>::Owner& owner, Pointer handler) {
+Method make_method(const Definition& definition, std::string name, typename Signature<Pointer>::Owner& owner, Pointer handler) {
   using Parts = Signature<Pointer>;
   using Request = typename Parts::Request;
-  const auto erased = [&owner, handler](Write& at, const google::protobuf::Message& message, std::string& out) {
+  const auto erased = [&definition, &owner, handler](Write& at, const google::protobuf::Message& message, std::string& out) {
     const auto& request = static_cast<const Request&>(message);
-    if constexpr (std::is_invocable_v<Pointer, decltype(owner), const Request&>) return Parts::deliver((owner.*handler)(request), out);
-    else return Parts::deliver((owner.*handler)(at, request), out);
+    // A session stores the response to a write. Nothing stores that to a read.
+    const FieldOrder order = Parts::kIsWrite ? definition.field_order : FieldOrder::unknown_last;
+    if constexpr (std::is_invocable_v<Pointer, decltype(owner), const Request&>) {
+      return Parts::deliver((owner.*handler)(request), order, out);
+    } else {
+      return Parts::deliver((owner.*handler)(at, request), order, out);
+    }
   };
   return {std::move(name), &Request::default_instance(), &Parts::Response::default_instance(), Parts::kIsWrite, Parts::kMayWait, 1, erased};
 }

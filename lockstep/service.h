@@ -19,6 +19,7 @@
 //
 // Every member runs each write handler, and may also run one as a trial whose changes it drops. So a handler must depend only on its
 // arguments and the tables, and must change nothing but the tables: no clocks, random numbers, files, threads or other member variables.
+// The order of a protobuf map is random too, so iterate over sorted_map() (canonical.h).
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "lockstep/canonical.h"
 #include "lockstep/context.h"
 #include "lockstep/definition.h"
 #include "lockstep/handler.h"
@@ -63,6 +65,7 @@ class Service {
   explicit Service(std::string name, std::uint32_t version = 1) {
     definition_.name = std::move(name);
     definition_.version = version;
+    detail::serialize_maps_in_order();
   }
 
   // Call the following functions in the constructor.
@@ -74,7 +77,7 @@ class Service {
   MethodOptions method(std::string name, Handler handler) {
     if constexpr (detail::check_handler<Handler>()) {
       definition_.methods.push_back(
-          detail::make_method(std::move(name), static_cast<typename detail::Signature<Handler>::Owner&>(*this), handler));
+          detail::make_method(definition_, std::move(name), static_cast<typename detail::Signature<Handler>::Owner&>(*this), handler));
     }
     return MethodOptions(definition_.methods.back());
   }

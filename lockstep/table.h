@@ -36,6 +36,10 @@ class RawTable {
   Rows& rows() const;
 
   template <typename T>
+  void put_value(std::string_view key, const T& value) {
+    rows().put(id_, key, encode(value, definition_.field_order));
+  }
+  template <typename T>
   T decoded(std::string_view bytes) const {
     T value{};
     if (!decode(bytes, value)) rows().on_undecodable(id_);
@@ -172,7 +176,7 @@ class Table final : public detail::Ordered<Key, Mapped> {
 
   // Returns a copy. To change a row, put() it again.
   std::optional<Mapped> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
-  void put(const Key& key, const Mapped& value) { this->rows().put(this->id_, detail::encode(key), detail::encode(value)); }
+  void put(const Key& key, const Mapped& value) { this->put_value(detail::encode(key), value); }
   // Returns false if there was no such row.
   bool erase(const Key& key) { return this->rows().erase(this->id_, detail::encode(key)); }
 };
@@ -207,7 +211,7 @@ class Value final : private detail::RawTable {
   Value(Service* service, std::string name) : RawTable(service, {std::move(name), nullptr, detail::bytes_text<T>}) {}
 
   T get() const { return value_at<T>({}).value_or(T{}); }
-  void set(const T& value) { rows().put(id_, {}, detail::encode(value)); }
+  void set(const T& value) { put_value({}, value); }
 };
 
 // An ordered map from keys to deadlines. After a deadline the leader appends an entry to the log, and every member removes the timer and

@@ -45,7 +45,7 @@ TABLE = {
     'core/node/repair': ['core/node/cluster', 'core/node/maintenance'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
                          'core/node/lineage', 'core/node/repair', 'core/node/restart', 'core/node/restore', 'core/node/tracing'],
-    'lockstep': ['core/api'],
+    'lockstep': ['core/api', 'core/base'],
     'core/service': ['core/node/server', 'lockstep'],
     'core/service/testing': ['core/service', 'io/sim'],
     'core/etcd': ['core/node/server', 'storage/mvcc', 'storage/bbolt'],
