@@ -27,7 +27,7 @@ with open(generated + ".cc", encoding="utf-8") as file:
 own = re.sub(r"\W", "_", os.path.splitext(proto)[0])
 with open(generated + ".cc", "w", encoding="utf-8") as file:
     file.write("#pragma GCC diagnostic push\n")
-    for warning in ("conversion", "sign-conversion", "shadow"):
+    for warning in ("conversion", "sign-conversion", "shadow", "switch-enum"):
         file.write(f'#pragma GCC diagnostic ignored "-W{warning}"\n')
     file.write(re.sub(r"\b(schemas|file_default_instances|file_message_globals|_static_init2_)\b", r"\1_" + own, text))
     file.write("#pragma GCC diagnostic pop\n")

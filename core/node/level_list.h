@@ -21,8 +21,9 @@ enum class Level : std::uint32_t {
   standby = 9,            // the commands of a standby cluster
   planned_restarts = 10,  // voters agree on a restart (restart/planned_restart.h)
   lineage = 11,           // the cluster commits a lineage (lineage/lineage.h)
+  canonical_bytes = 12,   // services sort the fields of stored messages, and calls have fingerprints (docs/formats/service.md)
 };
-inline constexpr Level kNewestLevel = Level::lineage;
+inline constexpr Level kNewestLevel = Level::canonical_bytes;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

@@ -5,6 +5,13 @@
 
 namespace service {
 
+namespace {
+
+// No protobuf message begins with this byte, because no field has the number zero.
+constexpr char kFingerprintMarker = '\0';
+
+}  // namespace
+
 bool is_service_command(std::string_view bytes) {
   return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::set_version;
 }
@@ -15,7 +22,12 @@ std::string encode(const Command& command) {
   base::append_varint(bytes, command.session);
   base::append_varint(bytes, command.number);
   base::append_varint(bytes, command.name.size());
-  bytes.append(command.name).append(command.payload);
+  bytes.append(command.name);
+  if (command.fingerprint) {
+    bytes.push_back(kFingerprintMarker);
+    base::ByteWriter(bytes).u32(*command.fingerprint);
+  }
+  bytes.append(command.payload);
   return bytes;
 }
 
@@ -30,8 +42,15 @@ std::optional<Command> decode(std::string_view bytes) {
   const std::optional<std::uint64_t> number = base::take_varint(rest);
   const std::optional<std::uint64_t> name_size = base::take_varint(rest);
   if (!reader.ok() || !session || !number || !name_size || *name_size > rest.size()) return std::nullopt;
-  return Command{
+  Command command{
       kind, *session, *number, rest.substr(0, *name_size), rest.substr(*name_size), {base::Instant(base::Duration(monotonic)), {wall}}};
+  if (command.payload.starts_with(kFingerprintMarker)) {
+    base::ByteReader payload(command.payload.substr(1));
+    command.fingerprint = payload.u32();
+    if (!payload.ok()) return std::nullopt;
+    command.payload = payload.raw(payload.remaining());
+  }
+  return command;
 }
 
 void write_stamp(std::span<char> bytes, const Stamp& stamp) {

@@ -33,6 +33,7 @@ struct Command {
   std::string_view name = {};
   std::string_view payload = {};  // last in the encoding, so the caller may append it instead
   Stamp stamp = {};
+  std::optional<std::uint32_t> fingerprint = {};  // of a call in a session, from feature level 12 on (fingerprint.h)
 };
 
 bool is_service_command(std::string_view bytes);

@@ -17,6 +17,7 @@
 
 namespace service {
 
+using lockstep::detail::FieldOrder;
 using lockstep::detail::Outcome;
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood)
@@ -204,6 +205,7 @@ void Machine::commit(std::uint16_t method) {
 }
 
 base::Status Machine::execute(const Command& command, std::string_view caller, std::string& answer) {
+  schema_.definition().field_order = members().level() >= node::Level::canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   Sessions sessions(schema_, rows, caller, header().now);
   std::uint16_t method = ChangeHistory::kNoMethod;

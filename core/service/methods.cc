@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/utf8.h"
+#include "core/node/level_list.h"
+#include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
 
@@ -65,10 +67,14 @@ void Methods::serve_method(std::size_t position, rpc::UnaryCall& call, std::stri
   if (const std::optional<rpc::Status> wrong = read_session(call, command)) return call.fail(*wrong);
   google::protobuf::Message& message = *requests_[position];
   if (!lockstep::detail::parse_message(request, message)) return call.fail(malformed(*message.GetDescriptor()));
-  // A later build knows more fields, and could fail to parse what this one has not checked.
+  // A later build knows more fields. It could fail to parse what this one has not checked, or store it with other bytes.
   message.DiscardUnknownFields();
+  if (command.session != 0 && context_.machine.members().level() >= node::Level::canonical_bytes) {
+    command.fingerprint = fingerprint_of(method.name, request, message.ByteSizeLong());
+  }
   std::string bytes = encode(command);
-  lockstep::detail::append_message(bytes, message);
+  // Without unknown fields, protobuf's order is that of the numbers.
+  lockstep::detail::append_message(bytes, message, lockstep::detail::FieldOrder::unknown_last);
   writes_.take(context_, writes_).start(call, std::move(bytes), command.session, method.may_wait);
 }
 

@@ -3,7 +3,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/hash.h"
+#include "core/service/fingerprint.h"
 #include "core/service/protocol.h"
 #include "lockstep/encoding.h"
 
@@ -14,7 +14,6 @@ namespace {
 using SessionRow = std::tuple<std::string, lockstep::Duration, lockstep::Time, std::uint64_t, std::uint64_t, std::string>;
 
 std::string key_of(std::uint64_t id) { return lockstep::detail::encode(id); }
-std::uint64_t request_hash(const Command& command) { return base::hash64(command.payload, base::hash64(command.name)); }
 
 }  // namespace
 
@@ -72,8 +71,10 @@ std::optional<std::string> Sessions::begin_write(const Command& command) {
     return answer_of(failure(rpc::StatusCode::failed_precondition, sequence + " is too old: the session has reached " +
                                                                        std::to_string(session->sequence) + "; send one write at a time"));
   }
-  if (request_hash(command) == session->request_hash) return std::move(session->answer);
-  return answer_of(failure(rpc::StatusCode::invalid_argument, sequence + " was used for a different request; use a higher number"));
+  if (is_same_request(command, session->request_hash)) return std::move(session->answer);
+  return answer_of(
+      failure(rpc::StatusCode::invalid_argument,
+              sequence + " was used for a different request; a retry must be unchanged, and a new write needs a higher number"));
 }
 
 void Sessions::end_write(const Command& command, std::string_view answer) {

@@ -21,8 +21,8 @@ struct Session {
   lockstep::Time last_used;
   // The last write.
   std::uint64_t sequence = 0;
-  std::uint64_t request_hash = 0;
-  std::string answer;  // core/node/answer.h
+  std::uint64_t request_hash = 0;  // fingerprint.h
+  std::string answer;              // core/node/answer.h
 };
 
 // The sessions within one transaction.

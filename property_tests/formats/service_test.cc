@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "core/service/command.h"
+#include "core/service/fingerprint.h"
 #include "core/service/header.h"
 #include "lockstep/encoding.h"
 #include "property_tests/formats/golden.h"
@@ -41,6 +42,23 @@ TEST_CASE("a service's commands, header and keys are those of version 1") {
 
   golden["header"][0] = 2;
   CHECK_FALSE(service::decode_header(golden["header"]));
+}
+
+TEST_CASE("a call with a fingerprint, and the hash that its session stores, are those of feature level 12") {
+  service::Command call{service::CommandKind::call, 300, 2, "Put", "request"};
+  Pieces pieces("docs/formats/service.md, feature level 12");
+  pieces.add("hash_without_fingerprint", lockstep::detail::encode(service::request_hash(call)));
+  call.fingerprint = service::fingerprint_of("Put", "request and more", call.payload.size());
+  pieces.add("call", service::encode(call));
+  pieces.add("hash", lockstep::detail::encode(service::request_hash(call)));
+  check_golden("service-level-12.txt", pieces.text());
+
+  const std::string golden = Pieces::read(read_golden("service-level-12.txt"))["call"];
+  const auto decoded = service::decode(golden);
+  REQUIRE(decoded);
+  CHECK(decoded->fingerprint == call.fingerprint);
+  CHECK(decoded->payload == "request");
+  CHECK_FALSE(service::decode(golden.substr(0, golden.size() - call.payload.size() - 1)));
 }
 
 }  // namespace formats

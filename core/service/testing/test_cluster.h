@@ -38,7 +38,7 @@ class TestMember final : private node::ServerListener, private io::Completion {
     is_ready = is_stopped = false;
     failure.reset();
     std::unique_ptr<lockstep::Service> service = make_service();
-    REQUIRE(validate(*service).has_value());
+    if (!has_other_messages) REQUIRE(validate(*service).has_value());
     node::ServerListener& listener = *this;
     server = std::make_unique<node::Server>(machine.world(), make_application(machine.world(), std::move(service), options), listener);
     server->start();
@@ -58,6 +58,7 @@ class TestMember final : private node::ServerListener, private io::Completion {
   io::sim::Node& machine;
   lockstep::ServiceFactory make_service;  // these two count from the next start
   Options options;
+  bool has_other_messages = false;  // than its service declares, as a build with another .proto file has
   std::unique_ptr<node::Server> server;
   bool is_ready = false;
   bool is_stopped = false;

@@ -1,0 +1,42 @@
+#include "core/service/fingerprint.h"
+
+#include <array>
+
+#include "core/base/hash.h"
+
+namespace service {
+
+namespace {
+
+constexpr std::uint32_t kResizedBit = 1;
+constexpr std::uint64_t kPayloadHashBits = 0xffff'ffff'0000'0000U;
+
+constexpr std::array<std::uint32_t, 256> kByteWeights = [] {
+  std::array<std::uint32_t, 256> weights{};
+  for (std::size_t byte = 0; byte < weights.size(); ++byte) weights[byte] = static_cast<std::uint32_t>(base::mix64(0, byte));
+  return weights;
+}();
+
+}  // namespace
+
+std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size) {
+  auto sum = static_cast<std::uint32_t>(base::hash64(method));
+  for (const char byte : request) sum += kByteWeights[static_cast<std::uint8_t>(byte)];
+  return (sum << 1U) | (payload_size != request.size() ? kResizedBit : 0U);
+}
+
+std::uint64_t request_hash(const Command& command) {
+  const std::uint64_t hash = base::hash64(command.payload, base::hash64(command.name));
+  return command.fingerprint ? (hash & kPayloadHashBits) | *command.fingerprint : hash;
+}
+
+// Either call may lack a fingerprint, if its member had not reached the feature level. The result changes no state, only the response.
+bool is_same_request(const Command& command, std::uint64_t stored_hash) {
+  if ((request_hash(command) & kPayloadHashBits) == (stored_hash & kPayloadHashBits)) return true;
+  if (!command.fingerprint) return false;
+  const auto stored = static_cast<std::uint32_t>(stored_hash);
+  const bool was_resized = ((stored | *command.fingerprint) & kResizedBit) != 0;
+  return was_resized && (stored | kResizedBit) == (*command.fingerprint | kResizedBit);
+}
+
+}  // namespace service

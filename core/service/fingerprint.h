@@ -1,0 +1,28 @@
+// core/service/fingerprint.h: tells the retry of a write from another request with the same sequence number.
+//
+// The log holds a request as the member that received it has serialized it again, without the fields that its build does not know. Equal
+// requests therefore have equal payloads, however the client has encoded them, but only if the two members have the same .proto file.
+//
+// So from feature level 12 on, a command also has a *fingerprint* of the bytes that the client sent, which depends on no .proto file. It
+// ignores the order of those bytes, because a client that serializes a request again may write its maps in another order. That makes it
+// weaker than the payload's hash, so it counts only if one of the two members has changed the request's size.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "core/service/command.h"
+
+namespace service {
+
+// `request` is what the client sent, and `payload_size` what this member makes of it.
+std::uint32_t fingerprint_of(std::string_view method, std::string_view request, std::size_t payload_size);
+
+// What a session stores of a call: the hash of its method and payload. A fingerprint replaces the lower half.
+std::uint64_t request_hash(const Command& command);
+
+// Whether the command repeats the call that had this request_hash().
+bool is_same_request(const Command& command, std::uint64_t stored_hash);
+
+}  // namespace service
