@@ -1,6 +1,7 @@
 # The public API of services, and the job queue as real processes.
 test('service_compile_errors', python, args: [files('compile_errors_test.py'), meson.project_source_root(), cpp.cmd_array()], timeout: 120)
-test('simulation', executable('simulation_test', 'simulation_test.cc', dependencies: [jobs_dep, simulation_dep, test_dep]))
+test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', script_code.process('../../core/service/script.proto'),
+  dependencies: [jobs_dep, simulation_dep, test_dep]))
 
 queue2 = custom_target('queue2', output: ['queue2.cc', 'jobs2.proto', 'queue2_sim.cc'],
   command: [python, files('next_release.py'), meson.project_source_root() / 'apps/examples/queue', '@OUTDIR@'],

@@ -18,6 +18,34 @@ using lockstep::detail::definition_of;
 // Timers that set themselves again never end.
 constexpr int kLastTimersMax = 2000;
 
+// Two copies of a map with two entries have the same order about every second time.
+constexpr std::size_t kRepetitionsWithMaps = 8;
+
+bool declares_map(const google::protobuf::Descriptor& type) {
+  for (int i = 0; i < type.nested_type_count(); ++i) {
+    if (declares_map(*type.nested_type(i))) return true;
+  }
+  return type.map_key() != nullptr;
+}
+
+// With the files that it imports.
+bool declares_map(const google::protobuf::FileDescriptor& file) {
+  for (int i = 0; i < file.message_type_count(); ++i) {
+    if (declares_map(*file.message_type(i))) return true;
+  }
+  for (int i = 0; i < file.dependency_count(); ++i) {
+    if (declares_map(*file.dependency(i))) return true;
+  }
+  return false;
+}
+
+Call with_copied_request(Call call) {
+  std::unique_ptr<google::protobuf::Message> copy(call.request->New());
+  copy->CopyFrom(*call.request);
+  call.request = std::move(copy);
+  return call;
+}
+
 // Members hash the changes in their order, and sessions store the error's message.
 bool is_same_effect(const Execution& one, const Execution& other) {
   return one.answer == other.answer && one.error_message == other.error_message && one.changes == other.changes &&
@@ -43,7 +71,8 @@ Reference::Reference(const Workload& workload, Findings& findings, Counts& count
       counts_(counts),
       service_(workload.make_service()),
       previous_(workload.make_previous ? workload.make_previous() : nullptr),
-      model_(workload.make_model ? workload.make_model() : nullptr) {
+      model_(workload.make_model ? workload.make_model() : nullptr),
+      has_maps_(declares_map(*google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(workload.definition().name)->file())) {
   counts_.merge(workload.probes());
 }
 
@@ -88,7 +117,8 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
 Execution Reference::perform(const Step& step) {
   Execution own = *run(*service_, tables_, step);
   if (!own.bug.empty()) report(kHandlers, own.bug + " (in " + step_text(step) + ")");
-  compare_with_copies(step, own);
+  check_determinism(step, own);
+  compare_with_previous(step, own);
   if (step.call != nullptr && own.answer.code == 0 && !own.waits_for) ++counts_[success_count(*step.call->method)];
 
   // The calls that wait before this step, and that it does not wake. Both trials see the same time, so only the rows make a difference.
@@ -112,12 +142,23 @@ Execution Reference::perform(const Step& step) {
 
 bool Reference::runs_previous() const { return previous_ != nullptr && moment.version <= definition_of(*previous_).version; }
 
-void Reference::compare_with_copies(const Step& step, const Execution& own) {
-  const Execution again = *run(*workload_.make_service(), tables_, step);
-  if (!is_same_effect(own, again)) {
-    report(kDeterminism, "a handler did something else in a new object of the service, with the same tables and arguments (" +
-                             contrast_text(step, again, own) + "); it must not use clocks, random numbers or variables outside the tables");
+// Each member parses the request and the rows for itself, and protobuf gives each copy of a map another order. Current protobuf derives that
+// order from the address of the map's hash table, so each repetition keeps blocks of those sizes, and the next one gets other addresses.
+void Reference::check_determinism(const Step& step, const Execution& own) {
+  std::vector<std::vector<void*>> kept_blocks;
+  for (std::size_t repetition = 0; repetition < (has_maps_ ? kRepetitionsWithMaps : 1); ++repetition) {
+    for (std::size_t size = 2; has_maps_ && size <= 64; size *= 2) kept_blocks.emplace_back(size);
+    const Call call = step.call != nullptr ? with_copied_request(*step.call) : Call();
+    const Execution again = *run(*workload_.make_service(), tables_, {step.call != nullptr ? &call : nullptr, step.table, step.key});
+    if (is_same_effect(own, again)) continue;
+    return report(kDeterminism, "a handler did something else in a new object of the service, with the same tables and arguments (" +
+                                    contrast_text(step, again, own) +
+                                    "); it must not use clocks, random numbers or variables outside the tables" +
+                                    (has_maps_ ? ", and must iterate over a protobuf map with lockstep::sorted_map" : ""));
   }
+}
+
+void Reference::compare_with_previous(const Step& step, const Execution& own) {
   if (!runs_previous() || (step.call != nullptr && !step.call->method->is_write)) return;
   const std::optional<Execution> old = run(*previous_, tables_, step);
   if (!old || is_same_effect(own, *old)) return;

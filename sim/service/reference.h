@@ -3,7 +3,7 @@
 // It runs the user's handlers, and checks them at each step:
 //
 //   handlers       No handler throws an exception or misuses a table.
-//   determinism    A new object of the service does the same as this one, which has seen all earlier calls.
+//   determinism    A new object of the service does the same as this one, which has seen all earlier calls, whatever the order of maps.
 //   versions       So does the previous release, until the cluster has adopted the new version.
 //   model          The model gives the same result, and has the same rows in the tables that it shares.
 //   waiting calls  When a waiting call could go on, its condition is notified.
@@ -84,7 +84,8 @@ class Reference {
   std::optional<Execution> run(lockstep::Service& service, Tables& tables, const Step& step);
   Execution perform(const Step& step);
   bool runs_previous() const;
-  void compare_with_copies(const Step& step, const Execution& own);
+  void check_determinism(const Step& step, const Execution& own);
+  void compare_with_previous(const Step& step, const Execution& own);
   void compare_with_model(const Step& step, const Execution& own);
   void check_state(const Step& step, const Execution& own);
   void check_conditions();
@@ -100,6 +101,7 @@ class Reference {
   const std::unique_ptr<lockstep::Service> service_;
   const std::unique_ptr<lockstep::Service> previous_;  // may be null
   std::unique_ptr<lockstep::Service> model_;           // may be null
+  const bool has_maps_;                                // in its .proto files
   Tables tables_;
   Tables model_tables_;
   std::map<std::uint32_t, Call> waiting_;  // by client
