@@ -35,6 +35,9 @@ ASAN_TESTS = ('base', 'tls', 'rpc', 'peer', 'node', 'service', 'etcd', 'redactio
 TSAN_TESTS = ('io_real', 'sqlite_backend', 'sqlite_shm_stress', 'worlds_real', 'worlds_tls_real', 'flight')
 # What another protobuf could break, beyond the quick tests.
 TOOLCHAIN_TESTS = ('own_project', 'service_trace', 'service_drive', 'service_stage')
+# One cluster has members from two builds, with different releases of protobuf.
+MIXED_PROTOBUF_TESTS = ('catalog_from_gcc', 'catalog_to_gcc')
+CATALOGS = ('property_tests/service/catalog_old', 'property_tests/service/catalog_new')
 PROGRAMS = ('apps/lockstep/lockstep', 'apps/lockstepd/lockstepd')
 SIMULATOR = ('apps/lockstep/lockstep',)
 EVERYTHING = ('all',)
@@ -98,7 +101,7 @@ NIGHTLY_BUILDS = (
     Stage('fuzzers', FUZZERS, suites('fuzz', 'corpus')),
     Stage('clang-14', CLANG, lambda test: is_quick(test) or test.name == 'digests_long', EVERYTHING, SIMULATOR),
     Stage('file-by-file', FILE_BY_FILE, named('tidy'), PROGRAMS),
-    Stage('gcc-14', GCC_14, is_toolchain_test, EVERYTHING),
+    Stage('gcc-14', GCC_14, lambda test: is_toolchain_test(test) or test.name in MIXED_PROTOBUF_TESTS, EVERYTHING, CATALOGS),
     Stage('clang-18', CLANG_18, is_toolchain_test, EVERYTHING),
 )
 

@@ -6,7 +6,7 @@
 #   ./test --all      also `promise` (released programs, packages) and `clang_tidy`
 #   ./test --nightly  `long`
 #
-# `compilers` and `fuzz` run only in builds with Clang.
+# `compilers` and `fuzz` run only in builds with other compilers.
 #
 # Debian's own interpreter first: it is the one that sees Debian's python3-etcd3.
 python = find_program('/usr/bin/python3', 'python3')

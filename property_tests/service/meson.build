@@ -21,3 +21,18 @@ drive_test = [files('drive_test.py'), queued_exe, jobs_sim_exe, planted_sim_exe,
 test('service_check', python, args: drive_test + ['CheckTest'], timeout: 120)
 test('service_drive', python, args: drive_test + ['DriveTest'], suite: 'process', timeout: 300)
 test('service_stage', python, args: drive_test + ['StageTest'], suite: 'process', timeout: 300)
+
+# Two releases of a service whose messages differ.
+catalog_old_proto = custom_target('catalog_old_proto', input: 'catalog.proto', output: 'catalog.proto', capture: true,
+  command: ['grep', '-v', '// new$', '@INPUT@'])
+catalog_old_messages = custom_target('catalog_old_messages', input: catalog_old_proto, output: ['catalog.pb.cc', 'catalog.pb.h'],
+  command: api_generate + [protoc, '@OUTDIR@', '@OUTDIR@', 'catalog.proto'])
+catalog_old_exe = executable('catalog_old', 'catalog.cc', catalog_old_messages, dependencies: daemon_dep, override_options: 'optimization=0')
+catalog_new_exe = executable('catalog_new', 'catalog.cc', proto_code.process('catalog.proto'), implicit_include_directories: false,
+  dependencies: daemon_dep, override_options: 'optimization=0')
+catalog_test = files('catalog_test.py')
+test('catalog', python, args: [catalog_test, catalog_old_exe, catalog_new_exe], suite: 'process', timeout: 120)
+# For a build with another protobuf: one of the two programs is that of build/.
+catalog_of_gcc = meson.project_source_root() / 'build/property_tests/service/catalog_'
+test('catalog_from_gcc', python, args: [catalog_test, catalog_of_gcc + 'old', catalog_new_exe], suite: 'compilers', timeout: 120)
+test('catalog_to_gcc', python, args: [catalog_test, catalog_old_exe, catalog_of_gcc + 'new'], suite: 'compilers', timeout: 120)
