@@ -46,6 +46,12 @@ int print_snapshot_hash(const runs::Flags& flags) {
   const base::Result<etcd::FileHash> hash = read_hash(flags.words()[0], *revision);
   if (!hash) return snapshot_error(kSnapshotFailed, hash.error().detail);
   std::printf("%s", write_values(form, hash_values(*hash))->c_str());
+  if (hash->etcd_hash) {
+    std::fprintf(stderr,
+                 "This is the hash of a lockstepd member. etcd reports %s, because it also hashes an empty record that an earlier "
+                 "--bump-revision left.\n",
+                 std::to_string(*hash->etcd_hash).c_str());
+  }
   return kSnapshotGood;
 }
 

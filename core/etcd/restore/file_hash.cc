@@ -91,7 +91,11 @@ base::Result<FileStatus> status_of(const BackupFile& file) {
   return FileStatus{crc.value(), keys.newest(), keys.count(), pages.bytes(), file.storage_version()};
 }
 
-base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision) {
+namespace {
+
+// The empty record of a revision bump counts only `as_etcd`. `has_bump` says whether the file has one.
+base::Result<FileHash> hash_records(const BackupFile& file, std::int64_t revision, bool as_etcd, bool& has_bump) {
+  const auto is_ignored = [as_etcd](std::string_view value) { return value.empty() && !as_etcd; };
   const std::int64_t compacted = file.compacted();
   if (revision > 0 && revision < compacted) return base::fail(base::Code::invalid, "mvcc: required revision has been compacted");
   // Twice: whether an old record counts only a later one tells.
@@ -101,7 +105,8 @@ base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision)
     const base::Result<RevisionKey> at = revision_of(key);
     if (!at) return base::fail(at.error());
     newest = std::max(newest, at->main);
-    return revision > 0 && at->main > revision ? base::Status() : keys.add(*at, value);
+    has_bump |= value.empty();
+    return (revision > 0 && at->main > revision) || is_ignored(value) ? base::Status() : keys.add(*at, value);
   });
   if (!read) return base::fail(read.error());
   if (revision > newest) return base::fail(base::Code::invalid, "mvcc: required revision is a future revision");
@@ -113,7 +118,7 @@ base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision)
     read = file.visit("key", [&](std::string_view key, std::string_view value) -> base::Status {
       const base::Result<RevisionKey> at = revision_of(key);
       if (!at) return base::fail(at.error());
-      return at->main > compacted ? base::Status() : left.add(*at, value);
+      return at->main > compacted || is_ignored(value) ? base::Status() : left.add(*at, value);
     });
     if (!read) return base::fail(read.error());
   }
@@ -126,13 +131,25 @@ base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision)
     const bool is_compacted = at->main <= compacted && !kept.is_value(*at, value);
     // Older releases deleted it (backup reference §5).
     const bool is_deletion_at_compaction = at->is_deletion && at->main == compacted;
-    if (at->main > last || is_compacted || is_deletion_at_compaction) return {};
+    if (at->main > last || is_compacted || is_deletion_at_compaction || is_ignored(value)) return {};
     crc.add(key);
     crc.add(value);
     return {};
   });
   if (!read) return base::fail(read.error());
   return FileHash{crc.value(), last, compacted == 0 ? -1 : compacted};
+}
+
+}  // namespace
+
+base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision) {
+  bool has_bump = false;
+  base::Result<FileHash> hash = hash_records(file, revision, false, has_bump);
+  if (!hash || !has_bump) return hash;
+  const base::Result<FileHash> of_etcd = hash_records(file, revision, true, has_bump);
+  if (!of_etcd) return base::fail(of_etcd.error());
+  if (of_etcd->hash != hash->hash) hash->etcd_hash = of_etcd->hash;
+  return hash;
 }
 
 }  // namespace etcd

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/base/result.h"
@@ -23,6 +24,8 @@ struct FileHash {
   std::uint32_t hash = 0;
   std::int64_t revision = 0;
   std::int64_t compacted = -1;  // -1: never
+  // What etcd reports, if that differs. It also hashes the empty record that `etcdutl snapshot restore --bump-revision` once wrote.
+  std::optional<std::uint32_t> etcd_hash = {};
 };
 // What HashKV of a member would say. `revision` 0: the newest. `invalid`, in etcd's words: it is compacted, or in the future.
 base::Result<FileHash> hash_kv_of(const BackupFile& file, std::int64_t revision);

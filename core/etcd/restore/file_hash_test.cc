@@ -74,6 +74,19 @@ TEST_SUITE("hashes of a backup") {
     CHECK(hash(false) == hash(true));
   }
 
+  TEST_CASE("omit the empty record of a revision bump, as a restore does") {
+    testing::TestBackup backup = small_backup();
+    backup.compact(1011);
+    bbolt::MemorySource without(backup.file.bytes());
+    backup.file["key"][revision_key(1011)] = "";
+    bbolt::MemorySource with(backup.file.bytes());
+    const FileHash plain = *hash_kv_of(*BackupFile::open(without), 0);
+    const FileHash bumped = *hash_kv_of(*BackupFile::open(with), 0);
+    CHECK(bumped.hash == plain.hash);
+    CHECK(bumped.etcd_hash.has_value());
+    CHECK_FALSE(plain.etcd_hash.has_value());
+  }
+
   TEST_CASE("of a file with a damaged page are none") {
     constexpr std::size_t kPageBytes = 4096;
     const std::string whole = small_backup().file.bytes();
