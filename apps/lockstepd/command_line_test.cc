@@ -129,6 +129,18 @@ TEST_CASE("flags that etcd ignores are ignored, with a warning") {
   CHECK(settings->warnings.size() == 2);
 }
 
+TEST_CASE("a command line of etcd 3.4 is accepted, unless it needs the v2 proxy or v2 discovery") {
+  const auto settings = parse({"--enable-v2=false", "--proxy", "off", "--debug", "--log-package-levels", "etcdmain=INFO", "--discovery=",
+                               "--experimental-backend-bbolt-freelist-type", "array", "--log-output=stdout", "--name=a"});
+  REQUIRE(settings.has_value());
+  CHECK(settings->get("name") == "a");
+  CHECK(settings->get("backend-bbolt-freelist-type") == "array");
+  CHECK(settings->get("log-outputs") == "stdout");
+  CHECK(settings->warnings.at(5).ends_with("was renamed to --backend-bbolt-freelist-type in etcd 3.5"));
+  CHECK(parse({"--proxy", "on"}).error().text.find("no v2 proxy") != std::string::npos);
+  CHECK(parse({"--discovery=https://discovery.example/1"}).error().text.find("no v2 discovery") != std::string::npos);
+}
+
 TEST_CASE("every flag of the table is understood by its own name") {
   for (const Flag& flag : program().flags()) {
     CAPTURE(flag.name);

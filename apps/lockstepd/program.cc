@@ -44,6 +44,15 @@ std::string fault_in_v2_stages(std::string_view value) {
   return "";
 }
 
+// A member that ignored these two would found a cluster of its own.
+std::string fault_in_v2_proxy(std::string_view value) {
+  return value.empty() || value == "off" ? "" : "lockstepd has no v2 proxy; run `etcd grpc-proxy` or `etcd gateway` instead";
+}
+
+std::string fault_in_v2_discovery(std::string_view value) {
+  return value.empty() ? "" : "lockstepd has no v2 discovery; remove the flag if this member has data, or else use --discovery-endpoints";
+}
+
 class EtcdProgram final : public Program {
  public:
   EtcdProgram() : Program("lockstepd", "") {
@@ -179,6 +188,19 @@ void EtcdProgram::add_own_flags() {
     {"snapshot", Kind::boolean, Support::obsolete, "", ""},
     {"v", Kind::boolean, Support::obsolete, "", ""},
     {"vv", Kind::boolean, Support::obsolete, "", ""},
+    // etcd 3.4 or 3.5 has these, and its command lines must work for an import.
+    {"debug", Kind::boolean, Support::obsolete, "", ""},
+    {"discovery", Kind::text, Support::obsolete, "", "", &fault_in_v2_discovery},
+    {"discovery-proxy", Kind::text, Support::obsolete, "", ""},
+    {"enable-v2", Kind::boolean, Support::obsolete, "", ""},
+    {"experimental-enable-v2v3", Kind::text, Support::obsolete, "", ""},
+    {"log-package-levels", Kind::text, Support::obsolete, "", ""},
+    {"proxy", Kind::text, Support::obsolete, "", "", &fault_in_v2_proxy},
+    {"proxy-dial-timeout", Kind::text, Support::obsolete, "", ""},
+    {"proxy-failure-wait", Kind::text, Support::obsolete, "", ""},
+    {"proxy-read-timeout", Kind::text, Support::obsolete, "", ""},
+    {"proxy-refresh-interval", Kind::text, Support::obsolete, "", ""},
+    {"proxy-write-timeout", Kind::text, Support::obsolete, "", ""},
   });
   // clang-format on
 }

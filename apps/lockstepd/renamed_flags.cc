@@ -49,6 +49,9 @@ constexpr Gated kGated[] = {
 }  // namespace
 
 std::optional<Successor> find_successor(std::string_view earlier) {
+  if (earlier == "experimental-backend-bbolt-freelist-type")
+    return Successor{program().find_flag("backend-bbolt-freelist-type"), {}, "3.5"};
+  if (earlier == "log-output") return Successor{program().find_flag("log-outputs"), {}, "3.4"};
   if (!earlier.starts_with(kPrefix)) return std::nullopt;
   earlier.remove_prefix(kPrefix.size());
   const auto* const gated = std::find_if(std::begin(kGated), std::end(kGated), [&](const Gated& one) { return one.name == earlier; });

@@ -1,4 +1,4 @@
-// apps/lockstepd/renamed_flags.h: maps the `experimental-` flags of etcd 3.4 to 3.6 to their current names.
+// apps/lockstepd/renamed_flags.h: maps the renamed flags of etcd 3.4 to 3.6, most of which were `experimental-`, to their current names.
 #pragma once
 
 #include <optional>

@@ -49,6 +49,9 @@ Parsed<Normalised> normalise(const Program& program, std::span<const std::string
     const std::optional<Successor> successor = program.successor_of(name);
     const Flag* flag = successor ? successor->flag : program.find_flag(name);
     if (flag != nullptr && flag->support == Support::obsolete) {
+      if (flag->kind != Kind::boolean && !value && i + 1 < arguments.size()) value = arguments[++i];
+      const std::string fault = flag->fault_in != nullptr ? flag->fault_in(value.value_or("")) : "";
+      if (!fault.empty()) return refuse(ExitCode::bad_syntax, "flag -" + name + ": " + fault);
       result.warnings.push_back("flag -" + name + " is no longer supported, ignored");
       continue;
     }
@@ -60,7 +63,8 @@ Parsed<Normalised> normalise(const Program& program, std::span<const std::string
       }
     }
     if (successor) {
-      result.warnings.push_back("flag -" + name + " was renamed to --" + successor->to_text() + " in etcd 3.6");
+      result.warnings.push_back("flag -" + name + " was renamed to --" + successor->to_text() + " in etcd " +
+                                std::string(successor->release));
       if (value) value = successor->value_of(*value);
       name = flag->name;
     }
@@ -108,7 +112,7 @@ void add_renamed(Variables& ours, Settings& settings) {
     }
     const std::string ignored = add_renamed_value(settings, *successor, next->second, Origin::environment);
     settings.warnings.push_back("environment variable " + next->first + " was renamed to " + program.variable_of(*successor->flag) +
-                                " in etcd 3.6" + ignored);
+                                " in etcd " + std::string(successor->release) + ignored);
     next = ours.erase(next);
   }
 }

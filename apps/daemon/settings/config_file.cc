@@ -221,7 +221,7 @@ class Reader {
     const Successor successor = *program_.successor_of(base::lower(setting.key));
     const std::string value = value_for(successor.gate.empty() ? successor.flag->kind : Kind::boolean, setting.text);
     const std::string ignored = is_unset(setting) ? "" : add_renamed_value(settings_, successor, value, Origin::file);
-    warn(setting, "key " + setting.key + " was renamed to " + successor.to_text() + " in etcd 3.6" + ignored);
+    warn(setting, "key " + setting.key + " was renamed to " + successor.to_text() + " in etcd " + std::string(successor.release) + ignored);
     if (is_unset(setting) || !ignored.empty()) return;
     settings_.lines.try_emplace(std::string(successor.flag->name), setting.line);
     warn_of_nanoseconds(setting, *successor.flag, value);

@@ -31,7 +31,7 @@ enum class Support : std::uint8_t {
   used,
   accepted,  // tunes something that this server does otherwise or not at all: any good value is taken, without effect
   refused,   // a feature that is not there: only its default is taken, for pretending would be worse
-  obsolete,  // etcd itself ignores it, and takes it for a boolean
+  obsolete,  // etcd itself ignores it or has removed it
 };
 
 struct Flag {
@@ -46,7 +46,8 @@ struct Flag {
 // The flag that replaces a renamed one.
 struct Successor {
   const Flag* flag;
-  std::string_view gate;  // if set, the old flag is a boolean that became this feature gate
+  std::string_view gate;             // if set, the old flag is a boolean that became this feature gate
+  std::string_view release = "3.6";  // of etcd, which renamed it
 
   std::string value_of(const std::string& earlier) const { return gate.empty() ? earlier : std::string(gate) + "=" + earlier; }
   // The new spelling, for messages.
