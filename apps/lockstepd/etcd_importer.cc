@@ -17,6 +17,7 @@
 #include "apps/daemon/directory/paths.h"
 #include "apps/daemon/directory/volume_names.h"
 #include "apps/daemon/process/supervisor.h"
+#include "apps/lockstepd/etcd_disks.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/options.h"
 #include "core/base/assert.h"
@@ -100,6 +101,9 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
   ~ImportRun() { world_.world().clock.disarm(*this); }
 
   base::Result<int> run() {
+    const base::Result<std::vector<std::string>> warnings = check_etcd_disks(options_.data_directory, options_.log_directory);
+    if (!warnings) return base::fail(warnings.error());
+    for (const std::string& warning : *warnings) world_.world().observer.log(io::Level::warn, warning);
     Disks disks(world_);
     const base::Result<etcd::ImportDisks> opened = disks.open(options_);
     if (!opened) return base::fail(opened.error());
@@ -145,7 +149,6 @@ class ImportRun final : private node::RestoreTimeouts, private io::Timer, privat
 };
 
 base::Result<std::string> describe_files(const Options& options) {
-  if (base::Status checked = check_other_entries(options); !checked) return base::fail(checked.error());
   const base::Result<DataDirectory> directory = DataDirectory::open_unlocked(options.data_directory);
   if (!directory) return base::fail(directory.error());
   io::real::RealWorld world(*directory, {});
@@ -153,7 +156,7 @@ base::Result<std::string> describe_files(const Options& options) {
   const base::Result<etcd::ImportDisks> opened = disks.open(options);
   const base::Result<etcd::EtcdDirectory> found = opened ? etcd::read_for_import(*opened, options.config) : base::fail(opened.error());
   if (!found) return base::fail(found.error());
-  const base::Result<etcd::ImportEstimate> estimate = etcd::estimate_import(opened->data, world.world().random, *found, options.config);
+  const base::Result<etcd::ImportEstimate> estimate = etcd::estimate_import(*opened, world.world().random, *found, options.config);
   if (!estimate) return base::fail(estimate.error());
 
   const etcd::EtcdLog& log = found->log;
@@ -168,6 +171,7 @@ base::Result<std::string> describe_files(const Options& options) {
     text +=
         (member.is_learner ? "  learner " : "  waits for voting member ") + base::to_text(id) + " at " + member.peer_urls.front() + "\n";
   }
+  if (const std::string warning = etcd::v2_warning(*found); !warning.empty()) text += "warning: " + warning + "\n";
   return text;
 }
 
@@ -185,12 +189,18 @@ bool EtcdImporter::is_needed(const ProcessOptions& options) const {
 base::Result<std::string> EtcdImporter::describe(const Settings& settings, const Host& host) const {
   const Options options = options_of(settings, host);
   if (has_entry(options, etcd::kUnfinishedImport)) return "imports etcd's data, after undoing an import that was interrupted\n";
+  const base::Result<std::vector<std::string>> disk_warnings = check_etcd_disks(options.data_directory, options.log_directory);
+  if (!disk_warnings) return cannot_import(options, disk_warnings.error());
+  if (base::Status checked = check_other_entries(options); !checked) return cannot_import(options, checked.error());
   const std::optional<io::real::Descriptor> lock = lock_database(options);
-  base::Result<std::string> text = describe_files(options);
-  if (lock) return text ? text : cannot_import(options, text.error());
+  const base::Result<std::string> files = describe_files(options);
+  if (lock && !files) return cannot_import(options, files.error());
+  std::string text = files.value_or("imports etcd's data\n");
+  for (const std::string& warning : *disk_warnings) text += "warning: " + warning + "\n";
+  if (lock) return text;
   // The files change while they are read, so an error proves nothing.
-  return text.value_or("imports etcd's data\n") + "warning: etcd is running on this directory, and must stop first" +
-         (text ? "\n" : "; meanwhile the check failed: " + text.error().detail + "\n");
+  return text + "warning: etcd is running on this directory, and must stop first" +
+         (files ? "\n" : "; meanwhile the check failed: " + files.error().detail + "\n");
 }
 
 base::Result<int> EtcdImporter::run(const Settings& settings, const Host& host, const LogOptions& log) const {

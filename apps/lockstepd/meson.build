@@ -10,5 +10,5 @@ test('lockstepd', executable('lockstepd_test', 'log_options_test.cc', 'tracing_o
   'options_test.cc', 'size_flags_test.cc', 'spellings_test.cc', 'standby_options_test.cc',
   implicit_include_directories: false, dependencies: [flags_dep, test_dep]))
 
-lockstepd_exe = executable('lockstepd', 'etcd_importer.cc', 'main.cc', include_directories: root_inc, implicit_include_directories: false,
-  dependencies: [flags_dep, import_dep, shell_dep, allocator_dep], install: true)
+lockstepd_exe = executable('lockstepd', 'etcd_disks.cc', 'etcd_importer.cc', 'main.cc', include_directories: root_inc,
+  implicit_include_directories: false, dependencies: [flags_dep, import_dep, shell_dep, allocator_dep], install: true)

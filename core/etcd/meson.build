@@ -34,7 +34,7 @@ etcd_sources = files(
   'standby/change_stream.cc', 'standby/connection.cc', 'standby/follower.cc', 'standby/lease_copy.cc', 'standby/own_rows.cc',
   'standby/promotion.cc', 'standby/session.cc', 'standby/silence_check.cc', 'standby/snapshot_copy.cc', 'standby/snapshot_file.cc',
   'standby/source_link.cc', 'standby/status.cc',
-  'import/import_record.cc',  # the rest of that folder is a library of its own
+  'import/import_announcer.cc', 'import/import_record.cc',  # the rest of that folder is a library of its own
 )
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
 ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_files,

@@ -8,11 +8,13 @@ ETCD is any release from 3.4 on. An `etcdutl` beside it restores backups; otherw
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 from pathlib import Path
 from typing import Any
 
@@ -181,6 +183,40 @@ class Swap(Case):
         self.start_all(ETCD)
         self.assertEqual(self.state(), before)
 
+    def test_the_majority_outvotes_a_diverged_member_and_one_member_cannot_be_dialled(self) -> None:
+        self.create(3)
+        self.ctl('put', 'account', 'balance=100')
+        before = self.state()
+        # The lowest ID wins among equal logs.
+        first, second, _ = (one['name'] for one in sorted(self.query('member', 'list')['members'], key=lambda one: one['ID']))
+        databases = {name: self.folder / name / 'member/snap/db' for name in self.cluster.names}
+        wait_until(lambda: all(b'balance=100' in path.read_bytes() for path in databases.values()), 'the commits of the databases')
+        self.kill_all()
+        databases[first].write_bytes(databases[first].read_bytes().replace(b'balance=100', b'balance=900'))
+        self.cluster.peer_ports = {**self.cluster.peer_ports, second: free_port()}
+        self.start_all(LOCKSTEPD)
+        self.assertEqual(self.state(), before)
+        self.assertTrue(self.cluster.count_logged('differs from the majority in its keys'))
+
+    def test_two_members_that_differ_refuse_until_one_is_chosen(self) -> None:
+        self.create(2)
+        self.ctl('put', 'account', 'balance=100')
+        databases = [self.folder / name / 'member/snap/db' for name in self.cluster.names]
+        wait_until(lambda: all(b'balance=100' in path.read_bytes() for path in databases), 'the commits of the databases')
+        self.kill_all()
+        databases[1].write_bytes(databases[1].read_bytes().replace(b'balance=100', b'balance=900'))
+        self.cluster.program = LOCKSTEPD
+        for name in self.cluster.names:
+            self.cluster.start(name)
+        wait_until(lambda: len(self.cluster.dead()) == 2, 'both refusals')
+        for name in self.cluster.names:
+            self.assertRegex(self.cluster.last_words(name, 3), 'have different keys.*--force-new-cluster')
+        self.cluster.names = ['m0']
+        self.cluster.processes = {}
+        self.cluster.flags.append('--force-new-cluster')
+        self.start_all(LOCKSTEPD)
+        self.assertEqual(self.ctl('get', 'account', '--print-value-only'), 'balance=100\n')
+
     def test_the_standard_restore(self) -> None:
         self.create(3)
         before = self.state()
@@ -213,6 +249,70 @@ class OneMember(Case):
                 self.assertNotIn('did not create', self.cluster.last_words('m0', lines=0))
             for name in ('m0', 'elsewhere'):
                 shutil.rmtree(self.folder / name, ignore_errors=True)
+
+    def test_a_linked_wal_stays_on_its_disk_by_the_advice(self) -> None:
+        self.create(1)
+        self.ctl('put', 'key', '1')
+        self.kill_all()
+        wal = self.folder / 'm0/member/wal'
+        wal.symlink_to(wal.rename(self.folder / 'fast-disk'))
+        advice = re.search(r'warning: .*member/wal is a link.* pass (--wal-dir \S+)', self.run_lockstepd('--check').stdout)
+        assert advice is not None
+        self.cluster.flags += advice[1].split()
+        self.assertNotIn('is a link', self.run_lockstepd('--check').stdout)
+        self.start_all(LOCKSTEPD)
+        self.assertEqual(self.ctl('get', 'key', '--print-value-only'), '1\n')
+        self.assertTrue(any((self.folder / 'fast-disk').glob('*.log')))
+
+    def test_a_mount_point_is_refused(self) -> None:
+        if run('unshare', '-rm', 'true').returncode != 0:
+            self.skipTest('no mount namespace')
+        self.create(1)
+        for path in (self.folder / 'm0/member', self.folder / 'm0/member/wal'):
+            script = 'mount --bind "$0" "$0" && exec "$@"'
+            done = run('unshare', '-rm', 'sh', '-c', script, path, LOCKSTEPD, *self.cluster.command('m0')[1:], '--check')
+            self.assertIn(f'{path} is a mount point', done.stderr)
+
+    def test_keys_of_the_v2_api_are_reported(self) -> None:
+        if '--enable-v2' not in (usage := run(ETCD, '--help')).stdout + usage.stderr:
+            self.skipTest('this etcd has no v2 API')
+        self.create(1, '--enable-v2=true', '--snapshot-count=10')
+        self.assertNotIn('v2 API', self.run_lockstepd('--check').stdout)
+        request = urllib.request.Request(self.cluster.client_url('m0') + '/v2/keys/service/config', b'value=1', method='PUT')
+        urllib.request.urlopen(request, timeout=60).close()
+        self.assertIn('v2 API, such as "/service', self.run_lockstepd('--check').stdout)
+        for number in range(12):
+            self.ctl('put', 'key', str(number))
+        wait_until(lambda: 'v2 API, such as "/service"' in self.run_lockstepd('--check').stdout, 'a snapshot with the key')
+        self.kill_all()
+        self.start_all(LOCKSTEPD)
+        self.assertTrue(self.cluster.count_logged("with etcd's v2 API"))
+
+    def test_requests_of_other_users_than_root_in_the_wal(self) -> None:
+        self.create(1, *LAZY_DATABASE)
+        for words in ('user add root:secret', 'user grant-role root root', 'role add app', 'role grant-permission app readwrite mine',
+                      'user add app:secret', 'user grant-role app app', 'auth enable'):
+            self.ctl(*words.split())
+        self.login = ('--user', 'root:secret')
+        lease = format(self.query('lease', 'grant', '900')['ID'], 'x')
+        self.ctl('put', 'foreign', '1', '--lease', lease)
+        # Every release checks these two as lockstepd does.
+        for words in (f'lease revoke {lease}', f'put mine 1 --lease {lease}'):
+            with self.assertRaisesRegex(AssertionError, 'permission denied'):
+                etcdctl(self.cluster.endpoints, '--user', 'app:secret', *words.split())
+        self.assertNotIn('check failed', self.run_lockstepd('--check').stdout)
+        # Only some releases check the lease of a transaction.
+        run_etcdctl(self.cluster.endpoints, '--user', 'app:secret', 'txn', stdin=f'value("mine") = "x"\n\nput mine 1 --lease={lease}\n\n\n')
+        before = self.state()['m0'][0]
+        self.kill_all()
+        if 'write any key' in self.run_lockstepd('--check').stderr:
+            self.start_all(ETCD)
+            self.ctl('put', 'other', '1')
+            before = self.state()['m0'][0]
+            self.cluster.processes['m0'].terminate()
+            self.cluster.processes['m0'].wait()
+        self.start_all(LOCKSTEPD)
+        self.assertEqual(self.state()['m0'][0], before)
 
     def test_a_refusal_and_a_check_change_nothing(self) -> None:
         self.create(1, *LAZY_DATABASE)

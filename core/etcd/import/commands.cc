@@ -51,17 +51,16 @@ constexpr std::array<std::pair<int, CommandKind>, 19> kCommandFields = {{
 // The request's ID, reads, logins, and what the members set again by themselves: their attributes and the cluster version.
 constexpr std::array kIgnoredFields = {1, 3, 1012, 1013, 1102, 1106, 1107, 1202, 1300, 1301, 1302, 9900};
 
-bool has_newer_check(const etcdserverpb::PutRequest& put) { return put.lease() != 0 || put.prev_kv(); }
-
-// Whether the request meets a permission check that some releases before etcd 3.7 lack (behaviour reference §6.6).
-bool has_newer_check(CommandKind kind, const std::string& message) {
-  if (etcdserverpb::PutRequest put; kind == CommandKind::put && node::parse(put, message)) return has_newer_check(put);
-  if (etcdserverpb::TxnRequest txn; kind == CommandKind::txn && node::parse(txn, message)) {
-    const auto is_checked = [](const etcdserverpb::RequestOp& one) { return one.has_request_txn() || has_newer_check(one.request_put()); };
-    return std::any_of(txn.success().begin(), txn.success().end(), is_checked) ||
-           std::any_of(txn.failure().begin(), txn.failure().end(), is_checked);
-  }
-  return kind == CommandKind::lease_revoke;
+// Whether the request meets a permission check that some releases before etcd 3.7 lack (behaviour reference §6.6). Those checks are all
+// within transactions: etcd 3.4 already checks a Put and a LeaseRevoke as 3.7 does.
+bool has_newer_check(const EtcdRequest& request) {
+  etcdserverpb::TxnRequest txn;
+  if (request.kind != CommandKind::txn || !node::parse(txn, request.message)) return false;
+  const auto is_checked = [](const etcdserverpb::RequestOp& one) {
+    return one.has_request_txn() || one.request_put().lease() != 0 || one.request_put().prev_kv();
+  };
+  return std::any_of(txn.success().begin(), txn.success().end(), is_checked) ||
+         std::any_of(txn.failure().begin(), txn.failure().end(), is_checked);
 }
 
 class Translator {
@@ -82,35 +81,23 @@ class Translator {
 
   // The error continues a sentence about the entry.
   base::Status add(const EtcdEntry& entry) {
-    lockstep::etcd_files::Request request;
-    if (!node::parse(request, entry.data)) return base::fail(base::Code::damaged, "is not a request");
-    if (request.has_v2()) return {};
-    const google::protobuf::UnknownFieldSet& fields = request.unknown_fields();
-    for (int i = 0; i < fields.field_count(); ++i) {
-      const google::protobuf::UnknownField& field = fields.field(i);
-      if (std::find(kIgnoredFields.begin(), kIgnoredFields.end(), field.number()) != kIgnoredFields.end()) continue;
-      const auto is_field = [&field](const auto& one) { return one.first == field.number(); };
-      const auto* const known = std::find_if(kCommandFields.begin(), kCommandFields.end(), is_field);
-      if (known == kCommandFields.end() || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
-        return base::fail(base::Code::invalid, "has an operation that this version does not know");
-      return add(entry.id.index, request.header(), known->second, std::string(field.length_delimited()));
-    }
-    return {};
+    const base::Result<std::optional<EtcdRequest>> request = parse_request(entry);
+    if (!request) return base::fail(request.error());
+    return *request ? add(entry.id.index, **request) : base::Status();
   }
 
   std::vector<std::string> records;
 
  private:
-  base::Status add(base::LogIndex index, const lockstep::etcd_files::Request::Header& header, CommandKind kind,
-                   const std::string& message) {
-    may_check_permissions_ |= kind == CommandKind::auth_enable;
-    if (may_check_permissions_ && !has_our_checks_ && header.user() != kRoot && has_newer_check(kind, message))
+  base::Status add(base::LogIndex index, const EtcdRequest& request) {
+    may_check_permissions_ |= request.kind == CommandKind::auth_enable;
+    if (may_check_permissions_ && !has_our_checks_ && request.user != kRoot && has_newer_check(request))
       return base::fail(base::Code::invalid, "needs a permission check that differs between etcd releases");
-    const std::optional<std::string> command = command_of(index, kind, message);
+    const std::optional<std::string> command = command_of(index, request.kind, request.message);
     if (!command || !is_applicable(*command, node::kNewestLevel, config_.tuning.limits))
       return base::fail(base::Code::invalid, "has a request that this server cannot apply");
     constexpr std::uint64_t kRequestId = 1;  // no client waits
-    records.push_back(replica::encode_command({kRequestId, header.user(), header.auth_revision()}, *command));
+    records.push_back(replica::encode_command({kRequestId, request.user, request.auth_revision}, *command));
     return {};
   }
 
@@ -152,15 +139,34 @@ class Translator {
 
 }  // namespace
 
+base::Result<std::optional<EtcdRequest>> parse_request(const EtcdEntry& entry) {
+  lockstep::etcd_files::Request request;
+  if (!node::parse(request, entry.data)) return base::fail(base::Code::damaged, "is not a request");
+  if (request.has_v2()) return std::nullopt;
+  const google::protobuf::UnknownFieldSet& fields = request.unknown_fields();
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const google::protobuf::UnknownField& field = fields.field(i);
+    if (std::find(kIgnoredFields.begin(), kIgnoredFields.end(), field.number()) != kIgnoredFields.end()) continue;
+    const auto is_field = [&field](const auto& one) { return one.first == field.number(); };
+    const auto* const known = std::find_if(kCommandFields.begin(), kCommandFields.end(), is_field);
+    if (known == kCommandFields.end() || field.type() != google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
+      return base::fail(base::Code::invalid, "has an operation that this version does not know");
+    return EtcdRequest{known->second, std::string(field.length_delimited()), request.header().user(), request.header().auth_revision()};
+  }
+  return std::nullopt;
+}
+
 base::Result<std::vector<std::string>> translate_entries(const std::vector<EtcdEntry>& entries, const BackupFile& database,
                                                          const ServerConfig& config, io::Random& random) {
   Translator translator(config, random);
   if (base::Status read = translator.read(database); !read) return base::fail(read.error());
   for (const EtcdEntry& entry : entries) {
     if (const base::Status added = translator.add(entry); !added) {
-      return base::fail(added.error().code,
-                        "entry " + base::to_text(entry.id.index) + " is only in etcd's WAL, and " + added.error().detail +
-                            "; stop the clients, start etcd on all members so that it applies the entry, and stop it again");
+      // etcd 3.4 advances the applied index in its database only when a key changes, so a restart alone does not help.
+      return base::fail(added.error().code, "entry " + base::to_text(entry.id.index) + " is only in etcd's WAL, and " +
+                                                added.error().detail +
+                                                "; stop the clients, start etcd on all members, write any key with `etcdctl put`, and "
+                                                "stop etcd with SIGTERM");
     }
   }
   return std::move(translator.records);

@@ -4,16 +4,29 @@
 // replays the translated entries like any others.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/etcd/command.h"
 #include "core/etcd/config.h"
 #include "core/etcd/import/wal_reader.h"
 #include "core/etcd/restore/backup_file.h"
 #include "io/random.h"
 
 namespace etcd {
+
+struct EtcdRequest {
+  CommandKind kind = CommandKind::put;
+  std::string message;
+  std::string user;
+  std::uint64_t auth_revision = 0;
+};
+
+// Returns nullopt if the entry cannot change the database. The error continues a sentence about the entry.
+base::Result<std::optional<EtcdRequest>> parse_request(const EtcdEntry& entry);
 
 // Returns a command record for each entry that may change `database`. Fails if etcd and this server might decide an entry differently.
 // In jobs only: it may hash passwords.

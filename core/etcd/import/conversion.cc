@@ -1,11 +1,14 @@
 #include "core/etcd/import/conversion.h"
 
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/api/maintenance.pb.h"
+#include "core/base/assert.h"
 #include "core/etcd/import/commands.h"
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/restore/rows.h"
@@ -26,94 +29,114 @@ std::uint64_t import_bytes(const node::RowTotals& totals, const ServerConfig& co
 }
 
 // Calls use(database, rows), and returns its result.
-template <typename Use>
-base::Status with_database(io::Disk& disk, const EtcdDirectory& directory, RestoredRows& restored, const Use& use) {
+template <typename Value, typename Use>
+base::Result<Value> with_database(io::Disk& disk, const EtcdDirectory& directory, const Use& use) {
   base::Result<DiskFile> source = DiskFile::open(disk, directory.database);
   const base::Result<BackupFile> file = source ? BackupFile::open(*source) : base::fail(source.error());
   if (!file) return base::fail(in_etcd_file(directory.database, file.error()));
   const node::BackupRows rows = [&](node::RowConsumer& consumer) -> base::Status {
     const base::Result<RestoredRows> visited = visit_rows(*file, 0, consumer, {kImportLevel, directory.members.removed});
-    if (!visited) return base::fail(visited.error());
-    restored = *visited;
-    return {};
+    return visited ? base::Status() : base::fail(visited.error());
   };
   return use(*file, rows);
 }
 
-// The source's data replaces that of all members, so it must not be the one that etcd found to differ.
-base::Status check_not_corrupt(const BackupFile& file, base::MemberId self) {
-  return file.visit("alarm", [self](std::string_view key, std::string_view /*value*/) -> base::Status {
+// The members that a CORRUPT alarm names at the end of the log.
+base::Result<std::set<std::uint64_t>> read_corrupt_alarms(const BackupFile& file, const EtcdLog& log) {
+  std::set<std::uint64_t> members;
+  const base::Status read = file.visit("alarm", [&members](std::string_view key, std::string_view /*value*/) -> base::Status {
     etcdserverpb::AlarmMember alarm;
-    if (!node::parse(alarm, key) || alarm.alarm() != etcdserverpb::CORRUPT || alarm.memberid() != self.value()) return {};
-    return base::fail(base::Code::invalid, "etcd has raised the CORRUPT alarm for this member; replace it in the etcd cluster first");
+    if (node::parse(alarm, key) && alarm.alarm() == etcdserverpb::CORRUPT) members.insert(alarm.memberid());
+    return {};
   });
+  if (!read) return base::fail(read.error());
+  for (const EtcdEntry& entry : log.entries) {
+    const std::optional<EtcdRequest> request = parse_request(entry).value_or(std::nullopt);
+    etcdserverpb::AlarmRequest alarm;
+    if (!request || request->kind != CommandKind::alarm || !node::parse(alarm, request->message)) continue;
+    if (alarm.alarm() != etcdserverpb::CORRUPT) continue;
+    if (alarm.action() == etcdserverpb::AlarmRequest::ACTIVATE) members.insert(alarm.memberid());
+    if (alarm.action() == etcdserverpb::AlarmRequest::DEACTIVATE) members.erase(alarm.memberid());
+  }
+  return members;
 }
 
-struct Checked {
-  node::RowTotals totals;
-  std::vector<std::string> commands;
-};
+// The source's data replaces that of all members, so it must not be the one that etcd found to differ. etcd 3.4 and 3.5 name member 0,
+// which may be any.
+base::Status check_not_corrupt(const BackupFile& file, const EtcdLog& log) {
+  const base::Result<std::set<std::uint64_t>> members = read_corrupt_alarms(file, log);
+  if (!members) return base::fail(members.error());
+  const bool is_named = members->contains(log.identity.member.value());
+  if (!is_named && !members->contains(0)) return {};
+  return base::fail(base::Code::invalid, std::string("etcd has raised the CORRUPT alarm for ") + (is_named ? "this" : "an unnamed") +
+                                             " member; start etcd on all members, replace any whose hash differs in `etcdctl endpoint "
+                                             "hashkv --cluster`, and run `etcdctl alarm disarm`");
+}
 
-base::Result<Checked> check_source(const BackupFile& file, const node::BackupRows& rows, io::Random& random, const EtcdDirectory& directory,
-                                   const ServerConfig& config, node::RestoreTimeouts* timeouts) {
+// Returns the commands that the database lacks.
+base::Result<std::vector<std::string>> check_source(const BackupFile& file, io::Random& random, const EtcdDirectory& directory,
+                                                    const ServerConfig& config) {
   // Otherwise two members could each be the best among the voters that they know.
   if (directory.has_open_change) {
     return base::fail(base::Code::invalid,
                       "etcd stopped during a membership change; start etcd on all members, wait until it is healthy, and stop it again");
   }
-  if (base::Status checked = check_not_corrupt(file, directory.log.identity.member); !checked) return base::fail(checked.error());
-  base::Result<std::vector<std::string>> commands = translate_entries(directory.log.entries, file, config, random);
-  if (!commands) return base::fail(commands.error());
-  const base::Result<node::RowTotals> totals = node::check_rows(rows, timeouts);
-  if (!totals) return base::fail(in_etcd_file(directory.database, totals.error()));
-  return Checked{*totals, std::move(*commands)};
+  if (base::Status checked = check_not_corrupt(file, directory.log); !checked) return base::fail(checked.error());
+  return translate_entries(directory.log.entries, file, config, random);
 }
 
 }  // namespace
 
-base::Status check_import_space(io::Disk& disk, const EtcdDirectory& directory, const ServerConfig& config) {
-  // A record takes more bytes in etcd's pages than in ours.
-  if (node::check_free_bytes(disk, import_bytes({{}, 0, directory.database_bytes}, config))) return {};
-  RestoredRows ignored;
-  return with_database(disk, directory, ignored, [&](const BackupFile& /*file*/, const node::BackupRows& rows) -> base::Status {
-    const base::Result<node::RowTotals> totals = node::check_rows(rows);
-    if (!totals) return base::fail(in_etcd_file(directory.database, totals.error()));
-    return node::check_free_bytes(disk, import_bytes(*totals, config));
+base::Result<DatabaseDigest> read_digest(io::Disk& disk, const EtcdDirectory& directory, node::RestoreTimeouts* timeouts) {
+  return with_database<DatabaseDigest>(disk, directory, [&](const BackupFile& file, const node::BackupRows& rows) {
+    base::Result<DatabaseDigest> digest = DatabaseDigest::read(rows, file.compacted(), directory, timeouts);
+    if (!digest) digest = base::fail(in_etcd_file(directory.database, digest.error()));
+    return digest;
   });
 }
 
-base::Result<ImportEstimate> estimate_import(io::Disk& disk, io::Random& random, const EtcdDirectory& directory,
-                                             const ServerConfig& config) {
-  RestoredRows restored;
-  ImportEstimate estimate;
-  const base::Status done =
-      with_database(disk, directory, restored, [&](const BackupFile& file, const node::BackupRows& rows) -> base::Status {
-        const base::Result<Checked> checked = check_source(file, rows, random, directory, config, nullptr);
-        if (!checked) return base::fail(checked.error());
-        estimate = {restored.revision, checked->commands.size(), import_bytes(checked->totals, config)};
-        return node::check_free_bytes(disk, estimate.bytes_needed);
-      });
-  if (!done) return base::fail(done.error());
-  return estimate;
+base::Status check_import_space(const ImportDisks& disks, const node::RowTotals& totals, const ServerConfig& config) {
+  if (base::Status checked = node::check_free_bytes(disks.data, import_bytes(totals, config)); !checked) return checked;
+  base::Status checked = node::check_free_bytes(disks.wal, 2 * node::log_options(config.tuning).segment_bytes);
+  if (!checked) checked.error().detail.insert(0, "the WAL directory: ");
+  return checked;
 }
 
-base::Result<wal::State> convert_source(io::Disk& disk, io::Random& random, const EtcdDirectory& directory, const ServerConfig& config,
-                                        base::Term term, node::RestoreTimeouts& timeouts) {
+base::Result<ImportEstimate> estimate_import(const ImportDisks& disks, io::Random& random, const EtcdDirectory& directory,
+                                             const ServerConfig& config) {
+  const base::Result<std::vector<std::string>> commands = with_database<std::vector<std::string>>(
+      disks.data, directory,
+      [&](const BackupFile& file, const node::BackupRows&) { return check_source(file, random, directory, config); });
+  if (!commands) return base::fail(commands.error());
+  const base::Result<DatabaseDigest> digest = read_digest(disks.data, directory, nullptr);
+  if (!digest) return base::fail(digest.error());
+  if (base::Status checked = check_import_space(disks, digest->totals(), config); !checked) return base::fail(checked.error());
+  return ImportEstimate{digest->revision(), commands->size(), import_bytes(digest->totals(), config)};
+}
+
+base::Result<wal::State> convert_source(io::Disk& disk, io::Random& random, const EtcdDirectory& directory, const DatabaseDigest& digest,
+                                        const ServerConfig& config, base::Term term, node::RestoreTimeouts& timeouts) {
+  ASSERT(term >= directory.log.term);
+  ASSERT(directory.applied <= directory.log.last.index);
   wal::State log = empty_log(directory, directory.log.identity.member);
   log.start.last_dropped = {term.next(), directory.log.last.index.next()};
   log.store_mark.applied = log.start.last_dropped.index;
-  RestoredRows ignored;
-  const base::Status done =
-      with_database(disk, directory, ignored, [&](const BackupFile& file, const node::BackupRows& rows) -> base::Status {
-        base::Result<Checked> checked = check_source(file, rows, random, directory, config, &timeouts);
-        if (!checked) return base::fail(checked.error());
-        for (std::string& command : checked->commands) {
-          log.entries.push_back(
-              {{term.next(), log.last().index.next()}, base::EntryKind::command, std::make_shared<const std::string>(std::move(command))});
-        }
-        return node::write_store(disk, random, rows, checked->totals, node::store_options(config.tuning), log.start.last_dropped, timeouts);
-      });
+  const base::Status done = with_database<void>(disk, directory, [&](const BackupFile& file, const node::BackupRows& rows) -> base::Status {
+    base::Result<std::vector<std::string>> commands = check_source(file, random, directory, config);
+    if (!commands) return base::fail(commands.error());
+    for (std::string& command : *commands) {
+      log.entries.push_back(
+          {{term.next(), log.last().index.next()}, base::EntryKind::command, std::make_shared<const std::string>(std::move(command))});
+    }
+    base::Status written =
+        node::write_store(disk, random, rows, digest.totals(), node::store_options(config.tuning), log.start.last_dropped, timeouts);
+    // The same rows were readable before, so the fault is the disk's. The next start compares the database with the others again.
+    if (!written && (written.error().code == base::Code::damaged || written.error().code == base::Code::invalid))
+      written.error().detail += "; a file changed during the import, so check this member's disk, and start lockstepd again";
+    return written;
+  });
   if (!done) return base::fail(done.error());
+  ASSERT(log.entries.size() <= directory.log.entries.size());
   // No other log can win an election, so these entries count as committed.
   log.hard_state = {term.next(), base::MemberId::none, log.last().index};
   return log;

@@ -1,10 +1,12 @@
 #include "core/etcd/import/directory_switch.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/node/restore/restore.h"
 #include "core/node/server/options.h"
@@ -81,6 +83,14 @@ void move_all(DiskSteps& steps, const std::string& from, const std::string& to) 
   steps.sync(from);
 }
 
+// Only the source brings data. Any other member must lose every election until it has the source's log.
+void check_first_log(const wal::State& log, const ImportSource& source) {
+  ASSERT(log.store_mark.generation == node::kRestoredGeneration);
+  ASSERT(log.store_mark.applied == log.start.last_dropped.index);
+  if (log.identity.member == source.member) ASSERT(log.start.last_dropped.term > source.last.term);
+  else ASSERT(log.last() == base::EntryId());
+}
+
 }  // namespace
 
 base::Status undo_unfinished_import(const ImportDisks& disks, const ServerConfig& config) {
@@ -104,17 +114,21 @@ base::Status undo_unfinished_import(const ImportDisks& disks, const ServerConfig
     return sqlite::remove_generation(disks.data, node::store_options(config.tuning).directory_prefix, node::kRestoredGeneration);
   });
 
-  if (const std::string moved = path_in(kUnfinishedImport, kEtcdMemberDirectory); data.has(moved)) {
+  // `member` may be a relative symbolic link, which leads nowhere after the move. So only the listing shows it.
+  const std::vector<std::string> kept_names = data.list(kUnfinishedImport);
+  if (std::find(kept_names.begin(), kept_names.end(), kEtcdMemberDirectory) != kept_names.end()) {
     data.write(kGuard, {});
     data.sync("");
     data.remove(kEtcdMemberDirectory);  // the marker; fails for a directory with files
     data.sync("");
-    data.rename(moved, kEtcdMemberDirectory);
+    data.rename(path_in(kUnfinishedImport, kEtcdMemberDirectory), kEtcdMemberDirectory);
   }
   data.sync(kUnfinishedImport);
   data.sync("");
   data.remove(kGuard);
-  for (const std::string& record : data.list(kUnfinishedImport)) data.remove(path_in(kUnfinishedImport, record));
+  for (const std::string& name : kept_names) {
+    if (name != kEtcdMemberDirectory) data.remove(path_in(kUnfinishedImport, name));  // the record
+  }
   data.sync("");
   data.remove(kUnfinishedImport);
   data.sync("");
@@ -149,6 +163,7 @@ base::Status switch_directory(const ImportDisks& disks, io::Random& random, cons
   data.sync("");
   const base::Result<wal::State> log = status ? prepare() : base::fail(status.error());
   if (!log) status = base::fail(log.error());
+  if (log) check_first_log(*log, source);
   // With --wal-dir, a start takes a WAL without a store for another member's.
   data.create_directory(sqlite::directory_of(node::store_options(config.tuning).directory_prefix, node::kRestoredGeneration));
 

@@ -170,6 +170,13 @@ base::Error in_etcd_file(const std::string& path, const base::Error& error) {
                                       : "")};
 }
 
+std::string v2_warning(const EtcdDirectory& directory) {
+  if (directory.log.v2_key.empty()) return {};
+  constexpr std::size_t kKeyBytesMax = 100;
+  return "clients have written keys with etcd's v2 API, such as \"" + base::escaped(directory.log.v2_key.substr(0, kKeyBytesMax)) +
+         "\"; lockstepd neither imports those keys nor serves that API, so move these clients to the v3 API first";
+}
+
 base::Result<EtcdDirectory> read_etcd_directory(const ImportDisks& disks, std::uint64_t learners_max) {
   const base::Result<std::vector<NumberedFile>> wal = list_numbered(disks.wal, disks.etcd_wal, ".wal");
   if (!wal) return base::fail(wal.error());
@@ -194,6 +201,7 @@ base::Result<EtcdDirectory> read_etcd_directory(const ImportDisks& disks, std::u
   }
   EtcdDirectory directory{std::move(found->log), database->path, database->bytes, database->applied, std::move(found->snapshot.members)};
   EtcdLog& log = directory.log;
+  if (log.v2_key.empty()) log.v2_key = std::move(found->snapshot.v2_key);
   // A leader applies an entry that its followers have before its own WAL has it. The entry's term is then unknown, and a lower one is safe.
   log.last.index = std::max(log.last.index, directory.applied);
   if (log.committed > log.last.index || log.last.term.value() > kEtcdCounterMax) {

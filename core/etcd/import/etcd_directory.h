@@ -29,7 +29,7 @@ struct ImportDisks {
 };
 
 struct EtcdDirectory {
-  EtcdLog log;           // its entries are those that the database lacks
+  EtcdLog log;           // its entries are those that the database lacks, and its v2 key may be the snapshot's
   std::string database;  // the path of the current one
   std::uint64_t database_bytes = 0;
   base::LogIndex applied;        // by the database
@@ -39,6 +39,9 @@ struct EtcdDirectory {
 
 // Fails if the files do not prove the member's log and the cluster's membership. The error says what to do. Changes nothing.
 base::Result<EtcdDirectory> read_etcd_directory(const ImportDisks& disks, std::uint64_t learners_max);
+
+// The warning about keys of the v2 API, which an import leaves behind. Empty if the member has none.
+std::string v2_warning(const EtcdDirectory& directory);
 
 // A file of the member, for BackupFile.
 class DiskFile final : public base::Source {

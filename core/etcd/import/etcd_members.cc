@@ -92,6 +92,8 @@ base::Result<EtcdSnapshot> parse_etcd_snapshot(std::string_view file) {
     const base::MemberId id = member_id_from(one.key());
     if (id != base::MemberId::none && !snapshot.members.current.contains(id)) snapshot.members.removed.insert(id);
   }
+  if (const json& keys = json_at(store, {"Root", "Children", "1", "Children"}); keys.is_object() && !keys.empty())
+    snapshot.v2_key = "/" + keys.begin().key();
   return snapshot;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "core/base/ids.h"
@@ -22,6 +23,7 @@ struct EtcdMembers {
 struct EtcdSnapshot {
   base::EntryId last;
   EtcdMembers members;
+  std::string v2_key = {};  // a key or directory of the v2 API; empty if there is none
 };
 
 // Parses a file `member/snap/*.snap`. Errors are `damaged`.

@@ -1,8 +1,23 @@
 // core/etcd/import/import.h: takes over an etcd member's data directory, before the server starts on it.
 //
-//   reading (a job) -> asking the other members, until there is a source (source_choice.h) -> switching (a job) -> over
+//   reading -> comparing -> switching -> over
 //
-// Nothing is written before the last stage. Meanwhile it serves its report on the peer port, and liveness probes on the metrics ports.
+// reading    A job undoes an unfinished import, and reads etcd's files. A crash leaves them in place, or an undo that the next start
+//            continues.
+// comparing  The member exchanges reports with its peers until it is the source, or the source has finished (source_choice.h). It writes
+//            nothing, so after a crash etcd or lockstepd can start on the directory.
+// switching  A job replaces etcd's files with ours (directory_switch.h). One rename commits that. After a crash before it, the next start
+//            undoes the switch and begins again; after it, the server starts.
+// over       After a success the directory is ours, and etcd's files are in `before-import`. After an error it is etcd's, or the next
+//            start makes it so.
+//
+// Invariants:
+// - etcd's files are moved, but never changed or deleted. etcd can start on the directory only while all of them are in place.
+// - No member switches before all voters have stopped etcd and reported. The source switches first, and the others only after it has
+//   committed its switch.
+// - The source's log has every write that etcd acknowledged. Its store holds exactly the rows that were compared with the other voters'.
+//
+// The member answers liveness probes on its metrics ports throughout, and serves its report on the peer port once it has read its files.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +30,7 @@
 
 #include "core/base/result.h"
 #include "core/etcd/config.h"
+#include "core/etcd/import/database_digest.h"
 #include "core/etcd/import/etcd_directory.h"
 #include "core/etcd/import/source_choice.h"
 #include "core/node/forwarding/peer_round.h"
@@ -48,6 +64,15 @@ class Import final : private io::Job,
   void start();
 
  private:
+  enum class State : std::uint8_t { reading, comparing, switching, over };
+
+  // A peer's latest report. It comes as a response or as the peer's own request, so it is enough if one of two members can dial the other.
+  struct Heard {
+    ImportReport report;
+    base::Instant at;
+    bool came_during_round = false;  // as a request, which may be newer than the response of this round
+  };
+
   struct Unavailable final : rpc::UnaryHandler {
     void handle(rpc::UnaryCall& call, std::string_view /*request*/) override {
       call.fail({rpc::StatusCode::unavailable, "this member is importing etcd's data"});
@@ -62,9 +87,15 @@ class Import final : private io::Job,
   void handle(rpc::HttpCall& call) override;  // a request of etcd's peer protocol
 
   base::Status read();
-  base::Status listen();
-  void wait(const std::vector<base::MemberId>& missing, const std::map<base::MemberId, ImportReport>& reports);
-  std::string report() const;
+  base::Result<wal::State> make_log();
+  base::Status begin_comparing();
+  void begin_switching(SourceChoice choice);
+  void end(base::Status status);
+
+  ImportReport report() const;
+  void add_response(base::MemberId peer, ImportReport report);
+  void log_rejected(const SourceChoice& choice);
+  void wait(const std::vector<base::MemberId>& missing);
 
   const io::World world_;
   const ImportDisks disks_;
@@ -72,17 +103,24 @@ class Import final : private io::Job,
   node::RestoreTimeouts& timeouts_;
   io::Completion& done_;
   std::unique_ptr<io::WorkQueue> queue_;
+  State state_ = State::reading;
   base::Status job_status_;
-  std::optional<EtcdDirectory> directory_;  // set by the first job, and constant afterwards
-  SourceChoice choice_;                     // constant once it has a source
+  // The first job sets these two, and they are constant afterwards.
+  std::optional<EtcdDirectory> directory_;
+  base::Result<DatabaseDigest> digest_;  // an error: the database is unreadable, so this member cannot be the source
+  SourceChoice choice_;                  // invariant: constant, and has a source, while switching
 
   Unavailable unavailable_;
   std::optional<rpc::Server> peers_;
   node::EarlyClientListener metrics_listener_{world_};
+  base::Status metrics_status_;
   std::optional<node::StartingProbes> probes_;
   node::PeerRound round_{world_, *this};
   bool is_asking_ = false;
+  std::string sent_report_;  // in the latest round
+  std::map<base::MemberId, Heard> heard_;
   std::map<base::MemberId, base::Instant> etcd_heard_at_;  // peers that still run etcd
+  bool has_logged_rejected_ = false;
   std::string logged_wait_;
   base::Instant log_wait_at_;
 };

@@ -7,7 +7,6 @@
 #include <system_error>
 #include <vector>
 
-#include "core/api/etcd_files.pb.h"
 #include "core/base/text.h"
 #include "core/etcd/peer_paths.h"
 #include "core/node/parse.h"
@@ -47,18 +46,24 @@ std::string record_name(base::ClusterId cluster, const ImportSource& source) {
   return name;
 }
 
+base::Result<lockstep::etcd_files::ImportReport> read_record(io::Disk& disk) {
+  const base::Result<std::vector<std::string>> names = disk.list(kBeforeImport);
+  if (!names && names.error().code != base::Code::not_found) return base::fail(names.error());
+  lockstep::etcd_files::ImportReport report;
+  for (const std::string& name : names.value_or(std::vector<std::string>())) read_record_name(name, report);
+  return report;
+}
+
 void ImportRecord::handle(rpc::UnaryCall& call, std::string_view request) {
   const std::optional<std::string_view> bytes = peer::unseal(request, kPeerImportPath);
   lockstep::etcd_files::ImportReport caller;
   if (!bytes || !node::parse(caller, *bytes)) return call.fail({rpc::StatusCode::unavailable, "the request was corrupted in transit"});
-  const base::Result<std::vector<std::string>> names = disk_.list(kBeforeImport);
-  if (!names && names.error().code != base::Code::not_found) return call.fail({rpc::StatusCode::unavailable, names.error().detail});
+  base::Result<lockstep::etcd_files::ImportReport> report = read_record(disk_);
+  if (!report) return call.fail({rpc::StatusCode::unavailable, report.error().detail});
   const base::Result<bool> has_seen = disk_.exists(peer::SeenPeers::path_of(base::MemberId(caller.own().member_id())));
   if (!has_seen) return call.fail({rpc::StatusCode::unavailable, has_seen.error().detail});
-  lockstep::etcd_files::ImportReport report;
-  for (const std::string& name : names.value_or(std::vector<std::string>())) read_record_name(name, report);
-  report.set_has_seen_caller(*has_seen);
-  call.respond(peer::seal(report.SerializeAsString(), kPeerImportPath));
+  report->set_has_seen_caller(*has_seen);
+  call.respond(peer::seal(report->SerializeAsString(), kPeerImportPath));
 }
 
 }  // namespace etcd

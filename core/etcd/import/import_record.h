@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/etcd_files.pb.h"
 #include "core/base/ids.h"
+#include "core/base/result.h"
 #include "core/rpc/server.h"
 #include "io/disk.h"
 
@@ -18,11 +20,14 @@ inline constexpr std::string_view kBeforeImport = "before-import";
 // The member whose data the cluster takes.
 struct ImportSource {
   base::MemberId member;
-  base::EntryId last;  // of its etcd log
+  base::EntryId last;  // of the most up-to-date etcd log of any voter, which is the source's unless that voter's database was rejected
   friend bool operator==(const ImportSource&, const ImportSource&) = default;
 };
 
 std::string record_name(base::ClusterId cluster, const ImportSource& source);
+
+// The report of a member that has finished its import. It is empty if the member did not import etcd's data.
+base::Result<lockstep::etcd_files::ImportReport> read_record(io::Disk& disk);
 
 // Serves kPeerImportPath in a running member. It reads two directories on the loop, which only importing peers ever cause.
 class ImportRecord final : public rpc::UnaryHandler {

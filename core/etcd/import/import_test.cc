@@ -24,12 +24,24 @@ namespace {
 using namespace std::chrono_literals;
 using testing::entry_id;
 
-std::string put_entry(const std::string& key, const std::string& user = "", std::int64_t lease = 0) {
+std::string put_entry(const std::string& key, const std::string& user = "") {
   etcdserverpb::PutRequest request;
   request.set_key(key);
   request.set_value("wal");
-  request.set_lease(lease);
   return testing::etcd_request(4, request, user, 1);
+}
+
+std::string leased_txn_entry(const std::string& user) {
+  etcdserverpb::TxnRequest request;
+  request.add_success()->mutable_request_put()->set_lease(5);
+  return testing::etcd_request(6, request, user, 1);
+}
+
+std::string corrupt_alarm_entry(etcdserverpb::AlarmRequest::AlarmAction action) {
+  etcdserverpb::AlarmRequest request;
+  request.set_action(action);
+  request.set_alarm(etcdserverpb::CORRUPT);
+  return testing::etcd_request(10, request);
 }
 
 // Crashes its machine just before its nth change or sync of a directory.
@@ -132,7 +144,7 @@ TEST_CASE_FIXTURE(ImportFixture, "a refused import says why, and changes nothing
   SUBCASE("a permission check that older releases lack") {
     database.file["auth"]["authEnabled"] = "\1";
     database.file["cluster"]["clusterVersion"] = "3.5.0";
-    wal.entry({entry_id(2, 4), false, put_entry("c", "root", 5)}).entry({entry_id(2, 5), false, put_entry("c", "alice", 5)});
+    wal.entry({entry_id(2, 4), false, leased_txn_entry("root")}).entry({entry_id(2, 5), false, leased_txn_entry("alice")});
     expected = "entry 5 is only in etcd's WAL, and needs a permission check";
   }
   SUBCASE("newer etcd") {
@@ -142,6 +154,18 @@ TEST_CASE_FIXTURE(ImportFixture, "a refused import says why, and changes nothing
   SUBCASE("corrupt member") {
     database.alarm(etcdserverpb::CORRUPT, 8);
     expected = "CORRUPT alarm";
+  }
+  SUBCASE("alarm of etcd 3.4 and 3.5") {
+    database.alarm(etcdserverpb::CORRUPT, 0);
+    expected = "CORRUPT alarm for an unnamed member";
+  }
+  SUBCASE("alarm that is only in the WAL") {
+    wal.entry({entry_id(2, 4), false, corrupt_alarm_entry(etcdserverpb::AlarmRequest::ACTIVATE)});
+    expected = "CORRUPT alarm for an unnamed member";
+  }
+  SUBCASE("unreadable record") {
+    database.file["key"][testing::revision_key(2)] = "garbage";
+    expected = "member/snap/db: the record of revision 2/0 cannot be read";
   }
   SUBCASE("our files beside etcd's") {
     more_files["store-1"] = "x";
@@ -166,6 +190,13 @@ TEST_CASE_FIXTURE(ImportFixture, "--force-new-cluster imports one member without
   write_files();
   REQUIRE(import());
   check_served();
+}
+
+TEST_CASE_FIXTURE(ImportFixture, "an alarm that the WAL disarms does not stop the import") {
+  database.alarm(etcdserverpb::CORRUPT, 0);
+  wal.entry({entry_id(2, 4), false, corrupt_alarm_entry(etcdserverpb::AlarmRequest::DEACTIVATE)});
+  write_files();
+  CHECK(import());
 }
 
 TEST_CASE_FIXTURE(ImportFixture, "a snapshot file that the WAL does not confirm is ignored") {
@@ -194,7 +225,8 @@ TEST_CASE("an import that loses power at any step is repeated, and etcd never fi
         CrashingDisk disk(test.node(), step);
         io::Random& random = test.node().world().random;
         const EtcdDirectory directory = *read_for_import({disk, disk}, config);
-        const auto prepare = [&] { return convert_source(disk, random, directory, config, base::Term(2), test); };
+        const DatabaseDigest digest = *read_digest(disk, directory, nullptr);
+        const auto prepare = [&] { return convert_source(disk, random, directory, digest, config, base::Term(2), test); };
         is_committed = switch_directory({disk, disk}, random, config, {base::MemberId(8), directory.log.last}, prepare).has_value();
       }
       restart();

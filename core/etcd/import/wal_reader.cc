@@ -57,6 +57,18 @@ bool is_torn(std::string_view file, std::size_t frame, std::size_t written) {
   return sectors_end < record + record_bytes && has_consistent_length(file.substr(record, written - record), record_bytes);
 }
 
+// The key that an entry writes with the v2 API. Such a request has its ID and then its method, which no v3 request has.
+std::optional<std::string> v2_key_of(std::string_view data) {
+  constexpr char kIdTag = 0x08;
+  constexpr char kMethodTag = 0x12;
+  if (!data.starts_with(kIdTag)) return std::nullopt;
+  data.remove_prefix(1);
+  lockstep::etcd_files::V2Request request;
+  if (!base::take_varint(data) || !data.starts_with(kMethodTag) || !node::parse(request, data)) return std::nullopt;
+  const bool is_write = request.method() == "PUT" || request.method() == "POST";
+  return is_write && request.path().starts_with("/1/") ? std::optional(request.path().substr(2)) : std::nullopt;
+}
+
 }  // namespace
 
 base::Status EtcdWalReader::add_file(std::string_view file, bool is_last) {
@@ -125,6 +137,7 @@ base::Status EtcdWalReader::add_entry(const std::string& data) {
     return bad_wal("is not a log entry");
   const base::EntryId id{base::Term(entry.term()), base::LogIndex(entry.index())};
   log_.term = std::max(log_.term, id.term);
+  if (std::optional<std::string> key = v2_key_of(entry.data()); key && id.index > start_.index) log_.v2_key = std::move(*key);
   // The snapshot covers this entry, or came from a leader and replaced it.
   if (id.index <= start_.index || id.term < start_.term) {
     log_.entries.clear();

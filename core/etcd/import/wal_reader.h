@@ -33,6 +33,7 @@ struct EtcdLog {
   base::EntryId last;
   bool has_start = false;          // the WAL records the snapshot that the reader began at
   std::vector<EtcdEntry> entries;  // after that snapshot: all member changes, and the other entries above `applied`
+  std::string v2_key = {};         // the last key that a client wrote with the v2 API after that snapshot; empty if there is none
 };
 
 class EtcdWalReader {
