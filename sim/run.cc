@@ -559,7 +559,7 @@ class Engine final : private Truth, private Machines {
     out.commits_proven = oracles_->commits_proven();
     for (const std::unique_ptr<Member>& member : members_) out.marks.add(member->node().observation().marks);
     out.events = course_->aimed.counts();
-    out.is_beyond = oracles_->ledger().is_beyond();
+    out.is_beyond = oracles_->ledger().is_beyond() || findings_.is_progress_excused();  // a tenant may know of damage that the ledger does not
     ASSERT(out.is_beyond || out.verdict.kind != VerdictKind::refused);  // that is the only excuse
     for (const auto& [loss, count] : oracles_->ledger().counts()) out.losses[std::string(to_text(loss))] = count;
     for (const std::unique_ptr<Member>& member : members_) out.gone += member->is_gone() ? 1 : 0;

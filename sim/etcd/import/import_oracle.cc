@@ -1,6 +1,7 @@
 #include "sim/etcd/import/import_oracle.h"
 
 #include <map>
+#include <utility>
 
 namespace sim::etcd {
 
@@ -28,6 +29,28 @@ void ImportOracle::on_range(std::uint32_t member, const etcdserverpb::RangeRespo
     if (is_linearizable && !new_keys.contains(key))
       return report(member, "has lost a write that was acknowledged after the import (" + key + ")");
   }
+}
+
+void ImportOracle::on_rejected(std::uint32_t member) {
+  if (!etcd_.diverged || etcd_.diverged->member != member) report(member, "has a sound etcd database, which the import has rejected");
+}
+
+bool ImportOracle::on_refused(std::uint32_t member, const std::string& error) {
+  const std::optional<DivergedMember>& diverged = etcd_.diverged;
+  // Damage that the import itself notices ends one attempt. The next may do without the damaged file.
+  const bool has_met_damage = has_damaged_file_ || (diverged && diverged->kind == Divergence::changes_later && diverged->member == member);
+  if (has_met_damage && !std::exchange(has_retried_, true)) return true;
+  if (!has_damaged_file_ && (!diverged || diverged->is_outvoted)) {
+    report(member, "refuses to run, although a majority of the voters has sound files: " + error);
+    return false;
+  }
+  findings_.excuse_progress();
+  if (refusal_.empty()) refusal_ = "member " + member_name(member) + " refuses to run: " + error;
+  return false;
+}
+
+void ImportOracle::report_refusal() {
+  if (!refusal_.empty()) findings_.report(VerdictKind::refused, kName, refusal_);
 }
 
 void ImportOracle::on_files(std::uint32_t member, const std::vector<io::sim::FileStanding>& files, bool may_have_changed) {

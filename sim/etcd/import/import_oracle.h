@@ -1,7 +1,8 @@
 // sim/etcd/import/import_oracle.h: checks a cluster that has started on etcd's data directories.
 //
 // All members serve one state, which has every write that etcd acknowledged, under etcd's IDs. Later writes are kept. etcd's files stay
-// complete, and etcd can start on a directory only if it finds them there.
+// complete, and etcd can start on a directory only if it finds them there. The import rejects no sound database, and refuses for good
+// only if no majority confirms a database, or if a file is damaged that no other member can replace.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +33,14 @@ class ImportOracle {
   void on_range(std::uint32_t member, const etcdserverpb::RangeResponse& response, bool is_linearizable);
   // `may_have_changed` is false while some voter has not yet been started in etcd's place.
   void on_files(std::uint32_t member, const std::vector<io::sim::FileStanding>& files, bool may_have_changed);
+  // A member has logged that the import discards the database of this member.
+  void on_rejected(std::uint32_t member);
+  // A bit has flipped in a file other than etcd's database.
+  void on_file_damaged() { has_damaged_file_ = true; }
+  // The member has stopped with an error that blames its data. Returns whether its operator starts it again.
+  bool on_refused(std::uint32_t member, const std::string& error);
+  // Call it at the end of the run.
+  void report_refusal();
 
   std::uint64_t acknowledged_count() const { return acknowledged_.size(); }
 
@@ -42,6 +51,9 @@ class ImportOracle {
   Findings& findings_;
   std::optional<std::string> imported_;  // the state that a member served first
   std::set<std::string> acknowledged_;
+  bool has_damaged_file_ = false;
+  bool has_retried_ = false;
+  std::string refusal_;  // the first one that was justified and final
 };
 
 }  // namespace sim::etcd

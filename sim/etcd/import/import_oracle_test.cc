@@ -21,7 +21,7 @@ struct ImportOracleFixture {
   }
   bool has_found(const std::string& text) const { return findings.verdict().message.find(text) != std::string::npos; }
 
-  const StoppedEtcd etcd{{{{"member/snap/db", "12345"}}}, false, 3, {"revision 2: k1=@2", "revision 3: k1=@2 k2=@3"}};
+  StoppedEtcd etcd{{{{"member/snap/db", "12345"}}}, false, 3, {"revision 2: k1=@2", "revision 3: k1=@2 k2=@3"}};
   Findings findings;
   ImportOracle oracle{etcd, findings};
   etcdserverpb::RangeResponse response;
@@ -63,6 +63,28 @@ TEST_CASE_FIXTURE(ImportOracleFixture, "etcd's files are kept, where etcd does n
   SUBCASE("lost") {
     oracle.on_files(0, {{.path = "member"}}, true);
     CHECK(has_found("has lost a file"));
+  }
+}
+
+TEST_CASE_FIXTURE(ImportOracleFixture, "an import refuses, or rejects a database, only with a reason") {
+  SUBCASE("sound database") {
+    oracle.on_rejected(0);
+    CHECK(has_found("has a sound etcd database"));
+  }
+  SUBCASE("a majority outvotes the diverged member") {
+    etcd.diverged = {0, Divergence::lost_write, "", 0, true};
+    oracle.on_rejected(0);
+    REQUIRE(findings.is_clean());
+    CHECK_FALSE(oracle.on_refused(0, "why"));
+    CHECK(has_found("although a majority of the voters has sound files: why"));
+  }
+  SUBCASE("damaged file") {
+    oracle.on_file_damaged();
+    CHECK(oracle.on_refused(0, "why"));
+    CHECK_FALSE(oracle.on_refused(0, "why"));
+    REQUIRE(findings.is_clean());
+    oracle.report_refusal();
+    CHECK(findings.verdict().kind == VerdictKind::refused);
   }
 }
 

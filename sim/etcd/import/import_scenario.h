@@ -1,6 +1,7 @@
 // sim/etcd/import/import_scenario.h: the scenario `import`, in which members start on the data directories of a killed etcd cluster.
 //
-// The faults begin at once, so that they hit the import. One client writes new keys, and reads all keys from each member in turn.
+// The faults begin at once, so that they hit the import, and some are aimed at its steps (step_faults.h). One voter's database may have
+// diverged, and one member may be impossible to dial. One client writes new keys, and reads all keys from each member in turn.
 #pragma once
 
 #include <memory>

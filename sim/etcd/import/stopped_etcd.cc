@@ -24,24 +24,38 @@ struct Step {
   ::etcd::EtcdEntry entry;
   std::string key = {};    // empty: the entry changes no key
   std::string value = {};  // empty: it deletes the key
+  std::int64_t compacts_at = 0;
 };
 using Steps = std::span<const Step>;
 
-// Applies the steps to `database`, and returns the state.
-std::string apply_steps(Steps steps, files::TestBackup& database) {
+// Applies the steps to `database`, and returns the state. Compactions have deleted their records only up to revision `deleted_up_to`.
+std::string apply_steps(Steps steps, files::TestBackup& database, std::int64_t deleted_up_to = 0) {
   std::map<std::string, std::string> keys;
+  std::map<std::string, std::string> current_records;
+  std::map<std::string, std::int64_t> superseded_at;  // by record
   for (const Step& step : steps) {
-    if (!step.value.empty()) keys[step.key] = key_text(step.key, step.value, database.put(step.key, step.value).revision);
+    if (step.compacts_at > 0) {
+      database.compact(step.compacts_at, "scheduledCompactRev");
+      for (const auto& [record, revision] : superseded_at) {
+        if (revision <= step.compacts_at && record < files::revision_key(deleted_up_to + 1)) database.file["key"].erase(record);
+      }
+    }
+    const bool is_deletion = step.value.empty();
+    if (!is_deletion) keys[step.key] = key_text(step.key, step.value, database.put(step.key, step.value).revision);
     else if (keys.erase(step.key) > 0) database.erase(step.key);
+    else continue;
+    const std::string record = files::revision_key(database.revision, 0, is_deletion);
+    superseded_at.emplace(std::exchange(current_records[step.key], record), database.revision);
+    if (is_deletion) superseded_at.emplace(record, database.revision);
   }
   std::string text;
   for (const auto& key : keys) text += key.second;
   return state_text(database.revision, text);
 }
 
-std::string database_after(Steps steps) {
+std::string database_after(Steps steps, std::int64_t deleted_up_to = 0) {
   files::TestBackup database;
-  apply_steps(steps, database);
+  apply_steps(steps, database, deleted_up_to);
   database.file["meta"]["consistent_index"] = files::big_endian(steps.size());
   return database.file.bytes();
 }
@@ -52,11 +66,12 @@ class EtcdDraft {
 
   StoppedEtcd draw() {
     draw_history();
+    draw_divergence();
     out_.has_wal_directory = below("etcd-wal-dir", 0, 4) == 0;
     const std::uint64_t first = below("etcd-quorum", 0, voters_of(plan_));
     for (std::uint32_t member = 0; member < plan_.members; ++member) {
       const bool is_of_quorum = member < voters_of(plan_) && (first + member) % voters_of(plan_) < quorum_of(voters_of(plan_));
-      draw_member(member, is_of_quorum);
+      draw_member(member, is_of_quorum || witnesses_.contains(member));
     }
     return std::move(out_);
   }
@@ -85,6 +100,17 @@ class EtcdDraft {
     return {{id, false, files::etcd_request(4, request)}, key, request.value()};
   }
 
+  Step draw_compaction(base::EntryId id) {
+    files::TestBackup database;
+    apply_steps(history_, database);
+    if (database.revision == compacted_) return draw_write(id);
+    compacted_ += 1 + static_cast<std::int64_t>(
+                          below("etcd-compacts-at", id.index.value(), static_cast<std::uint64_t>(database.revision - compacted_)));
+    etcdserverpb::CompactionRequest request;
+    request.set_revision(compacted_);
+    return {{id, false, files::etcd_request(7, request)}, "", "", compacted_};
+  }
+
   void add_change(std::uint32_t type, base::MemberId member, const std::string& context) {
     history_.push_back({{files::entry_id(1, history_.size() + 1), true, files::member_change(type, member.value(), context)}});
   }
@@ -104,14 +130,52 @@ class EtcdDraft {
     add_change(1, removed, "");
     members_.removed.insert(removed);
     changes_ = history_.size();
+    const bool compacts = size_of(plan_, kEtcdCompacts) > 0 && size_of(plan_, kEtcdDivergence) == 0;
     std::uint64_t term = 1;
     for (const std::size_t size = within("etcd-entries", 0, changes_ + 1, 60); history_.size() < size;) {
       const bool is_election = below("etcd-election", history_.size(), 8) == 0;
       term += is_election ? 2 : 0;
       const base::EntryId id = files::entry_id(term, history_.size() + 1);
-      history_.push_back(is_election ? Step{{id, false, ""}} : draw_write(id));
+      if (is_election) history_.push_back({{id, false, ""}});
+      else if (compacts && below("etcd-is-compaction", history_.size(), 6) == 0) history_.push_back(draw_compaction(id));
+      else history_.push_back(draw_write(id));
     }
     committed_ = within("etcd-committed", 0, std::max(changes_, history_.size() - 4), history_.size());
+  }
+
+  // The divergence is one that the databases show: at least one other voter has applied the affected put. After a lost put, both have also
+  // applied a later one, or the same entries.
+  void draw_divergence() {
+    const auto kind = static_cast<Divergence>(size_of(plan_, kEtcdDivergence));
+    std::vector<std::size_t> puts;  // newest first, because only current values show in a read
+    for (std::size_t at = committed_; at-- > 0;) {
+      if (!history_[at].value.empty()) puts.push_back(at);
+    }
+    const std::uint32_t voters = voters_of(plan_);
+    if (kind == Divergence::none || puts.empty() || voters < 2) return;
+    const std::size_t age = below("etcd-diverged-put", 0, std::min<std::size_t>(puts.size(), 3));
+    diverged_at_ = puts[age];
+    witnessed_ = diverged_at_ + 1;
+    if (kind == Divergence::lost_write) witnessed_ = age == 0 ? committed_ : puts[age - 1] + 1;
+    // The first member wins a tie between equal logs.
+    const auto member = static_cast<std::uint32_t>(below("etcd-first-diverges", 0, 2) * below("etcd-diverged-member", 0, voters));
+    const bool do_others_lag = size_of(plan_, kEtcdWitnessesLag) > 0;
+    witnesses_ = {member, (member + 1) % voters};
+    for (std::uint32_t other = 0; other < voters && !do_others_lag; ++other) witnesses_.insert(other);
+    out_.diverged = {member, kind, "", 0, voters > 2 && !do_others_lag};
+  }
+
+  // Writes the database that has applied `steps` to `path`.
+  void draw_database(std::uint32_t member, Steps steps, const std::string& path) {
+    std::string& bytes = out_.files.back()[path];
+    const bool has_diverged = out_.diverged && out_.diverged->member == member;
+    std::vector<Step> applied(steps.begin(), steps.end());
+    if (has_diverged && out_.diverged->kind == Divergence::lost_write) applied[diverged_at_] = {};
+    bytes = database_after(applied, static_cast<std::int64_t>(below("etcd-deleted-up-to", member, history_.size())));
+    if (!has_diverged || out_.diverged->kind == Divergence::lost_write) return;
+    out_.diverged->path = path;
+    out_.diverged->offset = bytes.find(steps[diverged_at_].value);
+    if (out_.diverged->kind == Divergence::changed_value) bytes.at(out_.diverged->offset) ^= 1;
   }
 
   // The entries that a deposed leader appended after `log`, which the next leader replaces.
@@ -126,6 +190,7 @@ class EtcdDraft {
 
   void draw_member(std::uint32_t member, bool is_of_quorum) {
     std::size_t shared = within("etcd-log-end", member, is_of_quorum ? committed_ : changes_, history_.size());
+    if (out_.diverged && out_.diverged->member == member && below("etcd-diverged-is-ahead", 0, 4) > 0) shared = history_.size();
     // Lagging logs often end just before an election, where they can diverge.
     if (!is_of_quorum && below("etcd-diverges", member, 2) == 0) {
       while (shared > changes_ && (shared == history_.size() || !history_[shared].entry.data.empty())) --shared;
@@ -133,20 +198,21 @@ class EtcdDraft {
     std::vector<Step> log(history_.begin(), history_.begin() + static_cast<std::ptrdiff_t>(shared));
     for (Step& step : draw_lost_entries(member, log)) log.push_back(std::move(step));
     const std::size_t known = std::min(shared, committed_);
-    const std::size_t applied = within("etcd-applied", member, 0, known);
+    const std::size_t applied = within("etcd-applied", member, witnesses_.contains(member) ? witnessed_ : 0, known);
     const std::size_t commit = within("etcd-commit", member, changes_, known);
     const bool has_snapshot = std::min(applied, commit) >= changes_ && below("etcd-has-snapshot", member, 2) == 0;
     const std::size_t snapshot = has_snapshot ? within("etcd-snapshot", member, changes_, std::min(applied, commit)) : 0;
     const bool is_received = has_snapshot && below("etcd-snapshot-is-received", member, 3) == 0;
 
     StoppedEtcd::Files& out = out_.files.emplace_back();
-    out["member/snap/db"] = database_after(Steps(log).first(is_received ? 0 : applied));
+    if (is_received) out["member/snap/db"] = database_after({});
+    else draw_database(member, Steps(log).first(applied), "member/snap/db");
     if (has_snapshot) {
       const base::EntryId last = log[snapshot - 1].entry.id;
       const std::string name = files::numbered_name(last.term.value(), snapshot);
       out["member/snap/" + name + ".snap"] = files::snapshot_file(last, members_);
       // The member was killed before it renamed the leader's database.
-      if (is_received) out["member/snap/" + name.substr(17) + ".snap.db"] = database_after(Steps(log).first(applied));
+      if (is_received) draw_database(member, Steps(log).first(applied), "member/snap/" + name.substr(17) + ".snap.db");
     }
     const std::uint64_t term = log.back().entry.id.term.value() + below("etcd-later-term", member, 3);
     for (files::TestWal::File& file : draw_wal(member, log, is_received ? snapshot : 0, snapshot, {term, commit}))
@@ -193,10 +259,16 @@ class EtcdDraft {
   ::etcd::EtcdMembers members_;  // after the first `changes_` entries, which are all member changes
   std::size_t changes_ = 0;
   std::size_t committed_ = 0;
+  std::int64_t compacted_ = 1;
+  std::size_t diverged_at_ = 0;        // the position of the affected put
+  std::set<std::uint32_t> witnesses_;  // these voters, among them the diverged one, have applied at least `witnessed_` entries
+  std::size_t witnessed_ = 0;
   StoppedEtcd out_;
 };
 
 }  // namespace
+
+std::uint64_t size_of(const Plan& plan, const char* name) { return plan.sizes.contains(name) ? plan.sizes.at(name) : 0; }
 
 StoppedEtcd draw_stopped_etcd(const Plan& plan) { return EtcdDraft(plan).draw(); }
 
