@@ -188,7 +188,7 @@ class Swap(Case):
         self.ctl('put', 'account', 'balance=100')
         before = self.state()
         # The lowest ID wins among equal logs.
-        first, second, _ = (one['name'] for one in sorted(self.query('member', 'list')['members'], key=lambda one: one['ID']))
+        first, second, _ = (one['name'] for one in sorted(self.query('member', 'list')['members'], key=lambda one: int(one['ID'])))
         databases = {name: self.folder / name / 'member/snap/db' for name in self.cluster.names}
         wait_until(lambda: all(b'balance=100' in path.read_bytes() for path in databases.values()), 'the commits of the databases')
         self.kill_all()
@@ -263,6 +263,18 @@ class OneMember(Case):
         self.start_all(LOCKSTEPD)
         self.assertEqual(self.ctl('get', 'key', '--print-value-only'), '1\n')
         self.assertTrue(any((self.folder / 'fast-disk').glob('*.log')))
+
+    def test_an_interrupted_import_keeps_a_relative_link(self) -> None:
+        self.create(1)
+        self.ctl('put', 'key', '1')
+        self.kill_all()
+        # The import has moved `member`, which was a link, and was then killed.
+        (self.folder / 'm0/member').rename(self.folder / 'disk')
+        (self.folder / 'm0/unfinished-import').mkdir()
+        (self.folder / 'm0/unfinished-import/member').symlink_to('../disk')
+        (self.folder / 'm0/proxy').touch()
+        self.start_all(LOCKSTEPD)
+        self.assertEqual(self.ctl('get', 'key', '--print-value-only'), '1\n')
 
     def test_a_mount_point_is_refused(self) -> None:
         if run('unshare', '-rm', 'true').returncode != 0:
