@@ -56,6 +56,7 @@ class ImportDevices final : private io::ForwardingDisk, private io::Observer {
     return ForwardingDisk::open_page_file(path, mode);
   }
   base::Status create_directory(std::string_view path) override {
+    if (path == ::etcd::kUnfinishedImport) faults_.on_switch(node_, member_);
     const base::Status status = step();
     return status ? ForwardingDisk::create_directory(path) : status;
   }

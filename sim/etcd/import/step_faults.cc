@@ -34,10 +34,7 @@ void StepFaults::on_start(io::sim::Node& node, std::uint32_t member) {
 base::Status StepFaults::before_step(io::sim::Node& node, std::uint32_t member, std::uint64_t step) {
   if (node.host().now().since_start() >= plan_.faults_until) return {};
   io::sim::Decisions& decisions = node.host().decisions();
-  if (!has_damaged_ && step >= decisions.below("import-damage-step", {member}, kStepsMax)) {
-    has_damaged_ = damage(node, member);
-    count_ += has_damaged_ ? 1 : 0;
-  }
+  if (step >= decisions.below("import-damage-step", {member}, kStepsMax)) damage_once(node, member);
   if (size_of(plan_, kStepFaults) == 0) return {};
   const std::uint64_t first_faulty = decisions.below("import-fault-step", {member, node.incarnation()}, kStepsMax);
   if (step < first_faulty) return {};
@@ -50,6 +47,17 @@ base::Status StepFaults::before_step(io::sim::Node& node, std::uint32_t member, 
     full_member_ = member;
   }
   return {};
+}
+
+// Few steps lie between the comparison of etcd's database and its conversion, so a drawn step would rarely be one of them.
+void StepFaults::on_switch(io::sim::Node& node, std::uint32_t member) {
+  if (etcd_.diverged && node.host().decisions().below("import-damages-at-switch", {}, 3) > 0) damage_once(node, member);
+}
+
+void StepFaults::damage_once(io::sim::Node& node, std::uint32_t member) {
+  if (has_damaged_) return;
+  has_damaged_ = damage(node, member);
+  count_ += has_damaged_ ? 1 : 0;
 }
 
 bool StepFaults::damage(io::sim::Node& node, std::uint32_t member) {

@@ -31,10 +31,13 @@ class StepFaults {
   void on_start(io::sim::Node& node, std::uint32_t member);
   // Call it before each step of that process, counted from 0. The step fails with the returned error.
   base::Status before_step(io::sim::Node& node, std::uint32_t member, std::uint64_t step);
+  // The member has compared its database, and begins to change its directory.
+  void on_switch(io::sim::Node& node, std::uint32_t member);
 
   std::uint64_t count() const { return count_; }
 
  private:
+  void damage_once(io::sim::Node& node, std::uint32_t member);
   bool damage(io::sim::Node& node, std::uint32_t member);
 
   const Plan& plan_;
