@@ -179,7 +179,7 @@ class Swap(Case):
         for name in self.cluster.names:
             (self.folder / name / 'member').unlink()
             (self.folder / name / 'before-import/member').rename(self.folder / name / 'member')
-        self.assertIn("lockstepd's files lie beside it (before-import, seen-peers, store-", self.run_lockstepd().stderr)
+        self.assertIn("lockstepd's files lie beside it (before-import, lineage, seen-peers, store-", self.run_lockstepd().stderr)
         self.start_all(ETCD)
         self.assertEqual(self.state(), before)
 

@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/node/lineage/record.h"
 #include "core/node/restore/restore.h"
 #include "core/node/server/options.h"
 #include "core/peer/seen_peers.h"
@@ -142,7 +143,7 @@ base::Status check_only_etcd_data(const ImportDisks& disks, const ServerConfig& 
   std::string ours;
   for (const std::string& name : data.list("")) {
     const bool is_wal = name == "wal" && disks.own_wal != disks.etcd_wal;
-    if (is_wal || name == kBeforeImport || name == peer::SeenPeers::kDirectory ||
+    if (is_wal || name == kBeforeImport || name == peer::SeenPeers::kDirectory || name == node::kLineageDirectory ||
         name.starts_with(node::store_options(config.tuning).directory_prefix))
       ours += ", " + name;
   }

@@ -91,7 +91,8 @@ LineageRecord Lineage::first_record() const {
   if (machine_.applied() != base::LogIndex()) {
     const base::Hash128 state = machine_.state_hash();
     record.origin = std::max(base::mix64(state.high, state.low), kEmptyOrigin + 1);
-  } else if (!config_.is_joining && replica.status().term == base::Term()) {
+  } else if (!config_.is_joining && !replica.configuration().is_joint()) {
+    // An import begins with a joint configuration, and its empty members wait for the state of another one.
     record.origin = kEmptyOrigin;
   }
   return record;
