@@ -8,6 +8,7 @@
 #include "core/peer/seen_peers.h"
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
+#include "storage/sqlite/page.h"
 #include "storage/sqlite/volume_format.h"
 
 namespace sim {
@@ -483,6 +484,13 @@ std::optional<base::Duration> Member::crash_offset(const Action& action) {
     case Moment::storing: holds = is_storing(); within = kStoringOffset; break;
     case Moment::recovering: holds = !is_ready_; within = kRecoveringOffset; break;
     case Moment::changing: holds = course_.oracles.has_open_change(name()); within = kChangingOffset; break;
+    case Moment::new_format: {
+      const std::vector<std::string> files = course_.tenant.store_files(base::StoreGeneration(1));
+      const std::optional<VirtualTime> synced = files.empty() ? std::nullopt : node_.changing_until(files.front(), sqlite::kFormatVersionOffset, 4);
+      if (synced) return std::max(*synced - course_.sim.now() - base::Duration(1), base::Duration{});
+      holds = false;
+      break;
+    }
   }
   if (!holds) return is_late ? std::optional<base::Duration>(base::Duration{}) : std::nullopt;
   return course_.sim.decisions().between("crash-offset", {action.id}, base::Duration{}, within);

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "io/confirmed_read.h"
 #include "io/retrying_disk.h"
 
 namespace replica {
@@ -153,7 +154,7 @@ base::Status FileMachine::read_file() {
     return required_ == base::LogIndex() ? base::Status() : damaged("is missing, and the WAL no longer has the entries to rebuild it");
   }
   std::string header(kFileHeaderBytes, '\0');
-  const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(header));
+  const base::Result<std::size_t> count = io::read_confirmed(**file, 0, base::as_writable_bytes(header));
   if (!count) return base::fail(count.error());
   if (*count != kFileHeaderBytes) return damaged("is too short");
   base::ByteReader reader(header);
@@ -168,7 +169,7 @@ base::Status FileMachine::read_file() {
   if (*file_size != kFileHeaderBytes + size) return damaged("does not have the size that its header states");
   file_.resize(size);
   if (size > 0) {
-    const base::Result<std::size_t> body = (*file)->read(kFileHeaderBytes, base::as_writable_bytes(file_));
+    const base::Result<std::size_t> body = io::read_confirmed(**file, kFileHeaderBytes, base::as_writable_bytes(file_));
     if (!body) return base::fail(body.error());
   }
   if (generation != generation_ || sum != base::hash128(file_, read_applied_.value())) return damaged("is corrupt (checksum or generation mismatch)");

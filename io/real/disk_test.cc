@@ -125,6 +125,31 @@ TEST_CASE("a page file tells of a read that waited for the device") {
   CHECK_FALSE((*file)->has_waited());
 }
 
+TEST_CASE("only the file's size or an ordinary read shows the end of a file, and a read that the device refuses is damage") {
+  DiskFixture fixture;
+  const auto file = fixture.disk.open_page_file("pages", Open::create);
+  REQUIRE((*file)->write(0, base::as_bytes(std::string_view("value"))));
+  std::string read(5, '\0');
+  const std::span<std::byte> into = base::as_writable_bytes(read);
+  test_system().has_nowait_bug = true;
+  const base::Result<std::size_t> at_once = (*file)->read_at_once(0, into);
+  const base::Result<std::size_t> at_end = (*file)->read_at_once(5, into);
+  const base::Result<std::size_t> ordinary = (*file)->read(0, into);
+  test_system().read_error = EIO;
+  const base::Result<std::size_t> bad_sector = (*file)->read(0, into);
+  test_system().read_error = ESTALE;
+  const base::Result<std::size_t> lost_mount = (*file)->read(0, into);
+  test_system().read_error = 0;
+  test_system().has_nowait_bug = false;
+
+  CHECK((!at_once && at_once.error().code == base::Code::unavailable));
+  CHECK_EQ(at_end, 0U);
+  CHECK_EQ(ordinary, 5U);
+  CHECK_EQ(read, "value");
+  CHECK((!bad_sector && bad_sector.error().code == base::Code::damaged));
+  CHECK((!lost_mount && lost_mount.error().code == base::Code::io));
+}
+
 TEST_CASE("after a failed write a log file stays failed, and other files live") {
   DiskFixture fixture;
   REQUIRE(fixture.disk.open_page_file("log", Open::create).has_value());

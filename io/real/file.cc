@@ -23,6 +23,11 @@ off_t offset_of(std::uint64_t offset) {
   return static_cast<off_t>(offset);
 }
 
+// EIO is what a bad sector gives. The others come from integrity checks of the block layer and of file systems.
+bool is_sign_of_damage(int error_number) {
+  return error_number == EIO || error_number == ENODATA || error_number == EILSEQ || error_number == EBADMSG || error_number == EUCLEAN;
+}
+
 }  // namespace
 
 File::File(Descriptor descriptor, std::string path, std::shared_ptr<SyncFate> fate)
@@ -71,6 +76,10 @@ base::Result<std::size_t> File::read(std::uint64_t offset, std::span<std::byte> 
   while (done < into.size()) {
     const ssize_t count = read_some(offset + done, into.subspan(done));
     if (count < 0 && is_worth_another_try(rest_count)) continue;
+    if (count < 0 && is_sign_of_damage(errno)) {
+      const std::string reason = reason_text(errno);
+      return base::fail(base::Code::damaged, "read " + path_ + " at offset " + std::to_string(offset + done) + ": " + reason);
+    }
     if (count < 0) return failed("read");
     if (count == 0) break;  // the end of the file
     done += static_cast<std::size_t>(count);
@@ -83,8 +92,9 @@ base::Result<std::size_t> File::read_at_once(std::uint64_t offset, std::span<std
   std::size_t done = 0;
   while (tells_waits_ && done < into.size()) {
     const ssize_t count = read_from_memory(offset + done, into.subspan(done));
-    if (count < 0 && tells_waits_) return base::fail(base::Code::unavailable, "read " + path_ + ": not in the page cache");
-    if (count == 0) break;  // the end of the file
+    // Linux 5.9 and 5.10 may also return 0 for what is not in the page cache (preadv2(2), BUGS).
+    if (count == 0 && offset + done >= size().value_or(UINT64_MAX)) break;
+    if (count <= 0 && tells_waits_) return base::fail(base::Code::unavailable, "read " + path_ + ": not in the page cache");
     if (count > 0) done += static_cast<std::size_t>(count);
   }
   return tells_waits_ ? base::Result<std::size_t>(done) : read(offset, into);

@@ -20,7 +20,8 @@ namespace io::real {
 
 // Interrupted calls are repeated and short ones continued, except for a sync, whose every failure is final. For memory that the kernel
 // lacks a read and a write wait for some seconds.
-// A full device, an exhausted quota and the process's own limit on file sizes are all no_space.
+// A full device, an exhausted quota and the process's own limit on file sizes are all no_space. A read that the device or the
+// file system cannot deliver is `damaged`.
 class File {
  public:
   // `path` is for error texts.

@@ -6,6 +6,7 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -35,6 +36,19 @@ int fsync(int fd) {
   struct stat status {};
   if (::fstat(fd, &status) == 0) io::real::test_system().synced.push_back(status.st_ino);
   return static_cast<int>(::syscall(SYS_fsync, fd));
+}
+
+// These have names of their own, because the headers may define the library's inline.
+ssize_t pread_for_tests(int fd, void* into, size_t size, off_t offset) __asm__("pread64");
+ssize_t pread_for_tests(int fd, void* into, size_t size, off_t offset) {
+  if (io::real::test_system().read_error == 0) return ::syscall(SYS_pread64, fd, into, size, offset);
+  errno = io::real::test_system().read_error;
+  return -1;
+}
+
+ssize_t preadv2_for_tests(int fd, const iovec* pieces, int count, off_t offset, int flags) __asm__("preadv64v2");
+ssize_t preadv2_for_tests(int fd, const iovec* pieces, int count, off_t offset, int flags) {
+  return io::real::test_system().has_nowait_bug ? 0 : ::syscall(SYS_preadv2, fd, pieces, count, offset, 0, flags);
 }
 
 int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) noexcept {

@@ -17,6 +17,8 @@ base::Error io_error(std::string_view call, std::string_view path) {
   return {base::Code::io, std::string(call) + " " + std::string(path) + ": input/output error"};
 }
 
+base::Error unreadable_error(std::string_view path) { return {base::Code::damaged, io_error("read", path).detail}; }
+
 base::Error no_descriptor_error(std::string_view path) {
   return {base::Code::overloaded, "open " + std::string(path) + ": too many open files"};
 }
@@ -208,7 +210,31 @@ class Disk::PageFile final : public io::PageFile {
       disk_.life_.host.count(FaultKind::disk_read_error);
       return base::fail(io_error("read", path_));
     }
-    return inode_->read(offset, into);
+    if (!inode_->is_readable(offset, into.size())) {
+      disk_.life_.host.count(FaultKind::disk_bad_sector);
+      return base::fail(unreadable_error(path_));
+    }
+    const std::size_t count = inode_->read(offset, into);
+    if (target_.right_reads_left > 0) --target_.right_reads_left;
+    else if (count > 0 && disk_.fails(call, "disk.misread", disk_.faults_.misread_per_million)) return misread(call, into.first(count));
+    return count;
+  }
+
+  base::Result<std::size_t> misread(const Call& call, std::span<std::byte> bytes) {
+    constexpr int kRightReadsAfter = 8;
+    target_.right_reads_left = kRightReadsAfter;
+    Host& host = disk_.life_.host;
+    host.count(FaultKind::disk_misread);
+    const auto place = static_cast<std::size_t>(host.decisions().below("disk.misread_place", call.identity, bytes.size()));
+    const std::uint64_t way = host.decisions().below("disk.misread_way", call.identity, 4);
+    if (way == 0) return base::fail(unreadable_error(path_));
+    if (way == 1) {
+      bytes[place] ^= std::byte{1};
+      return bytes.size();
+    }
+    const std::size_t count = way == 2 ? 0 : place;
+    std::ranges::fill(bytes.subspan(count), std::byte{0});
+    return count;
   }
 
   Call begin(std::string_view purpose, const Latency& latency) {

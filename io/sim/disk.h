@@ -44,6 +44,7 @@ class Disk final : public io::Disk {
   struct Target {
     std::uint64_t key = 0;
     MillisecondOrdinal ordinal;
+    int right_reads_left = 0;  // after a misread
   };
   // One call that is being made: its identity, when it happens, and whether it is unusually slow.
   struct Call {

@@ -21,6 +21,8 @@ std::string_view to_text(FaultKind kind) {
     case FaultKind::disk_reverted_page: return "disk_reverted_page";
     case FaultKind::disk_misdirected: return "disk_misdirected";
     case FaultKind::disk_read_error: return "disk_read_error";
+    case FaultKind::disk_misread: return "disk_misread";
+    case FaultKind::disk_bad_sector: return "disk_bad_sector";
     case FaultKind::disk_write_error: return "disk_write_error";
     case FaultKind::disk_sync_error: return "disk_sync_error";
     case FaultKind::disk_metadata_error: return "disk_metadata_error";

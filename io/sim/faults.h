@@ -46,6 +46,7 @@ struct DiskFaults {
 
   // Per call.
   std::uint32_t read_error_per_million = 0;
+  std::uint32_t misread_per_million = 0;         // a read is short, wrong or `damaged`; the next ones of that file are right
   std::uint32_t write_error_per_million = 0;
   std::uint32_t sync_error_per_million = 0;      // files and directories
   std::uint32_t metadata_error_per_million = 0;  // open, create, rename, remove, list
@@ -56,6 +57,9 @@ struct DiskFaults {
   Latency slow{std::chrono::milliseconds(10), std::chrono::seconds(1)};
   std::uint32_t hung_per_million = 0;
   Latency hung{std::chrono::seconds(5), std::chrono::seconds(60)};
+
+  // Per Node::rot(): the sector cannot be read any more, instead of having a flipped bit.
+  std::uint32_t bad_sector_per_million = 0;
 
   // Switches that hold until they are changed.
   bool is_full = false;  // everything that needs new space fails; also at a start, if it is set then
@@ -105,6 +109,8 @@ enum class FaultKind : std::uint8_t {
   disk_reverted_page,  // likewise, and reads no longer have it
   disk_misdirected,    // a write that became durable elsewhere
   disk_read_error,
+  disk_misread,
+  disk_bad_sector,     // a read met one
   disk_write_error,
   disk_sync_error,
   disk_metadata_error,

@@ -99,8 +99,19 @@ void Inode::flip_bit(std::uint64_t offset, unsigned bit) {
   if (images_.cached) flip(*images_.cached);
 }
 
+void Inode::make_unreadable(std::uint64_t offset) {
+  ASSERT(offset < live_.size());
+  bad_sectors_.insert(offset / kSectorBytes);
+}
+
+bool Inode::is_readable(std::uint64_t offset, std::uint64_t size) const {
+  const auto bad = bad_sectors_.lower_bound(offset / kSectorBytes);
+  return bad == bad_sectors_.end() || std::max(*bad * kSectorBytes, offset) - offset >= size;
+}
+
 void Inode::write(const CallSpan& span, std::uint64_t offset, std::span<const std::byte> data, std::uint64_t goes_to) {
   ASSERT(!data.empty());
+  bad_sectors_.erase(bad_sectors_.lower_bound(offset / kSectorBytes), bad_sectors_.upper_bound((offset + data.size() - 1) / kSectorBytes));
   Call& call = add(Kind::write, span);
   call.offset = offset;
   call.goes_to = goes_to;
@@ -118,6 +129,7 @@ void Inode::truncate(const CallSpan& span, std::uint64_t size) {
   call.size = size;
   call.changes_size = size != live_.size();
   live_.resize(size);
+  bad_sectors_.erase(bad_sectors_.lower_bound((size + kSectorBytes - 1) / kSectorBytes), bad_sectors_.end());
   call.size_after = size;
 }
 

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -78,7 +79,7 @@ class Inode {
   // Likewise, had no bit of it rotted and no write gone elsewhere: what a member may rely on when it promises something.
   const FileImage& promised() const { return images_.promised ? *images_.promised : images_.durable; }
   // Whether the two are the same in [offset, offset + size), or up to the end.
-  bool is_intact(std::uint64_t offset, std::uint64_t size) const { return is_intact(images_, offset, size); }
+  bool is_intact(std::uint64_t offset, std::uint64_t size) const { return is_readable(offset, size) && is_intact(images_, offset, size); }
 
   // The process ends at `at`: calls after it never happened, the page cache survives, a write in progress
   // may or may not have come through, and nothing becomes durable by it.
@@ -89,6 +90,10 @@ class Inode {
   // One bit of what lies on the disk and of what reads see is another from now on; of what reads see only where nothing waits to be
   // written. Requires: offset < size().
   void flip_bit(std::uint64_t offset, unsigned bit);
+
+  // The sector at this offset cannot be read until it is written or truncated. Requires: offset < size().
+  void make_unreadable(std::uint64_t offset);
+  bool is_readable(std::uint64_t offset, std::uint64_t size) const;
 
   // The kernel evicts the file's clean pages. From now on reads see what the disk has, and the writes that wait for a sync.
   void evict(VirtualTime now);
@@ -140,6 +145,7 @@ class Inode {
   Images images_;
   FileImage live_;
   bool misdirects_next_ = false;
+  std::set<std::uint64_t> bad_sectors_;  // by number
   std::vector<Call> calls_;  // those before first_ are durable
   std::size_t first_ = 0;
   std::string bytes_;        // of the pending writes

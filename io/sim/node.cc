@@ -1,6 +1,7 @@
 #include "io/sim/node.h"
 
 #include "core/base/assert.h"
+#include "core/base/bytes.h"
 
 namespace io::sim {
 
@@ -96,7 +97,16 @@ bool Node::rot(std::string_view path, std::uint64_t draw) {
   // A file that is written from its start again and again holds what matters in front: half of the bits go there.
   const std::uint64_t size = (*file)->size();
   const std::uint64_t front = (draw & 8U) != 0 ? std::max<std::uint64_t>(1, size / 8) : size;
-  return rot_at(path, (draw >> 4U) % front, static_cast<unsigned>(draw & 7U));
+  const std::uint64_t offset = (draw >> 4U) % front;
+  if (universe_.decisions.happens("disk.bad_sector", {draw}, disk_faults_.bad_sector_per_million)) return make_unreadable(path, offset);
+  return rot_at(path, offset, static_cast<unsigned>(draw & 7U));
+}
+
+bool Node::make_unreadable(std::string_view path, std::uint64_t offset) {
+  const base::Result<std::shared_ptr<Inode>> file = volume_.find_file(path);
+  if (!file || offset >= (*file)->size()) return false;
+  (*file)->make_unreadable(offset);
+  return true;
 }
 
 bool Node::rot_at(std::string_view path, std::uint64_t offset, unsigned bit) {
@@ -159,6 +169,15 @@ std::optional<std::string> Node::durable_bytes(std::string_view path, std::uint6
 }
 
 bool Node::is_durable(std::string_view path) { return volume_.is_durable(universe_.now, path); }
+
+std::optional<VirtualTime> Node::changing_until(std::string_view path, std::uint64_t offset, std::uint64_t size) {
+  const std::optional<std::string> durable = durable_bytes(path, offset, size);
+  const base::Result<std::shared_ptr<Inode>> file = volume_.find_file(path);
+  if (!durable || !file) return std::nullopt;
+  std::string seen(size, '\0');
+  seen.resize((*file)->read(offset, base::as_writable_bytes(seen)));
+  return seen == *durable ? std::nullopt : std::optional((*file)->last_end());
+}
 
 bool Node::is_intact(std::string_view path, std::uint64_t offset, std::uint64_t size) {
   return volume_.is_intact(universe_.now, path, offset, size);

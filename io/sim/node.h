@@ -86,6 +86,8 @@ class Node final {
   bool rot(std::string_view path, std::uint64_t draw);
   // Likewise, at a place that the caller chose.
   bool rot_at(std::string_view path, std::uint64_t offset, unsigned bit);
+  // The sector there cannot be read until it is written again. rot() does this by chance (DiskFaults::bad_sector_per_million).
+  bool make_unreadable(std::string_view path, std::uint64_t offset);
   // The next write to this file reaches the disk at another place of it; likewise. Until end_misdirections(),
   // or until the file has another name.
   bool misdirect_next(std::string_view path);
@@ -112,6 +114,8 @@ class Node final {
   std::optional<std::string> durable_bytes(std::string_view path, std::uint64_t offset, std::uint64_t size);
   // Likewise: whether no crash at this instant could take anything of the file that the member sees under this name.
   bool is_durable(std::string_view path);
+  // If writes have changed these bytes and are not durable yet: when the last call on the file so far ends, which may be their sync.
+  std::optional<VirtualTime> changing_until(std::string_view path, std::uint64_t offset, std::uint64_t size);
   // The bytes of the file lie on the disk as they should: nothing has rotted there, and no write has gone elsewhere.
   bool is_intact(std::string_view path, std::uint64_t offset, std::uint64_t size);
   // Likewise, of all files of the disk.

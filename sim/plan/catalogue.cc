@@ -55,6 +55,8 @@ void leave_out_one(FaultKind kind, Plan& plan) {
     case FaultKind::disk_reverted_page: return drop_rate(plan, "disk.reverted_sync");
     case FaultKind::disk_misdirected: return drop_actions(plan, {ActionKind::misdirected_write});
     case FaultKind::disk_read_error: return drop_rate(plan, "disk.read_error");
+    case FaultKind::disk_misread: return drop_rate(plan, "disk.misread");
+    case FaultKind::disk_bad_sector: return drop_rate(plan, "disk.bad_sector");
     case FaultKind::disk_write_error: return drop_rate(plan, "disk.write_error");
     case FaultKind::disk_sync_error: return drop_rate(plan, "disk.sync_error");
     case FaultKind::disk_metadata_error: return drop_rate(plan, "disk.metadata_error");
@@ -97,6 +99,8 @@ std::string_view describe(FaultKind kind) {
     case FaultKind::disk_reverted_page: return "after a failed sync, reads return the old data from the disk";
     case FaultKind::disk_misdirected: return "a write lands at the wrong offset of its file";
     case FaultKind::disk_read_error: return "a read fails";
+    case FaultKind::disk_misread: return "a read is short, wrong or refused once, although the disk is intact";
+    case FaultKind::disk_bad_sector: return "a sector of the store cannot be read until it is written again";
     case FaultKind::disk_write_error: return "a write or truncate fails, possibly after a partial write";
     case FaultKind::disk_sync_error: return "a sync of a file or directory fails";
     case FaultKind::disk_metadata_error: return "an open, create, rename, remove or list fails";

@@ -20,6 +20,7 @@ class FocusedFaultDrawer {
                                    &Self::misdirected_writes, &Self::misdirected_writes, &Self::lost_disk};
     const std::uint64_t kind = below("focus-fault", 2 * kKinds.size());
     if (kind < kKinds.size()) (this->*kKinds[kind])();
+    else if (below("focus-tears-headers", 3) == 0) torn_headers();
     sort_by_time(plan_.actions);
   }
 
@@ -96,6 +97,19 @@ class FocusedFaultDrawer {
       Action outage = action_of(ActionKind::power_loss, other, Milliseconds(8000));
       outage.at = wipe.at;
       plan_.actions.push_back(outage);
+    }
+  }
+
+  // A store changes its format version once, with its first volume. A crash at a random time would almost never tear that byte.
+  void torn_headers() {
+    plan_.rates["disk.mixed_write"] = 950'000;
+    plan_.rates["disk.lost_sector"] = 50'000;
+    plan_.rates["disk.torn_sector"] = 900'000;
+    for (std::uint32_t member = 0; member < plan_.members; ++member) {
+      Action crash{.id = next_id(), .kind = ActionKind::power_loss, .moment = Moment::new_format, .member = member};
+      crash.at = between("focus-at", Milliseconds(500), Milliseconds(1500));
+      crash.lasting = between("focus-lasting", Milliseconds(1), Milliseconds(300));
+      plan_.actions.push_back(crash);
     }
   }
 

@@ -43,6 +43,7 @@ std::string_view to_text(Moment moment) {
     case Moment::storing: return "storing";
     case Moment::recovering: return "recovering";
     case Moment::changing: return "changing";
+    case Moment::new_format: return "new_format";
   }
   ASSERT(false && "a moment outside the enumeration");
   return {};

@@ -69,8 +69,9 @@ enum class Moment : std::uint8_t {
   storing,     // a job of the store is running
   recovering,  // the member has started, and is not ready
   changing,    // a change of the group is in its log, and not committed
+  new_format,  // a checkpoint syncs the header of its first store with a new format version
 };
-inline constexpr int kMomentCount = 5;
+inline constexpr int kMomentCount = 6;
 std::string_view to_text(Moment moment);
 
 // Whom an aimed fault hits.

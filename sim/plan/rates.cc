@@ -16,6 +16,8 @@ struct NodeRate { std::string_view name; std::uint32_t NodeFaults::* field; std:
 
 constexpr DiskRate kDiskRates[] = {
     {"disk.read_error", &DiskFaults::read_error_per_million, 5'000},
+    {"disk.misread", &DiskFaults::misread_per_million, 20'000},
+    {"disk.bad_sector", &DiskFaults::bad_sector_per_million, 800'000},
     {"disk.write_error", &DiskFaults::write_error_per_million, 500},
     {"disk.sync_error", &DiskFaults::sync_error_per_million, 10'000},
     {"disk.metadata_error", &DiskFaults::metadata_error_per_million, 10'000},

@@ -32,7 +32,7 @@ struct RateLimit {
   std::uint32_t per_million_max;
 };
 const std::vector<RateLimit>& rate_limits();
-// True for a rate that causes no fault, and only decides what a crash or a failed sync destroys.
+// True for a rate that causes no fault, and only decides what a crash, a failed sync or rot destroys.
 inline bool shapes_a_fault(const RateLimit& limit) { return limit.per_million_max >= 500'000 && limit.name != "disk.cold"; }
 
 }  // namespace sim

@@ -25,8 +25,10 @@ bool is_about_crashes(std::string_view name) {
          name == "disk.dropped_sector";
 }
 
-// What a failed sync leaves: such syncs are rare by themselves.
-bool is_about_failed_syncs(std::string_view name) { return name == "disk.dropped_sector" || name == "disk.reverted_sync"; }
+// What a failed sync or rot leaves: those are rare by themselves.
+bool is_about_rare_faults(std::string_view name) {
+  return name == "disk.dropped_sector" || name == "disk.reverted_sync" || name == "disk.bad_sector";
+}
 
 bool is_of_groups(ActionKind kind) {
   return kind == ActionKind::partition || kind == ActionKind::slow_links || kind == ActionKind::reset_links ||
@@ -197,7 +199,7 @@ void draw_faults(Decisions& decisions, Budget budget, Plan& plan) {
     if (machines_of(plan) == 1 && limit.name.substr(0, 5) == "peer.") continue;
     if (!is_about_crashes(limit.name) && !decisions.happens("plan-rate-on", who, kHalf)) continue;
     // Over three decades: rare faults meet a member in good order, frequent ones meet each other.
-    const std::uint64_t decade = is_about_failed_syncs(limit.name) ? 0 : decisions.below("plan-rate-decade", who, 3);
+    const std::uint64_t decade = is_about_rare_faults(limit.name) ? 0 : decisions.below("plan-rate-decade", who, 3);
     const std::uint64_t most = std::max<std::uint64_t>(1, limit.per_million_max / (decade == 0 ? 1 : decade == 1 ? 10 : 100));
     plan.rates[std::string(limit.name)] = 1 + decisions.below("plan-rate", who, most);
   }

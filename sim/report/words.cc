@@ -41,6 +41,7 @@ std::string moment_words(const Action& action) {
     case Moment::storing: return at + " while " + owner + " store is running a job";
     case Moment::recovering: return at + " during " + owner + " recovery";
     case Moment::changing: return at + " while " + owner + " log has an uncommitted membership change";
+    case Moment::new_format: return at + " while " + owner + " store syncs a new format version";
   }
   ASSERT(false && "a moment outside the enumeration");
   return {};
@@ -82,6 +83,8 @@ struct RateWords {
 };
 constexpr RateWords kRates[] = {
     {"disk.read_error", "disk reads", "fail"},
+    {"disk.misread", "disk reads", "are short, wrong or refused once"},
+    {"disk.bad_sector", "flipped bits in a store", "make their sector unreadable instead"},
     {"disk.write_error", "disk writes", "fail"},
     {"disk.sync_error", "disk syncs", "fail"},
     {"disk.metadata_error", "opens, renames and removes", "fail"},
@@ -111,6 +114,8 @@ struct ChanceWords {
 };
 constexpr ChanceWords kChances[] = {
     {"disk.read_error", "a disk read fails"},
+    {"disk.misread", "a disk read is short, wrong or refused once"},
+    {"disk.bad_sector", "a sector becomes unreadable, instead of having a flipped bit"},
     {"disk.write_error", "a disk write fails"},
     {"disk.sync_error", "a disk sync fails"},
     {"disk.metadata_error", "an open, create, rename, remove or list call fails"},

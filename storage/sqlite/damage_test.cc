@@ -235,8 +235,9 @@ TEST_CASE("files of somebody else are refused and not touched") {
   constexpr Case cases[] = {
       {"not SQLite", 1, 'X', base::Code::damaged, "does not have a valid store header"},
       {"another program's database", 69, 'X', base::Code::damaged, "does not have a valid store header"},
-      {"a bit of the format's version", 63, 4, base::Code::damaged, "newer format version and the checksum does not match"},
+      {"a bit of the format's version", 63, 4, base::Code::damaged, "page 1 does not match its checksum"},
   };
+  REQUIRE(full.member.disk().remove("store-1/db-wal"));  // or it would have a good copy of page 1
   for (const Case& c : cases) {
     CAPTURE(c.name);
     const std::string before = full.member.file("store-1/db");

@@ -9,6 +9,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
+#include "io/confirmed_read.h"
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/schema.h"
@@ -83,28 +84,22 @@ base::Status check_database(Store& store) {
   const auto file = store.disk().open_page_file(path, io::Open::existing);
   if (!file) return base::fail(file.error());
   std::vector<std::byte> page(kPageBytes);
-  const base::Result<std::size_t> count = (*file)->read(0, page);
+  const base::Result<std::size_t> count = io::read_confirmed(**file, 0, page, store.replay_hook());
   if (!count) return base::fail(count.error());
   if (*count < kFileHeaderBytes) return base::fail(base::Code::damaged, path + ": the file is truncated");
-  switch (classify_header(std::span(page).first(kFileHeaderBytes))) {
-    case HeaderKind::ours: return {};
-    case HeaderKind::newer:
-      // A later format may have other checksums, but one bit that has changed looks like it, too.
-      if (!is_sealed(ConstPage(page), PageNumber{1}, store.generation())) {
-        return base::fail(base::Code::damaged, path + ": the header names a newer format version and the checksum does not match: if no newer "
-                                                      "version has run here, the store is damaged");
-      }
-      return base::fail(base::Code::invalid, path + ": this store was written by a newer version; run that version");
-    case HeaderKind::foreign: break;
+  // A page 1 that does not match its checksum may be torn, and have a good copy in `-wal`. upgrade_tables() checks the version of that one.
+  if (is_sealed(ConstPage(page), PageNumber{1}, store.generation())) {
+    if (base::Status known = check_format_version(store, format_version_of(ConstPage(page))); !known) return known;
   }
+  if (is_store_header(std::span(page).first(kFileHeaderBytes))) return {};
   return base::fail(base::Code::damaged, path + ": the file does not have a valid store header");
 }
 
 // `to` may be the same file.
-base::Status copy(io::PageFile& from, io::PageFile& to, base::Marks& marks) {
+base::Status copy(Store& store, io::PageFile& from, io::PageFile& to, base::Marks& marks) {
   std::vector<std::byte> buffer(kCopyBytes);
   for (std::uint64_t offset = 0;;) {
-    const base::Result<std::size_t> count = from.read(offset, buffer);
+    const base::Result<std::size_t> count = io::read_confirmed(from, offset, buffer, store.replay_hook());
     if (!count) return base::fail(count.error());
     if (*count == 0) break;
     marks.add(base::Mark::store_wal_copied);
@@ -123,13 +118,13 @@ base::Status copy_wal(Store& store, io::PageFile& from, base::Marks& marks) {
   if (*free < *size + *size / 8) return base::fail(base::Code::no_space, store.path(kWalCopy) + ": not enough disk space");
   const auto to = disk.open_page_file(store.path(kWalCopy), io::Open::create);
   if (!to) return base::fail(to.error());
-  if (base::Status done = copy(from, **to, marks); !done) return done;
+  if (base::Status done = copy(store, from, **to, marks); !done) return done;
   return disk.rename(store.path(kWalCopy), store.path(kWal));
 }
 
 // A frame header has the size of the database, if its page is the last one of a commit, and the salts of the file header, unless it is of an
 // earlier round (SQLite file format, §4.1).
-base::Result<std::uint64_t> committed_wal_bytes(io::PageFile& wal) {
+base::Result<std::uint64_t> committed_wal_bytes(Store& store, io::PageFile& wal) {
   constexpr std::size_t kFileBytes = 32;
   constexpr std::size_t kFrameHeaderBytes = kWalFrameBytes - kPageBytes;
   constexpr std::size_t kSaltBytes = 8;
@@ -138,11 +133,11 @@ base::Result<std::uint64_t> committed_wal_bytes(io::PageFile& wal) {
   const auto file_salt = std::span(file).subspan(16, kSaltBytes);
   const auto frame_salt = std::span(frame).subspan(8, kSaltBytes);
   const auto commit = std::span(frame).subspan(4, 4);
-  const base::Result<std::size_t> begun = wal.read(0, file);
+  const base::Result<std::size_t> begun = io::read_confirmed(wal, 0, file, store.replay_hook());
   if (!begun) return base::fail(begun.error());
   std::uint64_t committed = kFileBytes;
   for (std::uint64_t end = kFileBytes + kWalFrameBytes;; end += kWalFrameBytes) {
-    const base::Result<std::size_t> count = wal.read(end - kWalFrameBytes, frame);
+    const base::Result<std::size_t> count = io::read_confirmed(wal, end - kWalFrameBytes, frame, store.replay_hook());
     if (!count) return base::fail(count.error());
     if (*count < frame.size() || !std::equal(file_salt.begin(), file_salt.end(), frame_salt.begin())) return committed;
     if (std::any_of(commit.begin(), commit.end(), [](std::byte one) { return one != std::byte{0}; })) committed = end;
@@ -162,7 +157,7 @@ base::Status rewrite_wal(Store& store, base::Marks& marks) {
   if (copied || copied.error().code != base::Code::no_space) return copied;
   if (const base::Result<bool> done = remove_if_there(store.disk(), store.path(kWalCopy)); !done) return base::fail(done.error());
   if (base::Status done = trim_wal(store); !done) return done;
-  return copy(**from, **from, marks);
+  return copy(store, **from, **from, marks);
 }
 
 base::Status remove_directory(io::Disk& disk, const std::string& directory) {
@@ -215,7 +210,7 @@ base::Status trim_wal(Store& store) {
   if (!wal) return wal.error().code == base::Code::not_found ? base::Status() : base::fail(wal.error());
   const base::Result<std::uint64_t> size = (*wal)->size();
   if (!size) return base::fail(size.error());
-  const base::Result<std::uint64_t> committed = committed_wal_bytes(**wal);
+  const base::Result<std::uint64_t> committed = committed_wal_bytes(store, **wal);
   if (!committed) return base::fail(committed.error());
   return *committed < *size ? (*wal)->truncate(*committed) : base::Status();
 }

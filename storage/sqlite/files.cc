@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
+#include "io/confirmed_read.h"
 
 namespace sqlite {
 
@@ -71,7 +72,9 @@ base::Result<std::uint64_t> StoreFile::size() {
 
 base::Result<std::size_t> MainFile::read(std::uint64_t offset, std::span<std::byte> into) {
   if (base::Status ok = store().check_not_failed(); !ok) return base::fail(ok.error());
-  if (offset == 0 && into.size() == kFileHeaderBytes) return read_header(into);
+  if (offset == 0 && into.size() == kFileHeaderBytes) {
+    return io::confirm_damage([&](bool is_repeat) { return read_header(into, is_repeat); });
+  }
   const PageNumber number{offset / kPageBytes + 1};
   const std::uint64_t within = offset % kPageBytes;
   if (within == 0 && into.size() == kPageBytes) return read_page(number, Page(into));
@@ -83,8 +86,13 @@ base::Result<std::size_t> MainFile::read(std::uint64_t offset, std::span<std::by
 }
 
 base::Result<std::size_t> MainFile::read_page(PageNumber number, Page into) {
-  base::Result<std::size_t> count = read_file((number.value - 1) * kPageBytes, into);
-  if (!count || *count == 0) return count;
+  return io::confirm_damage([&](bool is_repeat) { return read_page_once(number, into, is_repeat); });
+}
+
+base::Result<std::size_t> MainFile::read_page_once(PageNumber number, Page into, bool is_repeat) {
+  const std::uint64_t offset = (number.value - 1) * kPageBytes;
+  base::Result<std::size_t> count = read_file(offset, into, is_repeat);
+  if (!count || (*count == 0 && ends_before(offset))) return count;
   if (*count < kPageBytes || !store().is_intact(into, number)) {
     return base::fail(base::Code::damaged, path() + ": page " + std::to_string(number.value) +
                                                (*count < kPageBytes ? " is truncated" : " does not match its checksum"));
@@ -96,12 +104,12 @@ base::Result<std::size_t> MainFile::read_page(PageNumber number, Page into) {
 // When a connection opens. A checkpoint that a crash cut short may have torn page 1, whose good copy is then
 // in `-wal`; so without a matching checksum the fields that never change must be what they always are, and
 // SQLite uses no other before it reads page 1 again.
-base::Result<std::size_t> MainFile::read_header(std::span<std::byte> into) {
-  const base::Result<std::size_t> count = read_file(0, scratch_);
-  if (!count || *count == 0) return count;
+base::Result<std::size_t> MainFile::read_header(std::span<std::byte> into, bool is_repeat) {
+  const base::Result<std::size_t> count = read_file(0, scratch_, is_repeat);
+  if (!count || (*count == 0 && ends_before(0))) return count;
   const std::span<const std::byte> header = std::span(scratch_).first(kFileHeaderBytes);
   const bool is_whole = *count == kPageBytes && is_sealed(Page(scratch_), PageNumber{1}, store().generation());
-  if (!is_whole && (*count < kFileHeaderBytes || classify_header(header) != HeaderKind::ours)) {
+  if (!is_whole && (*count < kFileHeaderBytes || !is_store_header(header))) {
     return base::fail(base::Code::damaged, path() + ": page 1 does not match its checksum");
   }
   std::copy(header.begin(), header.end(), into.begin());
@@ -155,12 +163,23 @@ base::Result<std::size_t> WalFile::read(std::uint64_t offset, std::span<std::byt
   if (!range.whole_frame && !range.whole_page && !is_header_range(offset, into.size())) {
     return base::fail(unexpected(path(), "read", offset, into.size()).error());
   }
-  base::Result<std::size_t> count = read_file(offset, into);
-  if (!count || *count < into.size() || !(range.whole_frame || range.whole_page)) return count;
+  if (range.whole_page) return io::confirm_damage([&](bool is_repeat) { return read_page_once(offset, into, is_repeat); });
+  // SQLite would take a misread header or frame for the end of the file, and drop the commits after it.
+  base::Result<std::size_t> count = io::read_confirmed(file(), offset, into, store().replay_hook());
+  if (!count || *count < into.size() || !range.whole_frame) return count;
   // Whole frames are what recovery reads: SQLite judges them by its own checksum, and what it judged is what
   // must be there from then on.
   const std::span<const std::byte> page = std::span<const std::byte>(into).last(kPageBytes);
-  if (base::Status ok = check_frame(range.frame, page, range.whole_frame); !ok) return base::fail(ok.error());
+  if (base::Status ok = check_frame(range.frame, page, true); !ok) return base::fail(ok.error());
+  return count;
+}
+
+base::Result<std::size_t> WalFile::read_page_once(std::uint64_t offset, std::span<std::byte> into, bool is_repeat) {
+  const std::uint64_t frame = wal_range(offset, into.size()).frame;
+  base::Result<std::size_t> count = read_file(offset, into, is_repeat);
+  if (!count) return count;
+  if (*count < into.size()) return base::fail(base::Code::damaged, path() + ": frame " + std::to_string(frame) + " is truncated");
+  if (base::Status ok = check_frame(frame, into, false); !ok) return base::fail(ok.error());
   return count;
 }
 

@@ -39,8 +39,9 @@ class StoreFile {
 
  protected:
   io::PageFile& file() { return *file_; }
-  base::Result<std::size_t> read_file(std::uint64_t offset, std::span<std::byte> into) {
-    return may_wait_ ? file_->read(offset, into) : file_->read_at_once(offset, into);
+  // `is_repeat`: as in io::confirm_damage().
+  base::Result<std::size_t> read_file(std::uint64_t offset, std::span<std::byte> into, bool is_repeat) {
+    return may_wait_ || is_repeat ? file_->read(offset, into) : file_->read_at_once(offset, into);
   }
   // What a failed sync of `what` leaves behind: a store that fails for good.
   base::Status sync_failed(std::string_view what, const base::Error& error);
@@ -64,7 +65,10 @@ class MainFile final : public StoreFile {
  private:
   // A whole page, checked and cleared; 0 behind the end of the file.
   base::Result<std::size_t> read_page(PageNumber number, Page into);
-  base::Result<std::size_t> read_header(std::span<std::byte> into);
+  base::Result<std::size_t> read_page_once(PageNumber number, Page into, bool is_repeat);
+  base::Result<std::size_t> read_header(std::span<std::byte> into, bool is_repeat);
+  // After a read at `offset` has returned nothing.
+  bool ends_before(std::uint64_t offset) { return file().size().value_or(0) <= offset; }
   base::Status write_page(PageNumber number, ConstPage page);
   // Pages of zeros up to and including `last`, so that no page of the file is without a checksum.
   base::Status fill_through(std::uint64_t last);
@@ -83,6 +87,7 @@ class WalFile final : public StoreFile {
   base::Status sync() override;
 
  private:
+  base::Result<std::size_t> read_page_once(std::uint64_t offset, std::span<std::byte> into, bool is_repeat);
   base::Status check_frame(std::uint64_t frame, std::span<const std::byte> page, bool may_be_first);
 
   bool is_new_;

@@ -47,17 +47,14 @@ void clear_seal(Page page) {
   std::fill(reserved.begin(), reserved.end(), std::byte{0});
 }
 
-HeaderKind classify_header(std::span<const std::byte> header) {
+bool is_store_header(std::span<const std::byte> header) {
   ASSERT(header.size() == kFileHeaderBytes);
   constexpr std::string_view kMagic("SQLite format 3\0", 16);
-  if (base::as_text(header.first(kMagic.size())) != kMagic) return HeaderKind::foreign;
-  if (u32_at(header, 68) != kApplicationId) return HeaderKind::foreign;
-  const std::uint32_t version = u32_at(header, 60);
-  if (version > kFormatVersion) return HeaderKind::newer;
-  const bool layout_is_ours = u32_at(header, 16) == (kPageBytes << 16U | 2U << 8U | 2U) &&  // page size, versions
-                              header[20] == std::byte{kPageReservedBytes} && version >= kFormatVersionOldest &&
-                              u32_at(header, 52) != 0 && u32_at(header, 64) != 0;
-  return layout_is_ours ? HeaderKind::ours : HeaderKind::foreign;
+  return base::as_text(header.first(kMagic.size())) == kMagic && u32_at(header, 68) == kApplicationId &&
+         u32_at(header, 16) == (kPageBytes << 16U | 2U << 8U | 2U) &&  // page size, versions
+         header[20] == std::byte{kPageReservedBytes} && u32_at(header, 64) != 0;
 }
+
+std::uint32_t format_version_of(ConstPage first_page) { return u32_at(first_page, kFormatVersionOffset); }
 
 }  // namespace sqlite

@@ -17,7 +17,7 @@ inline constexpr std::size_t kWalFrameBytes = kPageBytes + 24;  // of `db-wal`: 
 inline constexpr std::size_t kFileHeaderBytes = 100;  // of SQLite, at the start of page 1
 inline constexpr std::uint32_t kFormatVersion = 3;
 inline constexpr std::uint32_t kFormatVersionWithoutVolumes = 2;  // until the first reference to one
-inline constexpr std::uint32_t kFormatVersionOldest = 1;  // is brought up to date when it is opened
+inline constexpr std::size_t kFormatVersionOffset = 60;  // of SQLite's `user_version` in page 1, a u32
 inline constexpr std::uint32_t kApplicationId = 0x4C4B5354;  // "LKST"
 
 using Page = std::span<std::byte, kPageBytes>;
@@ -37,12 +37,11 @@ bool is_sealed(ConstPage page, PageNumber number, base::StoreGeneration generati
 // What SQLite sees of the reserved bytes: zeros.
 void clear_seal(Page page);
 
-// What the first kFileHeaderBytes of a store say without a checksum: all that they hold for good.
-enum class HeaderKind : std::uint8_t {
-  ours,     // this format, or an older one that is brought up to date
-  newer,    // a store of ours, of a later format version
-  foreign,  // something else
-};
-HeaderKind classify_header(std::span<const std::byte> header);
+// Whether the first kFileHeaderBytes of a file are those of a store. It compares only fields that never change after the creation, so no
+// torn write can make it false.
+bool is_store_header(std::span<const std::byte> header);
+
+// A torn write can leave any number here, so believe it only on a page that matches its checksum.
+std::uint32_t format_version_of(ConstPage first_page);
 
 }  // namespace sqlite

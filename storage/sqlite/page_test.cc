@@ -63,27 +63,27 @@ TEST_CASE("the header says what a file is") {
     std::string_view name;
     std::size_t offset;
     unsigned char value;
-    HeaderKind kind;
+    bool is_ours;
   };
   constexpr Case cases[] = {
-      {"as written", 0, 'S', HeaderKind::ours},
-      {"a counter that changes", 27, 9, HeaderKind::ours},
-      {"not SQLite", 0, 'X', HeaderKind::foreign},
-      {"another program's database", 68, 'X', HeaderKind::foreign},
-      {"the format before", 63, 1, HeaderKind::ours},
-      {"a later format", 63, 4, HeaderKind::newer},
-      {"no format", 63, 0, HeaderKind::foreign},
-      {"another page size", 16, 0x10, HeaderKind::foreign},
-      {"a rollback journal", 19, 1, HeaderKind::foreign},
-      {"no reserved bytes", 20, 0, HeaderKind::foreign},
-      {"no auto-vacuum", 55, 0, HeaderKind::foreign},
-      {"full auto-vacuum", 67, 0, HeaderKind::foreign},
+      {"as written", 0, 'S', true},
+      {"a counter that changes", 27, 9, true},
+      {"not SQLite", 0, 'X', false},
+      {"another program's database", 68, 'X', false},
+      {"the format before", 63, 1, true},
+      {"a later format", 63, 4, true},
+      {"a torn format version", 63, 0, true},
+      {"another page size", 16, 0x10, false},
+      {"a rollback journal", 19, 1, false},
+      {"no reserved bytes", 20, 0, false},
+      {"a torn largest root page", 55, 0, true},
+      {"full auto-vacuum", 67, 0, false},
   };
   for (const Case& c : cases) {
     CAPTURE(c.name);
     std::vector<std::byte> bytes = store_header();
     bytes[c.offset] = std::byte{c.value};
-    CHECK(classify_header(bytes) == c.kind);
+    CHECK(is_store_header(bytes) == c.is_ours);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/assert.h"
+#include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/vfs.h"
 
@@ -33,24 +34,29 @@ void ScrubJob::run() {
 
 base::Status ScrubJob::read(io::PageFile& file) {
   buffer_.resize(kPagesPerRead * kPageBytes);
-  for (std::uint64_t left = pages_; left > 0;) {
-    const std::uint64_t wanted = std::min(left, kPagesPerRead);
-    const base::Result<std::size_t> count = file.read((next_ - 1) * kPageBytes, std::span(buffer_).first(wanted * kPageBytes));
-    if (!count) return base::fail(count.error());
-    for (std::size_t at = 0; at < *count; at += kPageBytes, ++next_) {
-      const bool is_whole = *count - at >= kPageBytes;
-      if (is_whole && store_->is_intact(ConstPage(std::span(buffer_).subspan(at).first<kPageBytes>()), PageNumber{next_})) continue;
-      return base::fail(base::Code::damaged, store_->path(kDatabaseFile) + ": page " + std::to_string(next_) +
-                                                 (is_whole ? " does not match its checksum" : " is truncated") +
-                                                 ": the file was corrupted on disk");
-    }
-    if (*count < wanted * kPageBytes) {
+  for (const std::uint64_t end = next_ + pages_; next_ < end;) {
+    const base::Result<bool> has_more =
+        io::confirm_damage([&](bool /*is_repeat*/) { return verify_pages(file, std::min(end - next_, kPagesPerRead)); });
+    if (!has_more) return base::fail(has_more.error());
+    if (!*has_more) {
       next_ = PageNumber{}.value;
-      return {};
+      break;
     }
-    left -= wanted;
   }
   return {};
+}
+
+base::Result<bool> ScrubJob::verify_pages(io::PageFile& file, std::uint64_t wanted) {
+  const base::Result<std::size_t> count = file.read((next_ - 1) * kPageBytes, std::span(buffer_).first(wanted * kPageBytes));
+  if (!count) return base::fail(count.error());
+  for (std::size_t at = 0; at < *count; at += kPageBytes, ++next_) {
+    const bool is_whole = *count - at >= kPageBytes;
+    if (is_whole && store_->is_intact(ConstPage(std::span(buffer_).subspan(at).first<kPageBytes>()), PageNumber{next_})) continue;
+    return base::fail(base::Code::damaged, store_->path(kDatabaseFile) + ": page " + std::to_string(next_) +
+                                               (is_whole ? " does not match its checksum" : " is truncated") +
+                                               ": the file was corrupted on disk");
+  }
+  return *count == wanted * kPageBytes;
 }
 
 }  // namespace sqlite

@@ -38,14 +38,16 @@ class ScrubJob final : public io::Job {
   void run() override;
   void finished() override { listener_.on_scrubbed(); }
 
-  // `damaged` means that a page or value does not match its checksum; other errors come from the disk. Either way, the next slice starts
-  // there.
+  // `damaged` means that a page or value does not match its checksum, or cannot be read, in three attempts. After any error, the next
+  // slice starts there.
   const base::Status& status() const { return status_; }
   // Whether the slice reached the end. The next one starts at the first page.
   bool is_at_end() const { return next_ == PageNumber{}.value && next_row_ == 0; }
 
  private:
   base::Status read(io::PageFile& file);
+  // With one read. Leaves next_ at the first page that it has not verified, and returns false at the end of the file.
+  base::Result<bool> verify_pages(io::PageFile& file, std::uint64_t wanted);
 
   ScrubJobListener& listener_;
   Store* store_ = nullptr;

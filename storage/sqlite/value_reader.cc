@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 #include "storage/sqlite/vfs.h"
 
@@ -23,6 +24,10 @@ base::Result<RowView> ValueReader::read(Bucket bucket, const Statement& select) 
 }
 
 base::Result<RowView> ValueReader::read(const RowView& stored, const BulkReference& reference) {
+  return io::confirm_damage([&](bool is_repeat) { return read_once(stored, reference, is_repeat); });
+}
+
+base::Result<RowView> ValueReader::read_once(const RowView& stored, const BulkReference& reference, bool is_repeat) {
   const base::Result<io::PageFile*> file = file_of(reference.volume);
   if (!file) return base::fail(file.error());
   value_.resize(reference.head.size() + reference.size + reference.tail.size());
@@ -31,7 +36,7 @@ base::Result<RowView> ValueReader::read(const RowView& stored, const BulkReferen
   const std::span<std::byte> bulk = std::as_writable_bytes(std::span(value_)).subspan(reference.head.size(), reference.size);
   Call& call = *Call::current();
   const base::Result<std::size_t> count =
-      call.may_wait() ? (*file)->read(reference.offset, bulk) : (*file)->read_at_once(reference.offset, bulk);
+      call.may_wait() || is_repeat ? (*file)->read(reference.offset, bulk) : (*file)->read_at_once(reference.offset, bulk);
   if ((*file)->has_waited()) call.note_fetched();
   if (!count) return base::fail(count.error());
   const RowView row{stored.bucket, stored.id, stored.main, stored.sub, value_};

@@ -1,7 +1,7 @@
 // storage/sqlite/value_reader.h: returns rows with their whole values, wherever those are stored.
 //
-// It verifies every value that comes from a volume against the row's hash. Read within the transaction that returned the reference: that
-// keeps the volume from being deleted.
+// It verifies every value that comes from a volume against the row's hash, and reads it again before it reports damage. Read within the
+// transaction that returned the reference: that keeps the volume from being deleted.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ class ValueReader {
   void close_files() { files_.clear(); }
 
  private:
+  base::Result<RowView> read_once(const RowView& stored, const BulkReference& reference, bool is_repeat);
   base::Result<io::PageFile*> file_of(std::uint64_t volume);
 
   Store& store_;

@@ -34,6 +34,7 @@ void Volumes::add(std::uint64_t id, const BulkReference& reference) {
 }
 
 base::Status Volumes::open() {
+  ASSERT(committed_.empty());  // a volume from before a crash is never appended to
   const base::Result<std::vector<std::string>> names = store_.disk().list(store_.directory());
   if (!names) return base::fail(names.error());
   for (const std::string& name : *names) {
@@ -46,6 +47,7 @@ base::Status Volumes::open() {
     const base::Result<std::uint64_t> size = store_.volume_for_loop(number)->size();
     if (!size) return base::fail(size.error());
     if (*size < volume.bytes) return base::fail(base::Code::damaged, path + ": the file is truncated");
+    if (*size < volume.live_bytes) return base::fail(base::Code::damaged, path + ": several rows refer to the same value");
     volume.bytes = *size;
     next_number_ = number + 1;
   }
@@ -66,6 +68,7 @@ base::Status Volumes::append(Age age, std::uint64_t id, std::string_view bulk, B
     if (base::Status begun = begin_appending(tip); !begun) return begun;
   }
   ASSERT(appending_ == &tip);
+  ASSERT(!bulk.empty());
   reference.volume = tip.number;
   reference.offset = at(tip.number).bytes;
   reference.size = bulk.size();
@@ -85,6 +88,7 @@ base::Status Volumes::begin_appending(Tip& tip) {
 }
 
 base::Status Volumes::create(Tip& tip) {
+  ASSERT(!volumes_.contains(next_number_));
   auto file = store_.disk().open_page_file(store_.path(volume_name(next_number_)), io::Open::create);
   if (!file) return base::fail(file.error());
   if (base::Status synced = as_final(store_.directory(), store_.disk().sync_directory(store_.directory())); !synced) return synced;
@@ -96,6 +100,8 @@ base::Status Volumes::create(Tip& tip) {
 
 base::Status Volumes::write_buffer() {
   if (buffer_.empty()) return {};
+  // Committed values are never overwritten.
+  ASSERT(at(appending_->number).bytes - buffer_.size() >= committed_.at(appending_->number).bytes);
   appending_->unsynced_bytes += buffer_.size();
   base::Status written = appending_->file->write(at(appending_->number).bytes - buffer_.size(), base::as_bytes(buffer_));
   buffer_.clear();
@@ -124,12 +130,27 @@ base::Status Volumes::release(const BulkReference& reference) {
   return {};
 }
 
-void Volumes::advance(std::uint64_t number, std::uint64_t id) { volumes_.at(number).first_id = id; }
+void Volumes::advance(std::uint64_t number, std::uint64_t id) {
+  ASSERT(!is_tip(number));  // only a closed volume is cleaned
+  volumes_.at(number).first_id = id;
+}
 
 void Volumes::commit() {
   ASSERT(buffer_.empty());
   committed_ = volumes_;
   appending_ = nullptr;
+  check_invariants();
+}
+
+void Volumes::check_invariants() const {
+  ASSERT(appending_ == nullptr);
+  ASSERT(buffer_.empty());
+  for (const auto& [number, volume] : volumes_) {
+    ASSERT(number < next_number_);
+    ASSERT(volume.live_bytes <= volume.bytes);
+  }
+  for (const Tip& tip : tips_) ASSERT(volumes_.contains(tip.number) == (tip.file != nullptr));
+  ASSERT(tips_[0].number == 0 || tips_[0].number != tips_[1].number);
 }
 
 void Volumes::roll_back() {
@@ -137,10 +158,12 @@ void Volumes::roll_back() {
   buffer_.clear();
   // This returns the space to a full disk. If it fails, the next append overwrites those bytes.
   if (const Tip* const tip = std::exchange(appending_, nullptr)) static_cast<void>(tip->file->truncate(at(tip->number).bytes));
+  check_invariants();
 }
 
 // The directory needs no sync: a file that comes back after a crash has no references, and is deleted again.
 base::Status Volumes::delete_empty() {
+  check_invariants();
   for (const auto& [number, volume] : committed_) {
     if (volume.live_bytes > 0) continue;
     close(number);
@@ -155,7 +178,9 @@ base::Status Volumes::delete_empty() {
 
 void Volumes::close(std::uint64_t number) {
   for (Tip& tip : tips_) {
-    if (tip.number == number) tip = Tip();
+    if (tip.number != number) continue;
+    ASSERT(&tip != appending_);
+    tip = Tip();
   }
 }
 

@@ -1,6 +1,19 @@
 // storage/sqlite/volumes.h: the append-only files that hold a store's large values, and how much of each is in use (decision 14).
 //
-//   open for appends -> closed -> being cleaned -> empty -> deleted
+//   created -> open for appends -> closed -> being cleaned -> empty -> deleted
+//
+// Invariant: every reference that a reader, or a start after any crash, can see points to durable bytes that never change. So a volume's
+// name and bytes are synced before their references commit, and it is deleted only once no such reference is left. (A store that is being
+// filled from a snapshot syncs later; no start opens it before it is complete.)
+//
+// What a crash leaves in each state:
+//
+//   created        no file, or an empty one. No row refers to it, so it counts as empty.
+//   open           possibly bytes after the last committed value, which may be torn. They are garbage: a start closes every volume.
+//   closed         the same file.
+//   being cleaned  each row refers to its old copy or to its new one, and both are durable. The other copy is garbage.
+//   empty          the file. References to it return if the crash undoes the commits since the last complete checkpoint.
+//   deleted        possibly the file again, without references. It is deleted once more.
 //
 // The counts are not stored: a start derives them from the references. They follow the writer's transaction. Only the store's jobs change
 // anything here; the loop may look between two jobs.
@@ -23,7 +36,7 @@ namespace sqlite {
 
 struct Volume {
   std::uint64_t bytes = 0;
-  std::uint64_t live_bytes = 0;  // that rows refer to
+  std::uint64_t live_bytes = 0;  // that rows refer to; invariant: live_bytes <= bytes
   // Those rows have IDs in [first_id, last_id].
   std::uint64_t first_id = UINT64_MAX;
   std::uint64_t last_id = 0;
@@ -45,7 +58,7 @@ class Volumes {
 
   // Counts a reference: each one at a start, before open().
   void add(std::uint64_t id, const BulkReference& reference);
-  // Fails as `damaged` if a counted reference points outside the files.
+  // Fails as `damaged` if a counted reference points outside the files, or the references claim more bytes than a file has.
   base::Status open();
 
   // Within a transaction. All its bulks go to one volume. Sets the volume and offset of `reference`, and counts it.
@@ -58,7 +71,7 @@ class Volumes {
   void commit();
   void roll_back();
 
-  // Requires: no reader and no crash can see a state before the last commit.
+  // Requires: no transaction is open; no reader and no crash can see a state before the last commit.
   base::Status delete_empty();
 
   // The volume to clean next. Those with a number below `thorough_below` are cleaned even for a little garbage.
@@ -83,6 +96,7 @@ class Volumes {
   base::Status open_for_loop(std::uint64_t number);
   base::Status write_buffer();
   base::Status sync(Tip& tip);
+  void check_invariants() const;  // between transactions
   bool is_tip(std::uint64_t number) const { return tips_[0].number == number || tips_[1].number == number; }
 
   Store& store_;

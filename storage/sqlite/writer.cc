@@ -36,9 +36,15 @@ base::Status create_tables(Connection& connection, base::StoreGeneration generat
   return connection.run(sql.c_str());
 }
 
-base::Status upgrade_tables(Connection& connection) {
+base::Status check_format_version(const Store& store, std::int64_t version) {
+  if (version >= 1 && version <= kFormatVersion) return {};
+  return base::fail(base::Code::invalid, store.path(kDatabaseFile) + ": this store was written by a newer version; run that version");
+}
+
+base::Status upgrade_tables(const Store& store, Connection& connection) {
   const base::Result<std::int64_t> version = connection.integer("PRAGMA user_version");
   if (!version) return base::fail(version.error());
+  if (base::Status known = check_format_version(store, *version); !known) return known;
   if (*version >= kFormatVersionWithoutVolumes) return {};
   // Version 1 had no bucket for compactions.
   const std::string sql = "BEGIN IMMEDIATE;" + create_table_sql(Bucket::compaction) +
@@ -63,7 +69,7 @@ base::Result<Meta> read_meta(Statement& select) {
 base::Result<std::unique_ptr<Writer>> Writer::open(Store& store, const BackendOptions& options) {
   base::Result<Connection> connection = Connection::open(store, kDatabaseFile, Access::write, kWriterCacheBytes);
   if (!connection) return base::fail(connection.error());
-  if (base::Status done = upgrade_tables(*connection); !done) return base::fail(done.error());
+  if (base::Status done = upgrade_tables(store, *connection); !done) return base::fail(done.error());
   std::unique_ptr<Writer> writer(new Writer(store, std::move(*connection), options));
   if (base::Status done = writer->prepare(); !done) return base::fail(done.error());
   if (base::Status done = writer->limit_wal(options.wal_bytes_max); !done) return base::fail(done.error());
@@ -216,8 +222,10 @@ base::Status Writer::clean(std::uint64_t volume, std::uint64_t bytes) {
   return read_sizes();
 }
 
-base::Status Writer::write_meta(const Meta& meta) {
-  return meta_write_.bind(1, as_signed(meta.applied.index.value()))
+base::Status Writer::write_meta(const Meta& meta) { return sqlite::write_meta(meta_write_, meta); }
+
+base::Status write_meta(Statement& update, const Meta& meta) {
+  return update.bind(1, as_signed(meta.applied.index.value()))
       .bind(2, as_signed(meta.applied.term.value()))
       .bind(3, as_signed(meta.rows.high))
       .bind(4, as_signed(meta.rows.low))

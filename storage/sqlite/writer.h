@@ -39,12 +39,16 @@ struct Sizes {
 
 // The tables of a new store, and the row in `meta`.
 base::Status create_tables(Connection& connection, base::StoreGeneration generation);
-// Brings a store of an older format version up to date, in one transaction; a crash before it is durable leaves
+// Fails as `invalid` for a version that this build does not know.
+base::Status check_format_version(const Store& store, std::int64_t version);
+// Checks the version, and brings a store of an older one up to date, in one transaction; a crash before it is durable leaves
 // the older one, which is whole.
-base::Status upgrade_tables(Connection& connection);
+base::Status upgrade_tables(const Store& store, Connection& connection);
 
 // Steps a select made by meta_read_sql().
 base::Result<Meta> read_meta(Statement& select);
+// Runs an update made by meta_write_sql().
+base::Status write_meta(Statement& update, const Meta& meta);
 
 class Writer {
  public:

@@ -77,8 +77,9 @@ base::Result<std::vector<base::Entry>> Archive::ReadJob::load() {
   if (!segment) return entries;
   const base::Result<bool> is_aside = owner.disk_.exists(path_of(owner.options_.directory, {FileKind::spare, segment->number}));
   if (!is_aside) return base::fail(is_aside.error());
+  // The segment may be growing, so two reads could differ. After a misread the member only gets a snapshot instead.
   base::Result<SegmentScan> scan =
-      scan_file(owner.disk_, owner.options_.directory, {*is_aside ? FileKind::spare : FileKind::segment, segment->number});
+      scan_file(owner.disk_, owner.options_.directory, {*is_aside ? FileKind::spare : FileKind::segment, segment->number}, Reads::single);
   if (!scan) return base::fail(scan.error());
   for (ScannedBatch& batch : scan->batches) {
     if (batch.contents.is_reset) entries.clear();

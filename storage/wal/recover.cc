@@ -143,7 +143,7 @@ struct Log {
 std::vector<FoundSegment> scan_all(io::Disk& disk, const Options& options, const Listing& listing) {
   std::vector<FoundSegment> found;
   for (const SegmentNumber number : listing.segments) {
-    found.push_back({number, scan_file(disk, options.directory, {FileKind::segment, number})});
+    found.push_back({number, scan_file(disk, options.directory, {FileKind::segment, number}, Reads::confirmed)});
   }
   return found;
 }
@@ -240,9 +240,9 @@ base::Result<std::unique_ptr<Segments>> go_on_in_place(io::Disk& disk, const Opt
     const base::Result<std::unique_ptr<io::PageFile>> file = disk.open_page_file(path, io::Open::existing);
     if (!file) return base::fail(file.error());
     std::string bytes(judged.last_end, '\0');
-    const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(bytes));
+    const base::Result<std::size_t> count = read_segment(**file, path, 0, bytes, Reads::confirmed);
     if (!count) return base::fail(count.error());
-    ASSERT(*count == bytes.size());  // it was read a moment ago
+    if (*count < bytes.size()) return damaged(path, *count, "the file became shorter while it was read");
     if (base::Status status = (*file)->write(0, base::as_bytes(bytes)); !status) return base::fail(status.error());
     if (base::Status status = (*file)->sync(); !status) return base::fail(status.error());
     // A start that did not live to tell of it may have moved its entries here.

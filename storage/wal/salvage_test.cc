@@ -48,6 +48,30 @@ struct LongLog {
 
 }  // namespace
 
+TEST_CASE("a misread neither shortens the log nor counts as damage") {
+  LongLog log;
+  log.member.faults().misread_per_million = 500'000;
+  for (int round = 0; round < 60; ++round) {
+    REQUIRE(log.member.append_command("acknowledged"));
+    const base::EntryId last = log.member.model().last();
+    log.member.crash(io::sim::CrashKind::process_kill);
+    log.member.faults().is_full = round % 4 == 0;  // the last segment is then rewritten in place
+    REQUIRE(log.member.boot());
+    log.member.faults().is_full = false;
+    REQUIRE(log.member.recovered().last() == last);
+  }
+}
+
+TEST_CASE("a sector that cannot be read is damage, and its segment is dropped like a corrupt one") {
+  LongLog log;
+  log.mark_store(log.last_of_segment[1]);
+  REQUIRE(log.member.node().make_unreadable("wal/0000000000000002.log", kFirstBatchOffset));
+  CHECK_EQ(log.salvaged().first_kept, SegmentNumber(3));
+  const base::Status booted = log.member.boot();
+  REQUIRE_FALSE(booted);
+  CHECK_EQ(booted.error().code, base::Code::damaged);
+}
+
 TEST_CASE("a damaged segment is dropped if the store holds its entries, and the later entries and the vote stay") {
   LongLog log;
   log.mark_store(log.last_of_segment[1]);

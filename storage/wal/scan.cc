@@ -7,6 +7,7 @@
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 #include "core/base/bytes.h"
+#include "io/confirmed_read.h"
 
 namespace wal {
 namespace {
@@ -42,9 +43,9 @@ base::Status check_first(const BatchView& batch, const Contents& contents) {
 }
 
 // The first `bytes` of the file, or what there is of them.
-base::Result<std::string> read(io::PageFile& file, std::uint64_t bytes) {
+base::Result<std::string> read(io::PageFile& file, std::string_view path, std::uint64_t bytes, Reads reads) {
   std::string out(bytes, '\0');
-  const base::Result<std::size_t> count = file.read(0, base::as_writable_bytes(out));
+  const base::Result<std::size_t> count = read_segment(file, path, 0, out, reads);
   if (!count) return base::fail(count.error());
   out.resize(*count);
   return out;
@@ -100,18 +101,25 @@ base::Result<SegmentScan> scan_segment(std::string_view file, SegmentNumber numb
   return scan;
 }
 
-base::Result<SegmentScan> scan_file(io::Disk& disk, std::string_view directory, FileName name) {
+base::Result<std::size_t> read_segment(io::PageFile& file, std::string_view path, std::uint64_t offset, std::string& into, Reads reads) {
+  const std::span<std::byte> bytes = base::as_writable_bytes(into);
+  base::Result<std::size_t> count = reads == Reads::confirmed ? io::read_confirmed(file, offset, bytes) : file.read(offset, bytes);
+  if (!count && count.error().code == base::Code::damaged) return damaged(path, count.error().detail);
+  return count;
+}
+
+base::Result<SegmentScan> scan_file(io::Disk& disk, std::string_view directory, FileName name, Reads reads) {
   const std::string path = path_of(directory, name);
   base::Result<std::unique_ptr<io::PageFile>> file = disk.open_page_file(path, io::Open::existing);
   if (!file) return base::fail(file.error());
   const base::Result<std::uint64_t> size = (*file)->size();
   if (!size) return base::fail(size.error());
-  base::Result<std::string> front = read(**file, kFirstBatchOffset);
+  base::Result<std::string> front = read(**file, path, kFirstBatchOffset, reads);
   if (!front) return base::fail(front.error());
   // Before memory is set aside for a file that may be anything.
   const base::Result<SegmentHeader> header = read_header(*front, *size, name.number, path);
   if (!header) return base::fail(header.error());
-  const base::Result<std::string> bytes = read(**file, header->bytes);
+  const base::Result<std::string> bytes = read(**file, path, header->bytes, reads);
   if (!bytes) return base::fail(bytes.error());
   return scan_segment(*bytes, name.number, path);
 }

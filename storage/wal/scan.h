@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -32,7 +33,12 @@ struct SegmentScan {
 // proven is not an error yet: see judge() in judge.h.
 base::Result<SegmentScan> scan_segment(std::string_view file, SegmentNumber number, std::string_view path);
 
+// A misread batch looks like damage, or like the end of the log. A caller that acts on either needs confirmed reads.
+enum class Reads : bool { single, confirmed };
+// As io::PageFile::read(). A sector that cannot be read is damage, wherever it lies: it may hold an acknowledged batch.
+base::Result<std::size_t> read_segment(io::PageFile& file, std::string_view path, std::uint64_t offset, std::string& into, Reads reads);
+
 // Reads the file and scans it.
-base::Result<SegmentScan> scan_file(io::Disk& disk, std::string_view directory, FileName name);
+base::Result<SegmentScan> scan_file(io::Disk& disk, std::string_view directory, FileName name, Reads reads);
 
 }  // namespace wal

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "core/base/bytes.h"
-
 namespace wal {
 
 void Scrub::start(io::WorkQueue& queue) {
@@ -23,6 +21,12 @@ void Scrub::on_timer() {
   queue_->submit(*this);
 }
 
+void Scrub::run() {
+  status_ = verify(Reads::single);
+  // If the segment grows where these reads compare, they fail without a verdict, and the next pass decides.
+  if (!status_ && status_.error().code == base::Code::damaged) status_ = verify(Reads::confirmed);
+}
+
 void Scrub::finished() {
   is_busy_ = false;
   if (queue_ != nullptr) start(*queue_);
@@ -30,7 +34,7 @@ void Scrub::finished() {
 }
 
 // Reads through a window, which grows only for a batch that is larger.
-base::Status Scrub::verify() const {
+base::Status Scrub::verify(Reads reads) const {
   constexpr std::uint64_t kWindowBytes = 256U << 10U;
   const std::string path = segment_path(options_.directory, segment_.number);
   const base::Result<std::unique_ptr<io::PageFile>> file = world_.disk.open_page_file(path, io::Open::existing);
@@ -42,7 +46,7 @@ base::Status Scrub::verify() const {
   std::string window;
   const auto read = [&](std::uint64_t offset, std::uint64_t bytes) {
     window.resize(std::min(bytes, segment_.bytes - offset));  // the file's length is checked, so the read fills it
-    return (*file)->read(offset, base::as_writable_bytes(window));
+    return read_segment(**file, path, offset, window, reads);
   };
   if (const auto count = read(0, kSectorBytes); !count) return base::fail(count.error());
   const base::Result<SegmentHeader> header = decode_header(window);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "io/world.h"
+#include "storage/wal/scan.h"
 #include "storage/wal/segments.h"
 
 namespace wal {
@@ -34,9 +35,9 @@ class Scrub final : private io::Timer, private io::Job {
 
  private:
   void on_timer() override;
-  void run() override { status_ = verify(); }
+  void run() override;
   void finished() override;
-  base::Status verify() const;
+  base::Status verify(Reads reads) const;
 
   const io::World& world_;
   const Options& options_;

@@ -13,6 +13,7 @@
 #include "core/base/source.h"
 #include "core/etcd/import/etcd_members.h"
 #include "core/etcd/import/wal_reader.h"
+#include "io/confirmed_read.h"
 #include "io/disk.h"
 
 namespace etcd {
@@ -47,7 +48,9 @@ std::string v2_warning(const EtcdDirectory& directory);
 class DiskFile final : public base::Source {
  public:
   static base::Result<DiskFile> open(io::Disk& disk, std::string_view path);
-  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return file_->read(offset, into); }
+  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override {
+    return io::read_confirmed(*file_, offset, into);
+  }
   base::Result<std::uint64_t> size() override { return file_->size(); }
 
  private:

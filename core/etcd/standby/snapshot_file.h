@@ -13,6 +13,7 @@
 #include "core/etcd/restore/backup_file.h"
 #include "core/etcd/state/standby.h"
 #include "core/node/backup/sha256.h"
+#include "io/confirmed_read.h"
 #include "io/disk.h"
 
 namespace etcd {
@@ -43,7 +44,9 @@ class SnapshotFile final : private base::Source {
   std::int64_t bump_marker = 0;  // as in standby::Report
 
  private:
-  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override { return file_->read(offset, into); }
+  base::Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override {
+    return io::read_confirmed(*file_, offset, into);
+  }
   base::Result<std::uint64_t> size() override { return size_; }
   base::Status read_users();
   base::Status advance();

@@ -83,8 +83,9 @@ base::Status copy_file(io::Disk& disk, const std::string& from, const std::strin
   std::vector<std::byte> buffer(1U << 20U);
   for (std::uint64_t offset = 0;;) {
     const base::Result<std::size_t> count = (*source)->read(offset, buffer);
-    if (!count) return base::fail(count.error());
-    if (*count == 0) return (*target)->sync();
+    // A bad sector may be the reason for the repair, so it only ends the copy.
+    if (!count && count.error().code != base::Code::damaged) return base::fail(count.error());
+    if (!count || *count == 0) return (*target)->sync();
     if (base::Status written = (*target)->write(offset, std::span(buffer).first(*count)); !written) return written;
     offset += *count;
   }
