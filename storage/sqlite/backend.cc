@@ -161,6 +161,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   void ask_for_end_of_turn();
   base::Result<std::optional<RowView>> paid(Call& call, base::Result<std::optional<RowView>> row);
   void measure(const std::optional<Space>& space);
+  void count_shrunk_pages();
   void go_on_shrinking();
   std::uint64_t batch_rows_max() const;
 
@@ -203,6 +204,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
 
   base::IntrusiveList<ShrinkWait> shrinking_;
   std::optional<std::uint64_t> shrink_pages_;  // still to give back for them; nothing: what is free will be known at the next checkpoint
+  bool is_vacuuming_ = false;                  // the last checkpoint was to give some back
 
   bool flush_is_due_ = false;       // the open batch should be written although it is small
   bool checkpoint_is_due_ = false;  // as soon as nothing is sealed
@@ -365,6 +367,16 @@ void Backend::Impl::shrink(ShrinkWait& wait) {
   pump();
 }
 
+// At the end of a checkpoint, before sizes_ follows it.
+void Backend::Impl::count_shrunk_pages() {
+  if (!shrink_pages_) return;
+  const Sizes& after = writer_->sizes();
+  const std::uint64_t returned = sizes_.free_pages - std::min(sizes_.free_pages, after.free_pages);
+  *shrink_pages_ = std::min(*shrink_pages_ - std::min(*shrink_pages_, returned), after.free_pages);
+  // Even an empty `-wal` had no room for one page, so another attempt would fail too.
+  if (is_vacuuming_ && returned == 0 && is_wal_copied_) shrink_pages_ = 0;
+}
+
 // Behind a checkpoint that covers everything. While a snapshot is read the file cannot become smaller.
 void Backend::Impl::go_on_shrinking() {
   if (shrinking_.is_empty()) return;
@@ -516,7 +528,7 @@ void Backend::Impl::checkpoint() {
   const bool is_urgent = is_wanted || is_file_short_of_room_;
   awaits_reuse_ = !is_urgent && !refuses_data_ && !is_tight() && will_reuse_free_pages();
   const bool has_many_free = sizes_.free_pages > (is_urgent ? 0 : options_.vacuum_pages) && may_vacuum && !awaits_reuse_ && sources_.is_empty();
-  if (shrink_pages_ && has_many_free) *shrink_pages_ -= std::min(*shrink_pages_, options_.vacuum_pages);
+  is_vacuuming_ = has_many_free;
   checkpoint_began_ = world_.clock.now();
   written_bytes_ = 0;
   bulk_bytes_ = 0;
@@ -530,6 +542,7 @@ void Backend::Impl::on_checkpointed() {
   ASSERT(stage_ == Stage::checkpointing);
   const base::Result<bool> covered = checkpoint_job_.covered();
   world_.observer.measures().add(io::Timed::store_checkpoint, world_.clock.now() - checkpoint_began_);
+  count_shrunk_pages();
   sizes_ = writer_->sizes();
   measure(checkpoint_job_.space());
   const bool mark_moves = covered && stored_ > durable_.applied;

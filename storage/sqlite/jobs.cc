@@ -167,10 +167,12 @@ bool CheckpointJob::has_room_to_grow() const {
 
 void CheckpointJob::checkpoint() {
   const Call call(*store_, "store/checkpoint", writer_->meta().applied.index.value());
-  if (vacuum_pages_ > 0) {
-    // A full disk may have no room for it, and yet for the checkpoint.
-    const base::Status done = writer_->vacuum(vacuum_pages_);
-    if (!done && done.error().code != base::Code::no_space) {
+  // A vacuum goes through `-wal`. A full disk may have room there only for a smaller one, or for none and yet for the checkpoint.
+  for (std::uint64_t pages = vacuum_pages_; pages > 0; pages /= 4) {
+    const Call attempt(*store_, "store/vacuum", writer_->meta().applied.index.value());  // the error of one must not outlive it
+    const base::Status done = writer_->vacuum(pages);
+    if (done) break;
+    if (done.error().code != base::Code::no_space) {
       covered_ = base::fail(done.error());
       return;
     }

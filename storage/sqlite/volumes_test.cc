@@ -164,6 +164,23 @@ TEST_CASE("a little garbage stays until the store is asked to shrink") {
   CHECK_EQ(test.member.backend().size_bytes(), test.member.backend().size_in_use_bytes());
 }
 
+TEST_CASE("on a full disk a store shrinks in steps that fit into its -wal") {
+  Bulky test({}, false);
+  for (std::uint64_t id = 1; id <= kBulkyRows / 2; ++id) test.member.backend().discard(Bucket::key, id);
+  REQUIRE(test.member.run_until_durable());
+  test.sim.run_for(30s);
+  test.member.close();
+  test.member.truncate("store-1/db-wal", 0);
+  test.member.truncate("store-1/db-wal", kWalHeaderBytes + 8 * kWalFrameBytes);
+  REQUIRE(test.member.open());
+  const std::size_t before = test.member.file("store-1/db").size();
+  test.member.node().disk_faults().is_full = true;
+  test.member.backend().shrink(test);
+  REQUIRE(test.sim.run_until([&] { return test.has_shrunk; }, 10s));
+  CHECK_LE(test.member.file("store-1/db").size(), before - 10 * kPageBytes);
+  CHECK_EQ(test.member.backend().size_bytes(), test.member.backend().size_in_use_bytes());
+}
+
 TEST_CASE("replacing or erasing a row frees its bulk") {
   Bulky test;
   for (std::uint64_t id = 1; id <= kBulkyRows; ++id) {

@@ -3,6 +3,7 @@
 //
 // The store always returns free pages to the file system in small steps. Defragment uses larger steps, off the event loop, while reads and
 // writes continue. It responds before etcdctl times out, and the store releases any remaining pages at its usual rate.
+// Freeing space needs some space. So the call fails if it has freed nothing on a nearly full disk, unless there was nothing to free.
 #pragma once
 
 #include "core/api/maintenance.pb.h"
@@ -28,13 +29,14 @@ class DefragmentOperation final : private RemovalWait, private sqlite::ShrinkWai
   void on_timer() override;
   void on_cancelled() override;
   void log(std::string_view message) const;
-  void answer();
+  void answer(bool is_complete);
   rpc::UnaryCall& finish();  // returns to the pool; the caller must end the call
 
   ServiceContext& context_;
   node::Pool<DefragmentOperation>& pool_;
   rpc::UnaryCall* call_ = nullptr;  // null: idle
   base::Instant began_at_;
+  std::uint64_t bytes_before_ = 0;  // of the store
 };
 
 }  // namespace etcd

@@ -59,6 +59,23 @@ TEST_CASE("defragment waits for what was compacted, and gives all of it back") {
   test.server.stop();
 }
 
+TEST_CASE("defragment fails while a full disk keeps it from freeing anything") {
+  DefragmentServer test;
+  std::int64_t revision = 0;
+  for (int i = 0; i < 200; i += 4) revision = test.server.put("key" + std::to_string(i), "small").body.header().revision();
+  test.compact(revision);
+  test.server.sim.run_for(10s);
+  const std::int64_t before = test.status().dbsize();
+  test.server.member.disk_faults().is_full = true;
+  CHECK_FALSE(test.defragment());
+  CHECK(test.server.has_logged("failed to defragment"));
+  CHECK_EQ(test.status().dbsize(), before);
+  test.server.member.disk_faults().is_full = false;  // as the error advises
+  CHECK(test.defragment());
+  CHECK_LT(test.status().dbsize(), before - 500'000);
+  test.server.stop();
+}
+
 TEST_CASE("defragment is answered in time when the disk does not keep up, and writes go on meanwhile") {
   DefragmentServer test;
   const auto erased = test.server.erase("key", "kez");
