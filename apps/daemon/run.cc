@@ -170,6 +170,10 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     static_cast<void>(options.log.writer->flush(std::chrono::milliseconds(200)));
     options.warnings = {"restarting within the process: " + execute_again(arguments, *settings, handover).detail};
   }
+  if (!signal && signal.error().code == base::Code::damaged && program.is_etcd()) {
+    signal.error().detail += ". Without a sound member or a recent backup, save what is intact with `lockstep snapshot export FILE " +
+                             ("--skip-damaged --data-dir " + options.data_directory + "`");
+  }
   if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
   close_log();
   if (!signal) return report_refusal(program, {ExitCode::failed, signal.error().detail});

@@ -14,7 +14,7 @@ test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lea
 snapshot_deps = [bench_dep, etcd_dep, service_dep, flags_dep, json_dep]
 snapshot_lib = static_library('lockstep_snapshot', 'snapshot/part_file.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
   'snapshot/advertised_check.cc', 'snapshot/backup_source.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
-  'snapshot/status.cc', 'snapshot/export.cc', 'client/value_output.cc',
+  'snapshot/status.cc', 'snapshot/export.cc', 'snapshot/member_copy.cc', 'snapshot/skipping_rows.cc', 'client/value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)
 
@@ -116,7 +116,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',
-    'cluster/seed-54-full-disk-and-full-segment',
+    'cluster/seed-54-full-disk-and-full-segment', 'cluster/seed-1390-torn-store-version',
     'membership/seed-23-learner-with-a-silent-leader', 'membership/seed-101-url-not-agreed-on-yet',
     'membership/seed-619-news-of-the-group-while-it-leaves', 'membership/seed-659-snapshot-declined-for-ever', 'membership/seed-830-removed-id-added-again',
     'membership/seed-12813-cluster-id-changed-on-the-way', 'membership/seed-137-joins-past-two-that-are-broken',

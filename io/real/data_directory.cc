@@ -48,6 +48,23 @@ base::Result<DataDirectory> DataDirectory::open_unlocked(const std::string& path
   return result;
 }
 
+base::Status DataDirectory::lock(int operation) const {
+  if (::flock(lock_.get(), operation | LOCK_NB) == 0) return {};
+  if (errno == EWOULDBLOCK) return base::fail(base::Code::unavailable, "data directory " + path_ + " is in use by another process");
+  return base::fail(refused(errno, path_, "cannot be locked"));
+}
+
+base::Result<DataDirectory> DataDirectory::open_read_only(const std::string& path) {
+  base::Result<DataDirectory> opened = open_unlocked(path);
+  if (!opened) return opened;
+  const std::string lock_name(kLockFileName);
+  opened->lock_ = Descriptor(::openat(opened->descriptor(), lock_name.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!opened->lock_.is_open() && errno == ENOENT) return opened;  // a copy, in which no member has run
+  if (!opened->lock_.is_open()) return base::fail(refused(errno, path, "cannot be locked"));
+  if (const base::Status locked = opened->lock(LOCK_SH); !locked) return base::fail(locked.error());
+  return opened;
+}
+
 base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
   if (::mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST) return base::fail(refused(errno, path, "cannot be created"));
   base::Result<DataDirectory> opened = open_unlocked(path);
@@ -57,12 +74,7 @@ base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
   const std::string lock_name(kLockFileName);
   result.lock_ = Descriptor(::openat(result.descriptor(), lock_name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kFileMode));
   if (!result.lock_.is_open()) return base::fail(refused(errno, path, "is not writable"));
-  if (::flock(result.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno == EWOULDBLOCK) {
-      return base::fail(base::Code::unavailable, "data directory " + path + " is in use by another process");
-    }
-    return base::fail(refused(errno, path, "cannot be locked"));
-  }
+  if (const base::Status locked = result.lock(LOCK_EX); !locked) return base::fail(locked.error());
   if (const int error_number = sync_names_above(result.directory_); error_number != 0) {
     return base::fail(refused(error_number, path, "cannot be synced"));
   }

@@ -29,6 +29,8 @@ class DataDirectory {
   static base::Result<DataDirectory> open(const std::string& path);
   // Opens an existing directory without creating or locking anything.
   static base::Result<DataDirectory> open_unlocked(const std::string& path);
+  // For reading, also on a read-only file system. It writes nothing, and its lock keeps a member from starting. Refuses as open() does.
+  static base::Result<DataDirectory> open_read_only(const std::string& path);
   // For tools that need a world and no files: every disk call on it fails.
   static DataDirectory none() { return DataDirectory(); }
 
@@ -37,6 +39,7 @@ class DataDirectory {
 
  private:
   DataDirectory() = default;
+  base::Status lock(int operation) const;
 
   std::string path_;
   Descriptor directory_;

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""`lockstep snapshot` and the other clients: what `status` checks, etcdctl's global flags and variables, and when TLS is used.
+"""`lockstep snapshot` and the other clients: `status`, `export`, etcdctl's global flags and variables, and when TLS is used.
 
 usage: snapshot_tool_test.py LOCKSTEPD LOCKSTEP
 """
+import base64
 import json
 import os
 import socket
@@ -15,8 +16,8 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
-from etcdctl import etcdctl  # noqa: E402
-from member import START_SECONDS_MAX, Member, environment, free_port  # noqa: E402
+from etcdctl import etcdctl, run_etcdctl  # noqa: E402
+from member import START_SECONDS_MAX, Member, ServerProcess, environment, free_port, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP = (os.path.abspath(path) for path in sys.argv[1:3])
 
@@ -55,6 +56,53 @@ class Tool(unittest.TestCase):
         self.tool('snapshot status db')
         Path('db').write_bytes(good[:-32].replace(b'\x18\x02\x20\x01\x2a\x08precious', b'\x18\x03\x20\x01\x2a\x08precious'))
         self.assertIn('revision 2/0', self.tool('snapshot status db', 1))
+
+    def flip(self, files: str, value: bytes) -> None:
+        """Flips one bit in each copy of the value in those files of the store."""
+        paths = [path for path in Path('data').glob(f'store-*/{files}') if value in path.read_bytes()]
+        self.assertTrue(paths)
+        for path in paths:
+            path.write_bytes(path.read_bytes().replace(value, bytes([value[0] ^ 1]) + value[1:]))
+
+    def serve_export(self) -> dict[bytes, bytes]:
+        """Starts the member on the restored backup, and returns its keys."""
+        os.rename('data', 'damaged')
+        url = f'http://127.0.0.1:{self.member.peer_port}'
+        self.tool(f'snapshot restore backup --data-dir data --name first --initial-cluster first={url} --initial-advertise-peer-urls {url}')
+        self.member.start()
+        pairs = json.loads(etcdctl(self.plain, 'get', '', '--prefix', '-w', 'json'))['kvs']
+        return {base64.b64decode(pair['key']): base64.b64decode(pair['value']) for pair in pairs}
+
+    def test_an_export_skips_damaged_values_on_request(self) -> None:
+        wait_until(lambda: etcdctl(self.plain, 'put', 'b', 'x' * 600) and any(Path('data').glob('store-*/volume-*')), 'a volume')
+        for key, value in (('old', '<superseded>' + 'x' * 600), ('old', 'new'), ('lost', 'stale'), ('lost', '<current>' + 'x' * 600)):
+            etcdctl(self.plain, 'put', key, value)
+        etcdctl(self.plain, 'defrag')  # now the database has all rows too
+        self.member.stop()
+        self.flip('volume-*', b'<superseded>')
+        self.flip('volume-*', b'<current>')
+        self.flip('db*', b'precious')
+        with ServerProcess(self.member.command(), 'refusal') as refused:
+            self.assertEqual(refused.wait(START_SECONDS_MAX), 1)
+            self.assertIn('`lockstep snapshot export FILE --skip-damaged --data-dir data`', refused.output())
+        self.assertIn('Add --skip-damaged', self.tool('snapshot export backup --data-dir data', 1))
+        said = self.tool('snapshot export backup --skip-damaged --data-dir data')
+        self.assertRegex(said, r'key "lost" at revision \d+; it was the current value.*\n.*key "old" at revision \d+; it was no longer')
+        self.assertEqual(self.serve_export(), {b'a': b'precious', b'b': b'x' * 600, b'old': b'new'})
+        self.assertIn('has been compacted', run_etcdctl(self.plain, 'get', 'old', '--rev', '3').stderr)
+
+    def test_an_export_only_reads_the_directory(self) -> None:
+        self.assertIn('its member is running', self.tool('snapshot export backup --data-dir data', 1))
+        self.member.stop()
+        os.remove('data/LOCK')
+        paths = [Path('data'), *Path('data').rglob('*')]
+        for path in paths:
+            path.chmod(0o500 if path.is_dir() else 0o400)
+        self.tool('snapshot export backup --data-dir data')
+        self.assertCountEqual(Path('data').rglob('*'), paths[1:])  # root could write in spite of the modes
+        for path in paths:
+            path.chmod(0o700)
+        self.assertEqual(self.serve_export(), {b'a': b'precious'})
 
     def test_global_flags_stand_anywhere(self) -> None:
         self.tool(f'--endpoints {self.plain} --debug snapshot --dial-timeout=30s save file --command-timeout 1m -w table')

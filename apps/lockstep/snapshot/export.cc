@@ -13,11 +13,12 @@
 #include <vector>
 
 #include "apps/daemon/directory/markers.h"
-#include "apps/daemon/directory/paths.h"
-#include "apps/daemon/directory/volume_names.h"
 #include "apps/lockstep/snapshot/commands.h"
+#include "apps/lockstep/snapshot/member_copy.h"
 #include "apps/lockstep/snapshot/part_file.h"
+#include "apps/lockstep/snapshot/skipping_rows.h"
 #include "core/api/membership.pb.h"
+#include "core/base/text.h"
 #include "core/etcd/backup/backup_writer.h"
 #include "core/etcd/command.h"
 #include "core/etcd/config.h"
@@ -26,6 +27,9 @@
 #include "core/node/server/options.h"
 #include "core/replica/command.h"
 #include "io/real/world.h"
+#include "storage/sqlite/directory.h"
+#include "storage/sqlite/salvage.h"
+#include "storage/wal/salvage.h"
 #include "storage/wal/wal.h"
 
 namespace lockstep {
@@ -35,6 +39,17 @@ namespace {
 struct Exported {
   base::EntryId last;  // of the member's log
   std::int64_t revision = 0;
+  Skipped skipped;
+  std::vector<std::string> unreadable_files;
+};
+
+// What an export does about damage.
+enum class Damage : std::uint8_t {
+  fails,
+  skipped,
+  // Damage in the middle of SQLite's `-wal` hides the later commits, although the database may have them all. The store's checks at the
+  // start show whether it is complete without that file.
+  skipped_without_store_wal,
 };
 
 // Runs etcd's state machine on the files of one directory, without Raft.
@@ -43,10 +58,8 @@ class OfflineMember final : private replica::StateMachineListener,
                             private node::CommitWait,
                             private sqlite::RowWork {
  public:
-  OfflineMember(const io::real::DataDirectory& directory, PartFile& file)
-      : world_(directory, {.level = io::Level::error}),
-        file_(file),
-        machine_(world_.world(), node::store_options(etcd::ServerConfig().tuning)) {
+  OfflineMember(const io::real::DataDirectory& directory, PartFile& file, Damage damage)
+      : world_(directory, {.level = io::Level::error}), file_(file), damage_(damage), machine_(world_.world(), store_options_) {
     world_.disk().skip_syncs();  // the files are a temporary copy
   }
   OfflineMember(const OfflineMember&) = delete;
@@ -54,15 +67,21 @@ class OfflineMember final : private replica::StateMachineListener,
   ~OfflineMember() override { world_.abandon(); }
 
   base::Result<Exported> write_backup() {
-    const base::Result<wal::Recovered> log = wal::recover(world_.disk(), world_.world().random, {}, {});
+    const base::Result<wal::Recovered> log = recover_log();
     if (!log) return base::fail(log.error());
     const wal::State& state = log->state;
     if (state.last() == base::EntryId())
       return base::fail(base::Code::invalid, "this member has received no data yet; export another member");
     const base::Result<std::vector<node::RepairRecord>> repairs = node::read_repairs(world_.disk());
     if (!repairs) return base::fail(repairs.error());
-    if (const node::RepairRecord* const fence = node::find_fence(*repairs, state.identity.member, state.store_mark.generation))
-      return base::fail(base::Code::damaged, "this member has fenced its store (" + fence->reason + "); export another member");
+    const node::RepairRecord* const fence = node::find_fence(*repairs, state.identity.member, state.store_mark.generation);
+    // No checksum shows which values of a diverged store are wrong.
+    const bool has_diverged = fence != nullptr && fence->cause == node::RepairCause::divergence;
+    if (has_diverged || (fence != nullptr && damage_ == Damage::fails)) {
+      return base::fail(has_diverged ? base::Code::invalid : base::Code::damaged,
+                        "this member has fenced its store (" + fence->reason + "); export another member");
+    }
+    if (base::Status salvaged = salvage_store(state.store_mark); !salvaged) return base::fail(salvaged.error());
     machine_.set_identity(state.identity.cluster, state.identity.member);
     machine_.open(state.store_mark, state.start.last_dropped.index.next(), *this, *this);
     wait();
@@ -80,10 +99,27 @@ class OfflineMember final : private replica::StateMachineListener,
     if (base::Status submitted = rows_->submit(*this); !submitted) return base::fail(submitted.error());
     wait();
     if (!status_) return base::fail(status_.error());
-    return Exported{state.last(), machine_.revision()};
+    return Exported{state.last(), machine_.revision(), std::move(skipped_), {}};
   }
 
  private:
+  base::Result<wal::Recovered> recover_log() {
+    base::Result<wal::Recovered> log = wal::recover(world_.disk(), world_.world().random, {}, {});
+    if (log || log.error().code != base::Code::damaged || damage_ == Damage::fails) return log;
+    // This loses nothing: it works only if the store holds the entries of the damaged segments.
+    if (!wal::drop_history(world_.disk(), world_.world().random, {})) return log;
+    return wal::recover(world_.disk(), world_.world().random, {}, {});
+  }
+
+  base::Status salvage_store(const base::StoreMark& mark) {
+    if (damage_ == Damage::fails) return {};
+    if (damage_ == Damage::skipped_without_store_wal) {
+      const std::string store = sqlite::directory_of(store_options_.directory_prefix, mark.generation);
+      if (base::Status removed = world_.disk().remove(store + "/db-wal"); !removed) return removed;
+    }
+    return sqlite::salvage(world_.disk(), world_.world().random, store_options_, mark, damaged_value_placeholder());
+  }
+
   // The whole log counts, because the commit index on disk lags behind what clients have seen.
   void apply(const base::Entry& entry) {
     base::Result<replica::Effect> effect;
@@ -116,8 +152,11 @@ class OfflineMember final : private replica::StateMachineListener,
     run_command(etcd::CommandKind::downgrade, membershippb::DowngradeInfoSetRequest());
   }
 
-  base::Status run(sqlite::Rows& rows) override {
+  base::Status run(sqlite::Rows& stored) override {
     constexpr std::size_t kPieceBytes = 1U << 20U;
+    SkippingRows rows(stored);
+    if (base::Status found = damage_ == Damage::fails ? base::Status() : rows.find_damaged_values(); !found) return found;
+    skipped_ = rows.skipped();
     base::Result<bool> has_more = true;
     while (has_more && *has_more) has_more = writer_->measure_some(rows);
     if (has_more) has_more = true;
@@ -144,35 +183,37 @@ class OfflineMember final : private replica::StateMachineListener,
 
   io::real::RealWorld world_;
   PartFile& file_;
+  const Damage damage_;
+  const sqlite::BackendOptions store_options_ = node::store_options(etcd::ServerConfig().tuning);
   etcd::StateMachine machine_;
   std::unique_ptr<sqlite::RowSnapshot> rows_;
   std::optional<etcd::BackupWriter> writer_;
+  Skipped skipped_;
   base::Status status_;  // the first error
   bool is_complete_ = false;
 };
 
-base::Status copy_member_files(const std::filesystem::path& from, const std::filesystem::path& to) {
+// Replaces whatever is at `copy_path` with a copy of the member, and exports that.
+base::Result<Exported> export_copy(const std::string& path, const std::string& copy_path, PartFile& file, Damage damage) {
   std::error_code error;
-  for (const std::string& directory : shell::list_directory(from).value_or(std::vector<std::string>())) {
-    if (directory != "wal" && directory != node::kRepairsDirectory && !directory.starts_with("store-")) continue;
-    const base::Result<std::vector<std::string>> names = shell::list_directory(from / directory);
-    if (!names) return base::fail(names.error());
-    std::filesystem::create_directory(to / directory, error);
-    for (const std::string& name : *names) {
-      if (!error && !shell::is_of_volume(name)) std::filesystem::copy_file(from / directory / name, to / directory / name, error);
-    }
-    if (error) return base::fail(base::Code::io, "cannot make a temporary copy in " + to.string() + ": " + error.message());
-  }
-  return {};
+  std::filesystem::remove_all(copy_path, error);
+  const base::Result<io::real::DataDirectory> copy = io::real::DataDirectory::open(copy_path);
+  if (!copy) return base::fail(copy.error());
+  const base::Result<std::vector<std::string>> unreadable =
+      copy_member_files(path, copy_path, damage == Damage::fails ? Unreadable::fails : Unreadable::becomes_zeros);
+  if (!unreadable) return base::fail(unreadable.error());
+  base::Result<Exported> exported = OfflineMember(*copy, file, damage).write_backup();
+  if (exported) exported->unreadable_files = *unreadable;
+  return exported;
 }
 
-base::Result<Exported> export_member(const std::string& path, const std::string& target) {
+base::Result<Exported> export_member(const std::string& path, const std::string& target, bool skips_damage) {
   std::error_code error;
   if (std::filesystem::is_directory(path + "/member/snap", error)) return base::fail(base::Code::invalid, "it holds etcd's data already");
   if (!std::filesystem::is_directory(path + "/wal", error))
     return base::fail(base::Code::invalid, "it has no WAL; pass lockstepd's --data-dir, with the disk of its --wal-dir mounted");
   if (!shell::service_of(path).empty()) return base::fail(base::Code::invalid, "it belongs to a service, whose data etcd cannot restore");
-  const base::Result<io::real::DataDirectory> member = io::real::DataDirectory::open(path);
+  const base::Result<io::real::DataDirectory> member = io::real::DataDirectory::open_read_only(path);
   if (!member && member.error().code == base::Code::unavailable)
     return base::fail(base::Code::unavailable, "its member is running; stop it, or use `lockstep snapshot save`");
   if (!member) return base::fail(member.error());
@@ -180,20 +221,40 @@ base::Result<Exported> export_member(const std::string& path, const std::string&
   if (!file) return base::fail(file.error());
 
   const std::string copy_path = target + ".part-copy";
-  std::filesystem::remove_all(copy_path, error);  // from an export that was killed
-  const base::Result<io::real::DataDirectory> copy = io::real::DataDirectory::open(copy_path);
-  const base::Status copied = copy ? copy_member_files(path, copy_path) : base::fail(copy.error());
-  base::Result<Exported> exported = copied ? OfflineMember(*copy, *file).write_backup() : base::fail(copied.error());
+  base::Result<Exported> exported = export_copy(path, copy_path, *file, skips_damage ? Damage::skipped : Damage::fails);
+  if (skips_damage && !exported && exported.error().code == base::Code::damaged && file->is_empty()) {
+    base::Result<Exported> second = export_copy(path, copy_path, *file, Damage::skipped_without_store_wal);
+    if (second) exported = std::move(second);
+  }
   std::filesystem::remove_all(copy_path, error);
   if (const base::Status finished = exported ? file->finish() : base::Status(); !finished) return base::fail(finished.error());
   return exported;
 }
 
+void print_losses(const Exported& exported) {
+  for (const std::string& path : exported.unreadable_files) {
+    const char* const risk = path.starts_with("wal/") ? "; the last writes may be missing" : "";
+    std::printf("Skipped unreadable sectors of %s%s\n", path.c_str(), risk);
+  }
+  for (const auto& [key, value] : exported.skipped.keys) {
+    std::printf("Skipped the damaged value of key \"%s\" at revision %s; %s\n", base::escaped(key).c_str(),
+                std::to_string(value.revision).c_str(),
+                value.is_current ? "it was the current value, so the backup lacks this key" : "it was no longer the current value");
+  }
+  if (exported.skipped.compacted > 0)
+    std::printf("The backup has no history before revision %s\n", std::to_string(exported.skipped.compacted).c_str());
+}
+
 int export_snapshot(const runs::Flags& flags) {
   if (flags.words().size() != 1 || flags.words()[0].empty() || flags.text("data-dir").empty())
     return snapshot_usage_error("snapshot export expects one argument <filename>, and --data-dir");
-  const base::Result<Exported> exported = export_member(flags.text("data-dir"), flags.words()[0]);
-  if (!exported) return snapshot_error(kSnapshotFailed, "cannot export " + flags.text("data-dir") + ": " + exported.error().detail);
+  const base::Result<Exported> exported = export_member(flags.text("data-dir"), flags.words()[0], flags.has("skip-damaged"));
+  if (!exported) {
+    const bool may_skip = exported.error().code == base::Code::damaged && !flags.has("skip-damaged");
+    return snapshot_error(kSnapshotFailed, "cannot export " + flags.text("data-dir") + ": " + exported.error().detail +
+                                               (may_skip ? ". Add --skip-damaged to save what is intact" : ""));
+  }
+  print_losses(*exported);
   std::printf("Snapshot saved at %s\nRevision %s; the member's log ends at term %s, index %s\n", flags.words()[0].c_str(),
               std::to_string(exported->revision).c_str(), base::to_text(exported->last.term).c_str(),
               base::to_text(exported->last.index).c_str());
@@ -209,8 +270,9 @@ runs::Command snapshot_export_command() {
           .description =
               "Writes everything in a stopped lockstepd member's store and WAL as a backup for etcd 3.4 to 3.7 or for Lockstep. "
               "Of a stopped cluster, only the voting member with the highest term, and then the highest index, is certain to have "
-              "every acknowledged write. The command needs space for a temporary copy of the member beside FILE.",
-          .flags = {{"data-dir", "DIR", "the member's data directory"}},
+              "every acknowledged write. The command only reads the directory, and needs space for a temporary copy of it beside FILE.",
+          .flags = {{"data-dir", "DIR", "the member's data directory"},
+                    {"skip-damaged", "", "leave out damaged values and the history before them, and print their keys"}},
           .example = "snapshot export backup.db --data-dir /var/lib/etcd",
           .exit_codes = "0 the backup was saved; 1 it failed; 128 invalid command line.",
           .run = export_snapshot,

@@ -64,6 +64,7 @@ PartFile::~PartFile() {
 }
 
 base::Status PartFile::write(std::string_view bytes) {
+  is_empty_ = is_empty_ && bytes.empty();
   while (!bytes.empty()) {
     const ssize_t written = ::write(file_.get(), bytes.data(), bytes.size());
     if (written < 0 && errno == EINTR) continue;

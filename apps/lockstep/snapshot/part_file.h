@@ -19,6 +19,7 @@ class PartFile {
   ~PartFile();
 
   base::Status write(std::string_view bytes);
+  bool is_empty() const { return is_empty_; }
   // Syncs and renames the file. Requires: no earlier call has failed.
   base::Status finish();
 
@@ -28,6 +29,7 @@ class PartFile {
 
   std::string path_;
   io::real::Descriptor file_;  // holds the lock; closed after finish() or a move
+  bool is_empty_ = true;
 };
 
 }  // namespace lockstep
