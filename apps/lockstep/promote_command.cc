@@ -98,6 +98,10 @@ base::Result<etcd::PromotionOptions> promotion_options(const runs::Flags& flags,
 std::string promotion_text(const standby::State& state) {
   const std::string revision = std::to_string(state.revision());
   if (state.phase() != standby::PROMOTED) return "No promotion is in progress, and the source is not fenced.";
+  if (state.bumped_revision() == 0 && state.skips_wait()) {
+    return "Promoted at revision " + revision +
+           ". The cluster takes writes.\nStop the source soon, and disarm none of its alarms: on etcd 3.5, disarming NOSPACE lifts the fence too.";
+  }
   if (state.bumped_revision() == 0)
     return "Promoted at revision " + revision + ". The cluster takes writes. Do not start the source again.";
   return "Promoted by force. The cluster has the source's data up to revision " + revision +

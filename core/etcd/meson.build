@@ -33,7 +33,8 @@ etcd_sources = files(
   'watch/watch_service.cc', 'watch/watch_stream.cc',
   'standby/change_stream.cc', 'standby/connection.cc', 'standby/follower.cc', 'standby/lease_copy.cc', 'standby/own_rows.cc',
   'standby/promotion.cc', 'standby/session.cc', 'standby/silence_check.cc', 'standby/snapshot_copy.cc', 'standby/snapshot_file.cc',
-  'standby/source_link.cc', 'standby/status.cc',
+  'standby/source_link.cc', 'standby/status.cc', 'standby/endpoint_probe.cc', 'standby/majority_check.cc', 'standby/shared_history.cc',
+  'standby/source_member.cc',
   'import/import_announcer.cc', 'import/import_record.cc',  # the rest of that folder is a library of its own
 )
 ui_files = files('ui/page.html', 'ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
@@ -65,6 +66,6 @@ test('etcd', executable('etcd_test',
   'discovery/register_client_test.cc',
   'maintenance/snapshot_operation_test.cc',
   'restore/file_hash_test.cc', 'restore/restore_test.cc',
-  'tracing/busy_groups_test.cc', 'tracing/key_groups_test.cc', 'ui/pages_test.cc', 'state/apply_standby_test.cc',
+  'tracing/busy_groups_test.cc', 'tracing/key_groups_test.cc', 'ui/pages_test.cc', 'state/apply_standby_test.cc', 'standby/source_member_test.cc',
   implicit_include_directories: false,
   dependencies: [etcd_dep, io_sim_dep, test_dep]), timeout: 120)

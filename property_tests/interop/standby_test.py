@@ -7,6 +7,7 @@ SOURCE is lockstepd, or etcd 3.5 or later with etcdutl beside it.
 """
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -25,10 +26,12 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from etcdctl import etcdctl, leader_of, retry_etcdctl, start_etcdctl, start_watch  # noqa: E402
-from member import environment, free_port, metric, wait_until  # noqa: E402
+from member import ServerProcess, environment, free_port, metric, wait_until  # noqa: E402
 
 LOCKSTEPD, LOCKSTEP, SOURCE = (os.path.abspath(path) for path in sys.argv[1:4])
 ETCDUTL = LOCKSTEP if SOURCE == LOCKSTEPD else os.path.join(os.path.dirname(SOURCE), 'etcdutl')
+SOURCE_VERSION = subprocess.run([SOURCE, '--version'], stdout=subprocess.PIPE, text=True, check=True).stdout
+MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../docs/operating/standby.md')
 
 
 def run(*command: str) -> 'subprocess.CompletedProcess[str]':
@@ -40,13 +43,14 @@ def contents(endpoints: str, *flags: str) -> tuple[int, Any]:
     return response['header']['revision'], response.get('kvs')
 
 
-class StalledHash:
-    """A gRPC proxy that notes each method, and holds HashKV requests until `fail` is set."""
+class GrpcProxy:
+    """Forwards calls to the endpoints in turn, and notes each method. It holds the calls of the method `held` until `fail` is set."""
 
-    def __init__(self, url: str) -> None:
+    def __init__(self, endpoints: str, held: str = '') -> None:
         self.methods: list[str] = []
+        self.held = held
         self.fail = threading.Event()
-        self.channel = grpc.insecure_channel(url.removeprefix('http://'))
+        self.channels = [grpc.insecure_channel(endpoint) for endpoint in endpoints.split(',')]
         self.server = grpc.server(ThreadPoolExecutor(16), handlers=[self])
         self.endpoint = f'127.0.0.1:{self.server.add_insecure_port("127.0.0.1:0")}'
         self.server.start()
@@ -54,11 +58,11 @@ class StalledHash:
     def service(self, details: Any) -> Any:
         def forward(requests: Iterator[bytes], context: Any) -> Iterator[bytes]:
             self.methods.append(details.method.rpartition('/')[2])
-            if details.method.endswith('/HashKV'):
+            if details.method.endswith('/' + self.held):
                 self.fail.wait()
-                context.abort(grpc.StatusCode.UNAVAILABLE, 'the hash has failed')
+                context.abort(grpc.StatusCode.UNAVAILABLE, 'the call has failed')
             try:
-                yield from self.channel.stream_stream(details.method)(requests)
+                yield from self.channels[len(self.methods) % len(self.channels)].stream_stream(details.method)(requests)
             except grpc.RpcError as error:
                 context.abort(error.code(), error.details())
         return grpc.stream_stream_rpc_method_handler(forward)
@@ -66,7 +70,8 @@ class StalledHash:
     def close(self) -> None:
         self.fail.set()
         self.server.stop(0).wait()
-        self.channel.close()
+        for channel in self.channels:
+            channel.close()
 
 
 class StandbyTest(unittest.TestCase):
@@ -114,15 +119,19 @@ class StandbyTest(unittest.TestCase):
             return any(one['cause'] == cause and text in one['seen'] for one in findings)
         wait_until(is_found, f'{cause}: {text}')
 
+    def restore_member(self, name: str, backup: str, *flags: str) -> None:
+        directory = os.path.join(self.source.directory, name)
+        shutil.rmtree(directory)
+        peers = ','.join(f'{one}={self.source.peer_url(one)}' for one in self.source.names)
+        done = run(ETCDUTL, 'snapshot', 'restore', backup, '--data-dir', directory, '--name', name, '--initial-cluster', peers,
+                   '--initial-cluster-token=test', '--initial-advertise-peer-urls', self.source.peer_url(name), *flags)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.source.start(name)
+
     def restore_source(self, backup: str, *flags: str) -> None:
         """It keeps its cluster ID."""
         self.source.kill('m0')
-        directory, peer = os.path.join(self.source.directory, 'm0'), self.source.peer_url('m0')
-        shutil.rmtree(directory)
-        done = run(ETCDUTL, 'snapshot', 'restore', backup, '--data-dir', directory, '--name=m0', f'--initial-cluster=m0={peer}',
-                   '--initial-cluster-token=test', '--initial-advertise-peer-urls', peer, *flags)
-        self.assertEqual(done.returncode, 0, done.stdout)
-        self.source.start('m0')
+        self.restore_member('m0', backup, *flags)
         retry_etcdctl(self.source.endpoints, 'get', 'a')
 
     def test_it_follows_through_a_leader_change_and_is_promoted(self) -> None:
@@ -245,7 +254,7 @@ class StandbyTest(unittest.TestCase):
             self.wait_until_verified()
 
     def test_a_slow_hash_is_not_accompanied_by_reads_and_a_failed_one_is_not_repeated(self) -> None:
-        proxy = StalledHash(self.start(SOURCE, 1).endpoints)
+        proxy = GrpcProxy(self.start(SOURCE, 1).endpoints, held='HashKV')
         self.addCleanup(proxy.close)
         self.start(LOCKSTEPD, 1, '--standby-source', proxy.endpoint, '--standby-check-interval=1h')
         wait_until(lambda: 'HashKV' in proxy.methods and proxy.methods[-3:] == ['MemberList'] * 3, 'heartbeats that read no key')
@@ -260,6 +269,134 @@ class StandbyTest(unittest.TestCase):
         self.standby.flags += ['--standby-source', self.start(SOURCE, 1).endpoints]
         self.standby.start('m0')
         self.wait_for_finding('standby-lagging', 'but this standby follows cluster')
+
+    def test_it_does_not_follow_a_new_cluster_with_the_same_ids(self) -> None:
+        self.start_both()
+        before = contents(self.url)
+        for write_count, is_compacted in ((50, False), (150, True)):  # the standby needs a watch, and then a snapshot
+            self.standby.kill('m0')
+            self.source.kill('m0')
+            shutil.rmtree(os.path.join(self.source.directory, 'm0'))
+            self.source.start('m0')
+            self.source.wait_until_ready()
+            with grpc.insecure_channel(self.source.endpoints) as channel:
+                # The new cluster overtakes the old one, in its revision and in the lead of its Raft index.
+                for number in range(write_count):
+                    rpc.KVStub(channel).Put(rpc.PutRequest(key=b'%d' % number, value=b'%d' % write_count), timeout=60)
+                    rpc.KVStub(channel).DeleteRange(rpc.DeleteRangeRequest(key=b'none'), timeout=60)
+            if is_compacted:
+                self.at_source('compact', str(write_count))
+            self.standby.start('m0')
+            self.wait_for_finding('standby-stopped', 'are not those that the standby has copied')
+            self.assertEqual(contents(self.url), before)
+            self.start_standby()
+            self.wait_until_verified()
+            before = contents(self.url)
+
+    def test_a_standby_with_the_ids_and_urls_of_its_source_is_promoted(self) -> None:
+        own = f'http://127.0.0.1:{free_port()}'
+        self.source = self.start(SOURCE, 1, '--advertise-client-urls', own)
+        peer = self.source.peer_url('m0')
+        self.at_source('put', 'a', 'b')
+        self.start_standby('--listen-client-urls', own, '--initial-advertise-peer-urls', peer, f'--initial-cluster=m0={peer}')
+        self.url = own
+        self.wait_until_verified()
+        self.promote(0, 'Promoted', '--exec', self.kill_source())
+
+    def test_a_suspended_source_is_alive(self) -> None:
+        self.start_both()
+        self.source.pause('m0')
+        promote = self.enterContext(ServerProcess([LOCKSTEP, 'promote', self.url, '--force'], os.path.join(self.folder, 'promote.log')))
+        self.standby.processes['m0'].wait_for_log('standby waits for a member of its source')
+        self.source.kill('m0')
+        self.assertEqual(promote.wait(60), 0)
+
+    def test_it_refuses_a_balancer_of_calls(self) -> None:
+        self.source = self.start(SOURCE, 3)
+        proxy = GrpcProxy(self.source.endpoints)
+        self.addCleanup(proxy.close)
+        self.url = self.start(LOCKSTEPD, 1, '--standby-source', proxy.endpoint).client_url('m0')
+        self.wait_for_finding('standby-lagging', "name the members' own addresses")
+
+    @unittest.skipIf(SOURCE == LOCKSTEPD, 'Lockstep members find a divergence themselves')
+    def test_a_diverged_member_is_neither_copied_nor_promoted(self) -> None:
+        # The members advertise a closed port, so a standby reaches only those that it is given.
+        self.source = self.start(SOURCE, 3, f'--advertise-client-urls=http://127.0.0.1:{free_port()}')
+        backups = {}
+        for value in ('wrong', 'right'):
+            single = self.start(LOCKSTEPD, 1)
+            etcdctl(single.endpoints, 'put', 'a', value)
+            backups[value] = os.path.join(self.folder, value + '.db')
+            etcdctl(single.endpoints, 'snapshot', 'save', backups[value])
+        for name in self.source.names:
+            self.source.kill(name)
+        for name in self.source.names:
+            self.restore_member(name, backups['wrong' if name == 'm0' else 'right'])
+        self.source.wait_until_ready()
+        self.start_standby()
+        self.wait_until_verified()
+        self.assertEqual(etcdctl(self.url, 'get', 'a', '--consistency=s'), 'a\nright\n')
+
+        self.start_standby('--standby-source', self.source.client_url('m0'))
+        self.wait_until_verified()
+        self.standby.kill('m0')
+        self.standby.flags += ['--standby-source', self.source.endpoints]
+        self.standby.start('m0')
+        self.standby.wait_until_ready()
+        self.promote(1, 'source', '--no-wait')
+        self.assertEqual(self.standby.count_logged('standby fences its source'), 0)
+
+    def test_a_deletion_at_the_compacted_revision_is_not_lost(self) -> None:
+        self.start_both()
+        self.standby.kill('m0')
+        etcdctl(self.source.endpoints, 'txn', stdin='\ndel b\nput c new\n\n\n')
+        self.at_source('compact', '7', '--physical')
+        self.standby.start('m0')
+        self.wait_until_verified()
+        self.assertEqual(contents(self.url), contents(self.source.endpoints))
+
+    @unittest.skipUnless('etcd Version: 3.5.' in SOURCE_VERSION, 'later releases keep their alarms apart')
+    def test_a_nospace_alarm_does_not_replace_the_fence(self) -> None:
+        self.start_both()
+        self.promote(1, 'the command of --exec failed', '--exec', 'false')
+        self.assertEqual(self.at_source('alarm', 'list'), '')
+        self.promote(0, 'disarm none of its alarms', '--no-wait')
+        with grpc.insecure_channel(self.source.endpoints) as channel:
+            for action in (rpc.AlarmRequest.ACTIVATE, rpc.AlarmRequest.DEACTIVATE):
+                rpc.MaintenanceStub(channel).Alarm(rpc.AlarmRequest(action=action, memberID=1, alarm=rpc.NOSPACE), timeout=60)
+                self.assertRaisesRegex(AssertionError, 'corrupt', self.at_source, 'del', 'a')
+
+    @unittest.skipUnless(shutil.which('haproxy'), 'needs haproxy')
+    def test_clients_of_the_manuals_proxy_return_to_the_source(self) -> None:
+        self.source = self.start(SOURCE, 1)
+        behind, front = f'127.0.0.1:{free_port()}', f'127.0.0.1:{free_port()}'
+        self.start_standby('--standby-source', behind)
+        with open(MANUAL, encoding='utf-8') as manual:
+            config = re.findall(r'^ +listen etcd\n(?: +\S.*\n)+', manual.read(), re.MULTILINE)[0]
+        for old, new in (('10.0.0.100:2379', front), ('10.0.0.1:2379', self.source.endpoints), ('10.0.1.1:2379', self.standby.endpoints)):
+            config = config.replace(old, new)
+        # The standby reaches its source through a second proxy, which accepts connections even after the source has stopped.
+        config += f'listen source\n  bind {behind}\n  retries 0\n  server old {self.source.endpoints}\n'
+        path = os.path.join(self.folder, 'haproxy.cfg')
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write(config)
+        self.enterContext(ServerProcess(['haproxy', '-db', '-n', '100', '-f', path], os.path.join(self.folder, 'haproxy.log')))
+        self.wait_until_verified()
+        client = rpc.KVStub(self.enterContext(grpc.insecure_channel(front)))
+
+        def put() -> str:
+            try:
+                client.Put(rpc.PutRequest(key=b'a'), timeout=5)
+            except grpc.RpcError as error:
+                return str(error.details())
+            return 'ok'
+        self.source.kill('m0')
+        wait_until(lambda: 'standby' in put(), 'the client to reach the standby')
+        self.source.start('m0')
+        wait_until(lambda: put() == 'ok', 'the client to return to the source')
+        self.wait_until_verified()
+        self.promote(0, 'Promoted', '--exec', self.kill_source())
+        wait_until(lambda: put() == 'ok', 'the client to reach the promoted cluster')
 
     def test_a_cluster_with_data_does_not_become_a_standby(self) -> None:
         cluster = self.start(LOCKSTEPD, 1)

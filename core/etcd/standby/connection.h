@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/etcd/errors.h"
 #include "core/node/parse.h"
@@ -14,6 +15,15 @@
 namespace etcd {
 
 using Then = std::function<void()>;
+
+inline constexpr std::string_view kRangePath = "/etcdserverpb.KV/Range";
+inline constexpr std::string_view kWatchPath = "/etcdserverpb.Watch/Watch";
+inline constexpr std::string_view kIsProxyAdvice = "this is a gRPC proxy or balancer; name the members' own addresses in --standby-source";
+
+// The cheapest linearizable read that there is.
+etcdserverpb::RangeRequest empty_read();
+// Parses only the header, which every response of etcd begins with. The result is empty if there is none.
+etcdserverpb::ResponseHeader header_of_response(std::string_view response);
 
 inline bool is_error(const rpc::Status& status, ErrorId error) { return status.message == wire_error(error).text; }
 
@@ -38,10 +48,19 @@ class Connection {
   void close() { channel_.reset(); }
   bool is_closed() const { return !channel_; }
   bool is_connected() const { return channel_ && channel_->is_connected(); }
-  void add_metadata(std::string_view key, std::string value) { options_.metadata.emplace_back(key, std::move(value)); }
+  void add_metadata(std::string_view key, std::string value) { metadata_.emplace_back(key, std::move(value)); }
 
-  // Also succeeds without a user, or if authentication is disabled.
+  // From now on a unary call fails if another member responds to it than to the earlier ones.
+  void require_one_member() { requires_one_member_ = true; }
+  // The IDs of that member; 0 before its first response.
+  std::uint64_t member() const { return member_; }
+  std::uint64_t cluster() const { return cluster_; }
+
+  // Also succeeds without a user, or if authentication is disabled. If the token expires later, a unary call logs in again and is
+  // repeated once. Open streams go on, since a server checks the token only when they start.
   void log_in(const std::string& user, const std::string& password, Then then);
+  // Works without a login or a leader, since even a refused watch returns the ID. Reports 0 if there is no response. Call it only once.
+  void read_cluster_id(std::function<void(std::uint64_t)> then);
 
   template <typename Response>
   void call(std::string_view path, const google::protobuf::MessageLite& request, std::function<void(const Response&)> then,
@@ -70,10 +89,23 @@ class Connection {
     std::string response;
   };
 
+  void renew_token(OnStatus then);
+  void send(std::string_view path, std::string_view request, base::Duration timeout, OnResult then);
+  rpc::CallOptions call_options(std::optional<base::Instant> deadline) const;
+  rpc::Status check_member(std::string_view response);
+
   io::Clock& clock_;
   const base::Duration timeout_;
   const OnStatus on_error_;
-  rpc::CallOptions options_;
+  std::vector<std::pair<std::string, std::string>> metadata_;
+  std::string login_request_;  // empty: there is no user
+  std::string token_;
+  std::uint64_t login_count_ = 0;
+  std::vector<OnStatus> awaiting_token_;  // not empty exactly while a login is in flight
+  bool requires_one_member_ = false;
+  std::uint64_t member_ = 0;
+  std::uint64_t cluster_ = 0;
+  Stream identity_;
   std::list<Call> calls_;
   std::optional<rpc::Channel> channel_;
 };

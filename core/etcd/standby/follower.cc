@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/etcd/standby/own_rows.h"
 #include "core/etcd/standby/status.h"
 #include "core/node/level_list.h"
@@ -51,6 +52,7 @@ void Follower::cancel_sessions() {
 
 void Follower::on_end_of_turn() {
   const base::Instant now = context_.world.clock.now();
+  check_invariants();
   if (state().phase() != phase_ || state().fence() != fence_) on_new_phase();
   open_port();
   context_.standby_lag.reset();
@@ -58,6 +60,21 @@ void Follower::on_end_of_turn() {
   if (has_work) lead();
   else static_cast<void>(link_.is_free(now));  // releases a snapshot's file
   if (!is_armed() && (has_work || !listen_error_.empty())) context_.world.clock.arm(*this, now + kFollowerTick);
+}
+
+void Follower::check_invariants() {
+  const standby::State& now = state();
+  if (now.phase() == standby::NONE) return;
+  const std::int64_t visible = to_signed(context_.machine.store().current());
+  ASSERT(now.revision() >= revision_);
+  revision_ = now.revision();
+  ASSERT(now.revision() <= now.last_main());
+  ASSERT(now.first_fence() <= now.fence());
+  ASSERT(now.fence() >= fence_);
+  ASSERT(now.phase() >= phase_ || now.fence() > fence_);  // only an abort leads back
+  ASSERT(phase_ < standby::FORCING || now.fence() == fence_);
+  if (now.phase() == standby::PROMOTED) ASSERT(visible >= now.last_main());
+  else ASSERT(visible == now.revision());
 }
 
 void Follower::on_new_phase() {
@@ -89,7 +106,7 @@ void Follower::lead() {
   const base::Instant now = context_.world.clock.now();
   context_.standby_lag = {std::max<std::int64_t>(memory_.source_revision - state().revision(), 0), now - memory_.current_at};
   if (context_.machine.members().level() < node::Level::standby) return;
-  if (link_.is_free(now) && (state().report().stopped().empty() || phase_ == standby::FORCING)) follow();
+  if (link_.is_free(now) && (state().report().stopped().empty() || phase_ == standby::FORCING || may_have_fence())) follow();
   if (link_.part) link_.part->wake();
   // A snapshot that is being loaded is newer than the standby's data, so a forced promotion waits for it.
   const bool is_waiting = (phase_ == standby::WAITING || phase_ == standby::FORCE_WAITING) && !(link_.part && link_.part->is_loading());
@@ -98,14 +115,21 @@ void Follower::lead() {
   silence_.part.emplace(silence_.session.emplace(context_, [](const std::string& /*problem*/) {}));
 }
 
+bool Follower::may_have_fence() const { return is_fencing_phase(state().phase()) || state().report().lifted_below() < state().fence(); }
+
 void Follower::follow() {
   Session& session = link_.session.emplace(context_, [this](const std::string& problem) { on_session_end(problem); });
-  // One failure is normal: a token expires, or a member restarts.
+  // One failure is normal: a member restarts, or its connection breaks.
   if (memory_.failures > 1) session.report.set_problem(problem_);
+  if (!memory_.reason_to_stop.empty()) session.report.set_stopped(memory_.reason_to_stop);
   session.begin([this, &session] {
     const std::vector<io::Address>& source = context_.config.standby.source;
     if (state().phase() == standby::FORCING) return force_promotion(session);
-    if (!state().report().stopped().empty()) return session.end({});
+    // A standby that has stopped following can never finish a promotion, but must not leave its source fenced.
+    const std::string& stopped = state().report().stopped();
+    if (!stopped.empty() && !may_have_fence()) return session.end({});
+    if (!stopped.empty() && is_fencing_phase(state().phase()))
+      return session.propose(session.transition(standby::FOLLOWING, stopped), [&session] { session.end({}); });
     if (source.empty()) return session.end("the standby's leader " + context_.config.name + " was started without --standby-source");
     link_.part.emplace(session, memory_, source[endpoint_ % source.size()]);
   });
@@ -122,9 +146,7 @@ void Follower::on_session_end(const std::string& problem) {
   context_.world.observer.log(io::Level::warn, "standby cannot follow its source, and tries again", {{"error", problem_}});
   ++endpoint_;
   if (++memory_.failures <= context_.config.standby.source.size()) return;
-  // Snapshots that keep failing take at most 20 MB/s from the source.
-  const auto wasted = static_cast<std::int64_t>(link_.part ? link_.part->downloaded_bytes() : 0);
-  link_.next_at = link_.next_at + std::chrono::seconds(1) + wasted * std::chrono::nanoseconds(50);
+  link_.next_at = link_.next_at + std::chrono::seconds(1) + (link_.part ? link_.part->rest_after_failure() : base::Duration());
 }
 
 }  // namespace etcd

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "io/work_list.h"
 
 namespace etcd {
@@ -10,6 +11,8 @@ namespace {
 
 // It follows all rows that the source can have at that revision.
 void add_own_row(const standby::State& state, std::int64_t revision, std::string record, standby::Step& step) {
+  ASSERT(revision > state.revision());  // published rows never change
+  ASSERT(revision >= state.last_main());
   constexpr std::int64_t kFirstOwnSub = std::int64_t{1} << 40U;
   const std::int64_t sub = std::max(state.last_sub() + 1, kFirstOwnSub) + step.rows_size();
   standby::Row& row = *step.add_rows();
@@ -21,11 +24,21 @@ void add_own_row(const standby::State& state, std::int64_t revision, std::string
 void bump_and_promote(Session& session) {
   standby::Step step = session.transition(standby::PROMOTED);
   publish_at(session, session.state().bumped_revision(), step);
+  ASSERT(step.publish() > session.state().revision());
   step.set_compact(step.publish());
   session.propose(std::move(step), [] {});
 }
 
 }  // namespace
+
+std::optional<mvcc::Record> read_own_record(Session& session, const mvcc::KeyVersion& version) {
+  const base::Result<std::string_view> bytes = session.context.machine.store().read(version);
+  const base::Result<mvcc::Record> record = bytes ? mvcc::decode(*bytes) : base::fail(bytes.error());
+  if (record) return *record;
+  session.end(record.error().detail);
+  session.context.failure.on_read_failed(record.error());
+  return std::nullopt;
+}
 
 void rewrite_keys(Session& session, mvcc::Revision at, std::int64_t revision, Rewrite rewrite, Then then, const std::string& from) {
   const io::Slice slice = io::Slice::beside_others(session.context.loop.budget(), session.context.config.tuning.walk_step_items);
@@ -58,6 +71,8 @@ void publish_at(Session& session, std::int64_t revision, standby::Step& step) {
 }
 
 void force_promotion(Session& session) {
+  ASSERT(session.state().phase() == standby::FORCING);
+  ASSERT(session.state().bumped_revision() > session.state().last_main());
   if (session.state().last_main() == session.state().revision()) return bump_and_promote(session);
   mvcc::Store& store = session.context.machine.store();
   const std::int64_t revision = session.state().bumped_revision() - 1;
@@ -67,13 +82,8 @@ void force_promotion(Session& session) {
   const Rewrite restore_old = [&session, &store, revision](std::string_view key,
                                                            const mvcc::KeyVersion& version) -> std::optional<std::string> {
     if (store.find(key, kStagedRevision) == version) return std::nullopt;
-    const base::Result<std::string_view> bytes = store.read(version);
-    base::Result<mvcc::Record> record = bytes ? mvcc::decode(*bytes) : base::fail(bytes.error());
-    if (!record) {
-      session.end(record.error().detail);
-      session.context.failure.on_read_failed(record.error());
-      return std::nullopt;
-    }
+    std::optional<mvcc::Record> record = read_own_record(session, version);
+    if (!record) return std::nullopt;
     record->mod_revision = revision;
     return mvcc::encode(*record);
   };

@@ -17,6 +17,9 @@ inline constexpr mvcc::Revision kStagedRevision{UINT64_MAX};
 // Returns the key's next record, or nullopt to leave the key as it is.
 using Rewrite = std::function<std::optional<std::string>(std::string_view key, const mvcc::KeyVersion& version)>;
 
+// Returns nullopt, and ends the session, if the row cannot be read. The record's views last until the store is used again.
+std::optional<mvcc::Record> read_own_record(Session& session, const mvcc::KeyVersion& version);
+
 // Offers each key that exists at `at` to `rewrite`, and stages the results at `revision`.
 void rewrite_keys(Session& session, mvcc::Revision at, std::int64_t revision, Rewrite rewrite, Then then, const std::string& from = {});
 

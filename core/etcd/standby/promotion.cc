@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/standby/standby_service.h"
 #include "io/address.h"
@@ -62,6 +63,9 @@ void Promotion::on_error(const rpc::Status& status) {
 }
 
 void Promotion::on_state(const standby::State& state) {
+  // Only the first fence is drawn at random. Another standby, or a source that once was one, may have the same cluster and member IDs.
+  if (fence_ != 0 && state.first_fence() != state_.first_fence())
+    return on_error({rpc::StatusCode::failed_precondition, "it belongs to another cluster than the endpoint that responded first"});
   const bool is_new_phase = state.phase() != state_.phase();
   state_ = state;
   error_.clear();
@@ -86,7 +90,7 @@ void Promotion::on_state(const standby::State& state) {
 void Promotion::note_phase() {
   deadline_ = world_.clock.now() + options_.timeout;
   const std::string revision = std::to_string(state_.revision());
-  if (state_.phase() == standby::FENCING) listener_.on_progress("Fencing the source.");
+  if (state_.phase() == standby::FENCING) listener_.on_progress("Comparing the source's members, and fencing the source.");
   if (state_.phase() == standby::FENCED) {
     listener_.on_progress("The source is fenced. Both clusters have revision " + revision +
                           ", and the same hash, leases and auth revision.");
@@ -110,6 +114,7 @@ void Promotion::advance() {
     return end(base::fail(base::Code::invalid, "a forced promotion is in progress; continue it with --force, or end it with --abort"));
   }
   if (!is_forced && state_.phase() == standby::FENCING) return poll_later();
+  ASSERT(!abort_reason_);  // the clients must not be switched for a promotion that is being aborted
   if (switch_ == Switch::due) {
     switch_ = Switch::running;
     listener_.switch_clients();
@@ -123,7 +128,9 @@ void Promotion::on_timeout() {
   const standby::Report& report = state_.report();
   std::string cause = error_;
   if (cause.empty() && switch_ == Switch::running && !abort_reason_) cause = "the command has not ended";
-  if (cause.empty() && !report.responding().empty()) cause = report.responding() + " still responds";
+  if (cause.empty() && !report.responding().empty()) {
+    cause = report.responding() + " still responds; stop that member, or add --no-wait if no client can reach the source any more";
+  }
   if (cause.empty()) cause = report.stopped().empty() ? report.problem() : report.stopped();
   if (cause.empty()) cause = "the standby is still at work; raise --timeout";
   if (!abort_reason_) {

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/etcd/author.h"
 #include "core/etcd/command.h"
+#include "core/etcd/state/apply_standby.h"
 #include "io/work_list.h"
 
 namespace etcd {
@@ -20,6 +22,7 @@ struct SessionJob final : node::WorkerTask {
 }  // namespace
 
 void Session::begin(Then then) {
+  ASSERT(number_ == 0);
   standby::Step step;
   step.set_begins_session(true);
   if (state().phase() == standby::NONE) step.set_first_fence(context.world.random.draw("standby-fence", {}) / 2 + 1);
@@ -47,6 +50,10 @@ void Session::cancel() {
 void Session::propose(standby::Step step, Then then) {
   if (is_over()) return;
   if (context.is_stopped) return cancel();
+  const bool changes_data =
+      step.rows_size() > 0 || step.leases_size() > 0 || step.publish() != 0 || step.compact() != 0 || step.has_users();
+  ASSERT(number_ != 0 || !changes_data);  // begin() has ended
+  ASSERT(step.rows_size() + step.leases_size() <= kStepItemsMax);
   step.set_session(number_);
   *step.mutable_report() = std::exchange(report, {});
   const std::string command = encode_command(CommandKind::standby_step, step);

@@ -4,58 +4,54 @@
 #include <utility>
 #include <vector>
 
-#include "core/api/watch.pb.h"
-#include "core/base/url.h"
-#include "core/etcd/standby/change_stream.h"
+#include "core/base/assert.h"
+#include "core/etcd/standby/source_member.h"
 #include "io/address.h"
 
 namespace etcd {
-namespace {
-constexpr base::Duration kSilenceTimeout = std::chrono::seconds(1);
-}
 
 SilenceCheck::SilenceCheck(Session& session)
     : session_(session),
       promotion_(session.transition(session.state().phase() == standby::WAITING ? standby::PROMOTED : standby::FORCING)) {
+  ASSERT(session.state().phase() == standby::WAITING || session.state().phase() == standby::FORCE_WAITING);
   if (session.state().skips_wait()) {
     finish({});
     return;
   }
-  std::vector<io::Address> addresses = session.context.config.standby.source;
-  for (const base::Url& url : base::parse_urls(session.state().report().source_urls()).value_or(std::vector<base::Url>())) {
-    const io::Address address{url.host, url.port, url.scheme == "https" ? io::Security::upstream : io::Security::none};
-    if (url.scheme.starts_with("http") && std::find(addresses.begin(), addresses.end(), address) == addresses.end())
-      addresses.push_back(address);
+  const std::vector<io::Address>& named = session.context.config.standby.source;
+  ASSERT(!named.empty());
+  for (const io::Address& address : named) probe(address, EndpointProbe::Origin::named);
+  for (const io::Address& address : addresses_of_urls(session.state().report().source_urls())) {
+    if (std::find(named.begin(), named.end(), address) != named.end()) continue;
+    probe(address, is_own(address) ? EndpointProbe::Origin::shared : EndpointProbe::Origin::advertised);
   }
-  for (const io::Address& address : addresses) probe(address);
 }
 
-// An address may lead to another cluster by now, such as the standby. A watch returns the cluster ID, even without a login or a leader.
-void SilenceCheck::probe(const io::Address& address) {
-  Connection& connection = session_.connect(address, {.connect_timeout = kSilenceTimeout}, nullptr);
-  const auto decide = [this, &connection, url = io::to_url(address)](bool responds) {
-    if (connection.is_closed()) return;
-    connection.close();
-    if (responds) return finish(url);
+bool SilenceCheck::is_own(const io::Address& address) const {
+  if (!session_.context.config.listen_interim.empty()) return false;  // the client ports stay closed until the promotion
+  for (const auto& [id, member] : session_.context.machine.members().all()) {
+    for (const std::string& url : member.member_attributes().client_urls()) {
+      for (const io::Address& own : addresses_of_urls(url)) {
+        if (own.host == address.host && own.port == address.port) return true;
+      }
+    }
+  }
+  return false;
+}
+
+void SilenceCheck::probe(const io::Address& address, EndpointProbe::Origin origin) {
+  probes_.emplace_back(session_, address, origin, [this, url = io::to_url(address)](bool is_alive) {
+    if (is_alive) return finish(url);
     if (++silent_count_ == probes_.size()) finish({});
-  };
-  Connection::Stream& watch = probes_.emplace_back();
-  watch.on_data = [this, decide](std::string_view message) {
-    etcdserverpb::WatchResponse response;
-    const std::uint64_t cluster = node::parse(response, message) ? response.header().cluster_id() : 0;
-    decide(cluster == 0 || cluster == session_.state().report().source_cluster());
-  };
-  watch.on_end = [&connection, decide](const rpc::Status& /*status*/) { decide(connection.is_connected()); };
-  session_.after(2 * kSilenceTimeout, [&connection, decide] { decide(connection.is_connected()); });
-  etcdserverpb::WatchRequest request;
-  request.mutable_create_request()->set_key(std::string(1, '\0'));
-  connection.open(watch, kWatchPath, request);
+  });
 }
 
 void SilenceCheck::finish(const std::string& responding) {
   if (std::exchange(is_finished_, true)) return;
   const Then end = [this] { session_.end({}); };
   if (!responding.empty() && responding == session_.state().report().responding()) return end();
+  if (!responding.empty())
+    session_.context.world.observer.log(io::Level::info, "standby waits for a member of its source", {{"endpoint", responding}});
   session_.report.set_responding(responding);
   session_.propose(responding.empty() ? promotion_ : standby::Step(), end);
 }

@@ -6,7 +6,7 @@
 #include <list>
 #include <string>
 
-#include "core/etcd/standby/session.h"
+#include "core/etcd/standby/endpoint_probe.h"
 
 namespace etcd {
 
@@ -17,12 +17,13 @@ class SilenceCheck {
   explicit SilenceCheck(Session& session);
 
  private:
-  void probe(const io::Address& address);
+  bool is_own(const io::Address& address) const;
+  void probe(const io::Address& address, EndpointProbe::Origin origin);
   void finish(const std::string& responding);
 
   Session& session_;
   const standby::Step promotion_;
-  std::list<Connection::Stream> probes_;
+  std::list<EndpointProbe> probes_;
   std::size_t silent_count_ = 0;
   bool is_finished_ = false;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/proto_wire.h"
 #include "core/etcd/restore/auth_rows.h"
@@ -32,7 +33,7 @@ base::Status SnapshotFile::open() {
   if (!backup) return base::fail(backup.error());
   backup_ = std::move(*backup);
   revision = std::max(revision, compacted());
-  if (base::Status users = read_users(); !users) return users;
+  if (base::Status read = read_users(); !read) return read;
   base::Result<std::optional<bbolt::Cursor>> keys = backup_->pages().find("key");
   if (!keys) return base::fail(keys.error());
   cursor_.emplace(std::move(**keys));
@@ -52,14 +53,15 @@ base::Status SnapshotFile::read_users() {
   AuthRows rows;
   if (base::Status read = rows.read(*backup_); !read) return read;
   if (base::Status written = rows.write(records); !written) return written;
-  step.set_users(std::move(records.bytes));
+  users = std::move(records.bytes);
   return {};
 }
 
 std::int64_t SnapshotFile::gap_revision() const {
-  const std::int64_t gap = std::max(compacted() - 1, published_ + 1);
   // A standby without rows has nothing to delete, and one with later rows has done so while it loaded an earlier snapshot.
-  return compacted() > published_ && known_.first > 1 && known_.first <= gap ? gap : 0;
+  if (compacted() <= published_ || known_.first <= 1 || known_.first > compacted()) return 0;
+  // Staged rows at the compacted revision may be incomplete, and the snapshot may lack that revision's other deletions (ReleaseBugs).
+  return std::max({compacted() - 1, published_ + 1, known_.first});
 }
 
 base::Status SnapshotFile::advance() {
@@ -71,6 +73,7 @@ base::Status SnapshotFile::advance() {
 
 base::Status SnapshotFile::read_rows(std::int64_t last_revision) {
   constexpr std::size_t kScannedBytesMax = 16U << 20U;  // other jobs and a shutdown wait for this one
+  ASSERT(cursor_.has_value());
   step.Clear();
   std::size_t scanned = 0;
   std::size_t bytes = 0;
@@ -87,6 +90,7 @@ base::Status SnapshotFile::read_rows(std::int64_t last_revision) {
       if (at->is_deletion) keys_.erase(base::hash64(record->key));
       else keys_.insert(base::hash64(record->key));
     }
+    if (record && at->main <= published_) shared_row = next_->value;
     if (record && at->main > published_ && std::pair(at->main, at->sub) > known_) {
       standby::Row& row = *step.add_rows();
       row.set_main(at->main);

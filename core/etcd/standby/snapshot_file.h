@@ -26,7 +26,7 @@ class SnapshotFile final : private base::Source {
       : disk_(disk), limits_(limits), published_(state.revision()), known_(state.last_main(), state.last_sub()) {}
 
   base::Status append(std::string_view bytes);
-  // Verifies the checksum, and puts the users into `step`.
+  // Verifies the checksum, and reads `users`.
   base::Status open();
   // Puts the next rows that the standby lacks into `step`. It stops before the first row above `last_revision`, and then sets `is_at_end`.
   base::Status read_rows(std::int64_t last_revision);
@@ -39,6 +39,8 @@ class SnapshotFile final : private base::Source {
   bool has_key(std::string_view key) const { return keys_.contains(base::hash64(key)); }
 
   standby::Step step;
+  std::string users;       // as in standby::Step
+  std::string shared_row;  // the last record up to the standby's published revision, once `step` has rows or `is_at_end` is set
   bool is_at_end = false;
   std::int64_t revision = 1;     // the highest so far
   std::int64_t bump_marker = 0;  // as in standby::Report

@@ -6,6 +6,7 @@
 #include "core/api/cluster.pb.h"
 #include "core/api/kv.pb.h"
 #include "core/api/watch.pb.h"
+#include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
@@ -15,23 +16,13 @@
 namespace etcd {
 namespace {
 
-constexpr std::string_view kSourceRangePath = "/etcdserverpb.KV/Range";
 constexpr std::string_view kSourceAlarmPath = "/etcdserverpb.Maintenance/Alarm";
-constexpr std::string_view kSourceMembersPath = "/etcdserverpb.Cluster/MemberList";
 
 rpc::ChannelOptions source_options(const StandbyLimits& limits, const LinkMemory& memory) {
   rpc::ChannelOptions options;
-  options.connect_timeout = std::chrono::seconds(2);
+  options.connect_timeout = kSourceConnectTimeout;
   if (!memory.needs_fragments) options.receive_bytes_max = limits.response_bytes;
   return options;
-}
-
-// The cheapest read that there is.
-etcdserverpb::RangeRequest empty_read() {
-  etcdserverpb::RangeRequest request;
-  request.set_key(std::string(1, '\0'));
-  request.set_count_only(true);
-  return request;
 }
 
 }  // namespace
@@ -39,14 +30,47 @@ etcdserverpb::RangeRequest empty_read() {
 SourceLink::SourceLink(Session& session, LinkMemory& memory, const io::Address& endpoint)
     : session_(session),
       memory_(memory),
+      address_(endpoint),
       url_(io::to_url(endpoint)),
-      source_(session.connect(endpoint, source_options(session.limits(), memory), on_error_)) {
+      source_(session.connect(endpoint, source_options(session.limits(), memory),
+                              [this](const rpc::Status& status) { on_call_error(status); })) {
   source_.add_metadata(kQuickHashMetadata, "true");
+  source_.require_one_member();
   const StandbyConfig& config = session.context.config.standby;
-  source_.log_in(config.user, config.password, [this] {
-    beat();
+  source_.log_in(config.user, config.password, [this] { read_header([this](std::int64_t /*revision*/) { start(); }); });
+}
+
+void SourceLink::start() {
+  beat_later();
+  const Then follow = [this] {
+    is_confirmed_ = true;
     check_identity();
+  };
+  const Then confirm_member = [this, follow] {
+    if (!session_.state().report().stopped().empty()) return session_.end({});
+    is_second_look_ = memory_.suspects_other_history;
+    is_second_look_ ? confirm_hash(follow) : confirm(std::nullopt, [follow](bool /*was_compared*/) { follow(); });
+  };
+  // The source must take writes again after an abort, even if its members disagree.
+  const std::uint64_t fence = session_.state().fence();
+  if (session_.state().report().lifted_below() >= fence) return confirm_member();
+  lift_aborted_fences([this, fence, confirm_member](const etcdserverpb::AlarmResponse& /*remaining*/) {
+    session_.report.set_lifted_below(fence);
+    session_.propose({}, confirm_member);
   });
+}
+
+// Snapshots that keep failing take at most 20 MB/s from the source, and hashes a fifth of a member's time.
+base::Duration SourceLink::rest_after_failure() const {
+  const auto wasted_bytes = static_cast<std::int64_t>(copy_ ? copy_->downloaded_bytes() : 0);
+  return wasted_bytes * std::chrono::nanoseconds(50) + 4 * hash_time_;
+}
+
+// During a download the only calls are heartbeats. On a slow link they time out behind its data, which needs no quorum either.
+void SourceLink::on_call_error(const rpc::Status& status) {
+  const bool is_transient = status.code == rpc::StatusCode::deadline_exceeded || status.code == rpc::StatusCode::unavailable;
+  if (is_transient && copy_ && copy_->is_arriving() && !is_loading()) return beat_later();
+  on_error(status);
 }
 
 void SourceLink::on_error(const rpc::Status& status) {
@@ -62,10 +86,8 @@ void SourceLink::on_error(const rpc::Status& status) {
 }
 
 // The read is linearizable, so the member's later responses include all that the source has committed by now.
-void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
-  const standby::State& state = session_.state();
-  const std::int64_t seen = std::max({state.last_main(), state.report().source_revision(), memory_.source_revision});
-  source_.call<etcdserverpb::RangeResponse>(kSourceRangePath, empty_read(), [this, seen, then = std::move(then)](const auto& response) {
+void SourceLink::read_header(std::function<void(std::int64_t)> then) {
+  source_.call<etcdserverpb::RangeResponse>(kRangePath, empty_read(), [this, then = std::move(then)](const auto& response) {
     const std::uint64_t cluster = response.header().cluster_id();
     const standby::Report& known = session_.state().report();
     if (known.has_source_cluster() && known.source_cluster() != cluster) {
@@ -73,29 +95,65 @@ void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
                           base::hex(known.source_cluster()) +
                           "; correct --standby-source, or create a new standby if the source was replaced");
     }
-    const std::int64_t revision = response.header().revision();
-    if (revision < seen) return stop_following("its revision went back from " + std::to_string(seen) + " to " + std::to_string(revision));
-    session_.report.set_source_cluster(cluster);
+    then(response.header().revision());
+  });
+}
+
+void SourceLink::read_revision(std::function<void(std::int64_t)> then) {
+  ASSERT(is_confirmed_);  // the standby remembers the result
+  const standby::State& state = session_.state();
+  const std::int64_t seen = std::max({state.last_main(), state.report().source_revision(), memory_.source_revision});
+  read_header([this, seen, then = std::move(then)](std::int64_t revision) {
+    if (revision < seen) return on_other_history("its revision went back from " + std::to_string(seen) + " to " + std::to_string(revision));
+    session_.report.set_source_cluster(source_.cluster());
     memory_.source_revision = std::max(memory_.source_revision, revision);
     session_.report.set_source_revision(memory_.source_revision);
     then(revision);
   });
 }
 
+void SourceLink::read_hash(std::function<void(const SourceHash&)> then) {
+  awaits_hash_ = true;
+  const auto on_hash = [this, sent = session_.now(), then = std::move(then)](const etcdserverpb::HashKVResponse& response) {
+    awaits_hash_ = false;
+    hash_time_ = session_.now() - sent;
+    then(source_hash_of(response, 0));
+  };
+  source_.call<etcdserverpb::HashKVResponse>(kSourceHashPath, etcdserverpb::HashKVRequest(), on_hash, kSourceHashTimeout);
+}
+
+void SourceLink::confirm(std::optional<SourceHash> hash, MajorityCheck::OnPassed then) {
+  checks_.emplace_back(session_, source_, address_, hash, std::move(then));
+}
+
+// A hash stalls an etcd member, so it is not requested unless there is another member to compare it with.
+void SourceLink::if_comparable(Then compare, Then otherwise) {
+  confirm(std::nullopt,
+          [compare = std::move(compare), otherwise = std::move(otherwise)](bool was_compared) { was_compared ? compare() : otherwise(); });
+}
+
+void SourceLink::confirm_hash(Then then) {
+  const auto on_hash = [this, then](const SourceHash& hash) { confirm(hash, [then](bool /*was_compared*/) { then(); }); };
+  if_comparable([this, on_hash] { read_hash(on_hash); }, then);
+}
+
 void SourceLink::beat() {
-  const auto again = [this] { session_.after(std::chrono::milliseconds(250), [this] { beat(); }); };
   // An etcd member serves no read while it hashes its database, so a read would time out.
-  if (awaits_hash_) {
+  if (awaits_hash_ || !is_confirmed_) {
     return source_.call<etcdserverpb::MemberListResponse>(kSourceMembersPath, etcdserverpb::MemberListRequest(),
-                                                          [again](const auto& /*response*/) { again(); });
+                                                          [this](const auto& /*response*/) { beat_later(); });
   }
-  read_revision([this, again, sent = session_.now()](std::int64_t revision) {
+  read_revision([this, sent = session_.now()](std::int64_t revision) {
     constexpr std::size_t kBeatsMax = 1000;
     if (beats_.size() < kBeatsMax) beats_.emplace_back(sent, revision);
     for (; !beats_.empty() && beats_.front().second <= session_.state().revision(); beats_.pop_front())
       memory_.current_at = beats_.front().first;
-    again();
+    beat_later();
   });
+}
+
+void SourceLink::beat_later() {
+  session_.after(std::chrono::milliseconds(250), [this] { beat(); });
 }
 
 // etcd sends a watcher that lags only 1000 revisions at a time, so under load the watcher may never catch up.
@@ -111,24 +169,28 @@ void SourceLink::restart_with_snapshot() {
 }
 
 void SourceLink::copy(SnapshotCopy::Scope scope, Then then) {
-  copy_.emplace(session_, source_, scope, on_error_, [this, then = std::move(then)] {
+  ASSERT(is_confirmed_);
+  ASSERT(scope == SnapshotCopy::Scope::users || !changes_);  // rows come from one of the two at a time
+  copy_.emplace(session_, source_, scope, on_other_history_, on_error_, [this, then = std::move(then)] {
     copy_.reset();
     memory_.needs_snapshot = false;
     source_.is_closed() ? session_.end({}) : then();
   });
 }
 
-void SourceLink::stop_following(const std::string& evidence) {
-  source_.close();
-  const std::string reason = "the source was restored or replaced: " + evidence;
-  session_.report.set_stopped(reason);
-  session_.propose({}, [this] { session_.end({}); });
+// The standby would never follow again, so one member's word is not enough. The next session looks again, at the next endpoint.
+void SourceLink::on_other_history(const std::string& evidence) {
+  memory_.suspects_other_history = true;
+  if (is_second_look_) memory_.reason_to_stop = "the source was restored or replaced: " + evidence;
+  session_.end(url_ + " seems to have another history than the standby: " + evidence);
 }
 
 void SourceLink::abort_promotion(const std::string& reason) { leave_phase(standby::FOLLOWING, reason); }
 
 // What a round has found holds only for the promotion during which it began.
 void SourceLink::leave_phase(standby::Phase to, const std::string& abort_reason) {
+  ASSERT(is_promoting());
+  ASSERT(to == standby::FOLLOWING || (to == standby::FENCED && is_fenced_));
   standby::Step step = session_.transition(to, abort_reason);
   step.mutable_transition()->set_fence(fence_);
   session_.propose(std::move(step), [this] { check_identity(); });
@@ -146,9 +208,10 @@ void SourceLink::check_identity() {
     source_.call<etcdserverpb::StatusResponse>(
         "/etcdserverpb.Maintenance/Status", etcdserverpb::StatusRequest(), [this, before](const auto& status) {
           const auto index = static_cast<std::int64_t>(std::max(status.raftindex(), status.raftappliedindex()) & INT64_MAX);
+          bugs_ = release_bugs_of(status);
           const standby::Report& known = session_.state().report();
           if (known.has_index_lead() && index - before < known.index_lead()) {
-            return stop_following("its Raft index " + std::to_string(index) + " is too low for its revision " + std::to_string(before));
+            return on_other_history("its Raft index " + std::to_string(index) + " is too low for its revision " + std::to_string(before));
           }
           read_revision([this, index, has_alarms = status.errors_size() > 0](std::int64_t after) {
             session_.report.set_index_lead(index - after);
@@ -160,7 +223,7 @@ void SourceLink::check_identity() {
 }
 
 void SourceLink::check_fences() {
-  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, etcdserverpb::AlarmRequest(), [this](const auto& response) {
+  lift_aborted_fences([this](const etcdserverpb::AlarmResponse& response) {
     // Only a revision that is read after the fence was seen is the last one.
     read_revision([this, response](std::int64_t revision) {
       revision_ = revision;
@@ -169,44 +232,65 @@ void SourceLink::check_fences() {
   });
 }
 
-// Every round lifts the fences of aborted promotions, because a delayed request may raise one at any time.
+// Every round does this, because a delayed request may raise a fence at any time. `then` gets the alarms that remain.
+void SourceLink::lift_aborted_fences(OnAlarms then) {
+  const auto on_list = [this, then = std::move(then)](const etcdserverpb::AlarmResponse& response) {
+    for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
+      const std::uint64_t id = alarm.memberid();
+      if (id < session_.state().first_fence() || id >= session_.state().fence()) continue;
+      return set_alarm(etcdserverpb::AlarmRequest::DEACTIVATE, alarm.alarm(), id, [this, then] { lift_aborted_fences(then); });
+    }
+    then(response);
+  };
+  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, etcdserverpb::AlarmRequest(), on_list);
+}
+
 void SourceLink::on_alarms(const etcdserverpb::AlarmResponse& response) {
   is_fenced_ = false;
+  has_own_nospace_ = false;
   for (const etcdserverpb::AlarmMember& alarm : response.alarms()) {
     const std::uint64_t id = alarm.memberid();
-    if (alarm.alarm() != etcdserverpb::CORRUPT) continue;
-    if (id >= session_.state().first_fence() && id < fence_) return set_alarm(etcdserverpb::AlarmRequest::DEACTIVATE, id);
-    if (id != fence_ && is_promoting()) {
+    if (alarm.alarm() == etcdserverpb::NOSPACE && id == fence_) has_own_nospace_ = true;
+    if (alarm.alarm() != etcdserverpb::CORRUPT || !is_promoting()) continue;
+    if (id != fence_) {
       return abort_promotion("the source has a CORRUPT alarm for " + base::hex(id) +
                              ": that member is corrupt, or another standby is being promoted");
     }
-    is_fenced_ = is_fenced_ || (id == fence_ && is_promoting());
+    is_fenced_ = true;
   }
   session_.report.set_lifted_below(fence_);
+  if (is_fenced_ && bugs_.nospace_replaces_corrupt && !has_own_nospace_)
+    return abort_promotion("the source's NOSPACE alarm was disarmed, and etcd 3.5 then ignores the fence");
   if (phase_ != standby::FENCED && phase_ != standby::WAITING) return catch_up();
   if (!is_fenced_ || revision_ != session_.state().revision()) return abort_promotion("the source's alarm was disarmed");
   follow_users();
 }
 
-void SourceLink::set_alarm(etcdserverpb::AlarmRequest::AlarmAction action, std::uint64_t id) {
+void SourceLink::set_alarm(etcdserverpb::AlarmRequest::AlarmAction action, etcdserverpb::AlarmType type, std::uint64_t id, Then then) {
+  const bool is_raising = action == etcdserverpb::AlarmRequest::ACTIVATE;
+  ASSERT(id >= session_.state().first_fence());
+  ASSERT(is_raising ? id == session_.state().fence() : id < session_.state().fence());
   session_.context.world.observer.log(
-      io::Level::warn, action == etcdserverpb::AlarmRequest::ACTIVATE ? "standby fences its source" : "standby lifts its fence",
-      {{"alarm-member-id", base::hex(id)}});
+      io::Level::warn, is_raising ? "standby fences its source" : "standby lifts its fence",
+      {{"alarm", std::string_view(etcdserverpb::AlarmType_Name(type))}, {"alarm-member-id", base::hex(id)}});
   etcdserverpb::AlarmRequest request;
   request.set_action(action);
-  request.set_alarm(etcdserverpb::CORRUPT);
+  request.set_alarm(type);
   request.set_memberid(id);
-  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, request, [this](const auto& /*response*/) { check_fences(); });
+  source_.call<etcdserverpb::AlarmResponse>(kSourceAlarmPath, request, [then = std::move(then)](const auto& /*response*/) { then(); });
 }
 
 void SourceLink::catch_up() {
   if (memory_.needs_snapshot || phase_ == standby::COPYING || session_.state().report().is_loading()) {
-    session_.report.set_problem("");
-    return copy(SnapshotCopy::Scope::everything, [this] { check_identity(); });
+    return confirm_hash([this] {
+      session_.report.set_problem("");
+      copy(SnapshotCopy::Scope::everything, [this] { check_identity(); });
+    });
   }
   if (!changes_) {
+    const ChangeStream::Options options{memory_.needs_fragments, bugs_.drops_compacted_deletions};
     changes_.emplace(
-        session_, source_, memory_.needs_fragments, [this] { restart_with_snapshot(); }, on_error_);
+        session_, source_, options, [this] { restart_with_snapshot(); }, on_other_history_, on_error_);
     watch_progress(0, 0);
   }
   changes_->wait_for(revision_, [this] {
@@ -216,10 +300,22 @@ void SourceLink::catch_up() {
 }
 
 void SourceLink::fence() {
+  ASSERT(phase_ == standby::FENCING);
   if (!session_.context.machine.alarms().all().empty()) return abort_promotion("the standby has an alarm; see `etcdctl alarm list`");
   if (!session_.context.quota->has_room_for(1)) return abort_promotion("the standby's data exceeds its quota; raise --quota-backend-bytes");
   if (session_.state().fence() != fence_) return check_identity();
-  set_alarm(etcdserverpb::AlarmRequest::ACTIVATE, fence_);
+  // The source's members are compared first, so that their hashes do not lengthen the pause.
+  if (confirmed_fence_ != fence_) {
+    const Then trust_member = [this] {
+      confirmed_fence_ = fence_;
+      fence();
+    };
+    return if_comparable([this] { request_hash(); }, trust_member);
+  }
+  // While our own NOSPACE alarm is active, a later one is not the first, and disarming it does not disarm the last.
+  const bool needs_nospace = bugs_.nospace_replaces_corrupt && !has_own_nospace_;
+  set_alarm(etcdserverpb::AlarmRequest::ACTIVATE, needs_nospace ? etcdserverpb::NOSPACE : etcdserverpb::CORRUPT, fence_,
+            [this] { check_fences(); });
 }
 
 // No row has a revision below 2, so compactions below it make no difference.
@@ -232,7 +328,7 @@ void SourceLink::follow_compaction() {
   etcdserverpb::RangeRequest read = empty_read();
   read.set_serializable(true);
   read.set_revision(own_compacted());
-  source_.call_raw(kSourceRangePath, read, [this, read](const rpc::Status& status, std::string& /*response*/) {
+  source_.call_raw(kRangePath, read, [this, read](const rpc::Status& status, std::string& /*response*/) {
     if (!is_error(status, ErrorId::compacted)) return status.code == rpc::StatusCode::ok ? follow_leases() : on_error(status);
     etcdserverpb::WatchRequest watch;
     watch.mutable_create_request()->set_key(read.key());
@@ -264,56 +360,59 @@ void SourceLink::follow_leases() {
 // HashKV stalls an etcd member. So a failed request is not repeated at once at the next member, and slow ones become rarer.
 void SourceLink::request_hash() {
   static constexpr int kRestPerHash = 100;
-  awaits_hash_ = true;
   memory_.next_hash_at = session_.now() + session_.context.config.standby.check_interval;
-  const auto on_hash = [this, sent = session_.now()](const etcdserverpb::HashKVResponse& response) {
-    awaits_hash_ = false;
-    memory_.next_hash_at = std::max(memory_.next_hash_at, sent + (session_.now() - sent) * kRestPerHash);
-    const std::int64_t revision = response.hash_revision() > 0 ? response.hash_revision() : response.header().revision();  // etcd 3.5
-    const std::int64_t compacted = std::max<std::int64_t>(1, response.compact_revision());
-    if (compacted < own_compacted() || revision < std::max(compacted, revision_))
+  read_hash([this, sent = session_.now()](const SourceHash& wanted) {
+    memory_.next_hash_at = std::max(memory_.next_hash_at, sent + hash_time_ * kRestPerHash);
+    if (wanted.compacted < own_compacted() || wanted.revision < std::max(wanted.compacted, revision_))
       return session_.end(url_ + " sent the hash of an old state");
-    changes_->wait_for(revision, [this, revision, compacted, wanted = response.hash()] {
-      compact(compacted, [this, revision, wanted] {
-        hash_.emplace(session_.context.machine.store(), mvcc::revision_from(revision),
+    changes_->wait_for(wanted.revision, [this, wanted] {
+      compact(wanted.compacted, [this, wanted] {
+        hash_.emplace(session_.context.machine.store(), mvcc::revision_from(wanted.revision),
                       mvcc::revision_from(session_.state().report().bump_marker()));
         compare_hash(wanted);
       });
     });
-  };
-  source_.call<etcdserverpb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV", etcdserverpb::HashKVRequest(), on_hash,
-                                             std::chrono::minutes(30));
+  });
 }
 
-void SourceLink::compare_hash(std::uint32_t wanted) {
+void SourceLink::compare_hash(const SourceHash& wanted) {
   if (hash_->is_overtaken()) return request_hash();
   const std::optional<mvcc::KvHash> own =
       hash_->run_slice(io::Slice::beside_others(session_.context.loop.budget(), session_.context.config.tuning.walk_step_items));
   if (!own) return session_.after({}, [this, wanted] { compare_hash(wanted); });
-  const bool differs = own->hash != wanted;
+  ASSERT(own->revision == wanted.revision);
+  const bool differs = own->hash != wanted.value;
   // etcd's hash may include a part of a concurrent compaction, so only a second difference counts.
   if (!std::exchange(has_seen_difference_, differs) && differs) return request_hash();
-  if (differs) {
-    const std::string difference = "at revision " + std::to_string(own->revision) + " the standby's hash is " + std::to_string(own->hash) +
-                                   ", but that of " + url_ + " is " + std::to_string(wanted);
+  differs ? on_different_hash(wanted, own->hash) : on_equal_hash(wanted);
+}
+
+void SourceLink::on_equal_hash(const SourceHash& hash) {
+  session_.report.set_difference("");
+  session_.report.set_verified_revision(hash.revision);
+  session_.report.set_verified_at(session_.context.world.clock.wall_now().nanoseconds / 1'000'000'000);
+  if (phase_ != standby::FENCING || is_fenced_) return read_members();
+  confirm(hash, [this](bool /*was_compared*/) {
+    confirmed_fence_ = fence_;
+    check_identity();
+  });
+}
+
+// The member may be the one that is wrong.
+void SourceLink::on_different_hash(const SourceHash& wanted, std::uint32_t own) {
+  const std::string difference = "at revision " + std::to_string(wanted.revision) + " the standby's hash is " + std::to_string(own) +
+                                 ", but that of " + url_ + " is " + std::to_string(wanted.value);
+  const auto report = [this, difference](bool /*was_compared*/) {
     session_.context.world.observer.log(io::Level::error, "standby differs from its source", {{"error", difference}});
     session_.report.set_difference(difference);
-    if (is_fenced_) return abort_promotion(difference);
-  } else {
-    session_.report.set_difference("");
-    session_.report.set_verified_revision(own->revision);
-    session_.report.set_verified_at(session_.context.world.clock.wall_now().nanoseconds / 1'000'000'000);
-  }
-  read_members();
+    is_promoting() ? abort_promotion(difference) : read_members();
+  };
+  session_.state().report().difference().empty() ? confirm(wanted, report) : report(false);
 }
 
 void SourceLink::read_members() {
   source_.call<etcdserverpb::MemberListResponse>(kSourceMembersPath, etcdserverpb::MemberListRequest(), [this](const auto& response) {
-    std::string urls;
-    for (const etcdserverpb::Member& member : response.members()) {
-      for (const std::string& url : member.clienturls()) urls += (urls.empty() ? "" : ",") + url;
-    }
-    session_.report.set_source_urls(urls);
+    session_.report.set_source_urls(client_urls_of(response));
     session_.propose({}, [this] { follow_users(); });
   });
 }
@@ -333,6 +432,8 @@ void SourceLink::follow_users() {
 
 void SourceLink::rest() {
   memory_.failures = 0;
+  hash_time_ = {};
+  if (changes_ && changes_->has_passed_overlap()) memory_.suspects_other_history = is_second_look_ = false;
   const standby::Report& known = session_.state().report();
   if (!known.problem().empty() || known.lifted_below() < fence_) {
     session_.report.set_problem("");
