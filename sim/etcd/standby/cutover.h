@@ -4,9 +4,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 
+#include "sim/addresses.h"
 #include "sim/etcd/history/history.h"
+#include "sim/etcd/standby/second_faults.h"
 #include "sim/etcd/standby/standby_oracle.h"
 #include "sim/tenant.h"
 
@@ -19,16 +23,52 @@ enum class CutoverKind : std::uint8_t {
   abort,   // the operator aborts every promotion
 };
 
+enum class Divergence : std::uint8_t {
+  none,
+  other_keys,   // the member has the right revision, but a wrong key
+  lost_writes,  // from a restart on, it also has a lower revision
+};
+
+// What makes this run's source or promotion difficult. A SourceFront plays the first four.
+struct SourceTraits {
+  Divergence divergence = Divergence::none;  // of kDivergedMember
+  bool has_balancer = false;                 // the first endpoint of --standby-source spreads the calls over the members
+  bool has_tokens = false;                   // they expire during the first copy
+  bool is_old_release = false;               // it has the bugs of etcd 3.5.15
+  bool has_same_ids = false;                 // both clusters have the same flags, and each resolves the names in them to itself
+  bool has_second_faults = false;            // second_faults.h
+
+  bool has_front() const { return divergence != Divergence::none || has_balancer || has_tokens || is_old_release || has_same_ids; }
+};
+
+// It is the source's spare, so the sound members stay a majority.
+inline constexpr std::uint32_t kDivergedMember = 2;
+
+inline constexpr std::uint16_t kSecureClientPort = 2378;
+inline constexpr std::uint16_t kFrontPort = 2377;
+inline constexpr std::uint16_t kBalancerPort = 2376;
+
+// Each cluster keeps a quorum: only the last member of a cluster of three may lose data or stay broken.
+inline bool is_spare_member(std::uint32_t member, std::uint32_t sources) { return (sources == 3 && member == 2) || member == sources + 2; }
+
 struct Cutover {
   const Plan& plan;
   Findings& findings;
   const CutoverKind kind;
   const std::uint32_t sources;  // the first members; the others are the standby
+  const SourceTraits traits;
+  const bool has_secure_link;
   Machines* machines = nullptr;
-  StandbyOracle oracle{findings};
+  std::map<std::uint32_t, io::sim::Node*> nodes = {};  // of the members that have started
+  StandbyOracle oracle{findings, traits.is_old_release};
+  SecondFaults second_faults{*this};
 
-  bool is_switched = false;  // clients must not read from the source
-  bool is_lost = false;      // the source is down until the forced promotion
+  bool is_switched = false;                                      // clients must not read from the source
+  bool is_lost = false;                                          // the source is down until the forced promotion
+  bool is_untrusted = false;                                     // the standby does not trust the source's certificate
+  ::etcd::standby::Phase standby_phase = ::etcd::standby::NONE;  // the highest so far
+  std::int64_t standby_revision = 1;
+  std::set<std::uint32_t> given_up = {};  // the members that have stopped at the damage of a second fault
   bool source_has_level = false;
   bool standby_has_level = false;
   std::uint32_t running_sources = 0;
@@ -41,6 +81,11 @@ struct Cutover {
   std::int64_t compacted = 1;  // the highest in a compaction request
   std::map<std::string, std::uint64_t> counts = {};
 
+  // Where the standby reaches a member of the source, or one of its fronts.
+  io::Address source_address(std::uint32_t member, std::optional<std::uint16_t> port = std::nullopt) const {
+    return {member_name(member), port.value_or(has_secure_link ? kSecureClientPort : kClientPort),
+            has_secure_link ? io::Security::upstream : io::Security::none};
+  }
   bool is_source_stopped() const { return is_lost || (is_switched && kind == CutoverKind::stop); }
   void restart_source() const {
     for (std::uint32_t member = 0; member < sources; ++member) machines->restart(member);

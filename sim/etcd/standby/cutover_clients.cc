@@ -131,6 +131,9 @@ class CutoverClient final : public RoamingClient {
     } else {
       etcdserverpb::CompactionRequest compaction;
       compaction.set_revision(cutover_.watched() - draw("cutover-kept", 10));
+      // An old release loses deletions if a compaction lies exactly at the next revision that the standby needs.
+      if (cutover_.traits.is_old_release && cutover_.standby_phase >= ::etcd::standby::FOLLOWING && !cutover_.is_done)
+        compaction.set_revision(std::min(cutover_.watched(), cutover_.standby_revision + 1));
       cutover_.compacted = std::max(cutover_.compacted, compaction.revision());
       send("KV/Compact", compaction);
     }
@@ -170,8 +173,8 @@ class CutoverClient final : public RoamingClient {
     const bool is_ok = status.code == rpc::StatusCode::ok;
     wake_after(draw("cutover-pause", 80));
     // Refused requests stay out of the history. If one had an effect, the checker finds a revision that no operation explains.
-    constexpr std::array kRefusals = {ErrorId::standby, ErrorId::standby_copying, ErrorId::corrupt, ErrorId::compacted,
-                                      ErrorId::lease_not_found};
+    constexpr std::array kRefusals = {ErrorId::standby,   ErrorId::standby_copying, ErrorId::corrupt,
+                                      ErrorId::compacted, ErrorId::lease_not_found, ErrorId::no_space};
     const bool is_refused = std::any_of(kRefusals.begin(), kRefusals.end(), [&](ErrorId error) { return ::etcd::is_error(status, error); });
     if (!operation_.request.empty() && !is_refused) finish(status);
     if (!is_ok && !operation_.request.empty()) channel_.reset();

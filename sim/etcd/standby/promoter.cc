@@ -20,6 +20,8 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
 
   base::Duration now() const { return node_.host().now().since_start(); }
   bool is_late() const { return now() >= cutover_.plan.faults_until + kLastRequestsAfter; }
+  // With second faults, a promotion must get the time to recover, or it would rarely reach its later steps.
+  bool is_patient() const { return is_late() || cutover_.traits.has_second_faults; }
   std::uint64_t draw(std::string_view purpose, std::uint64_t bound) {
     return io::below(node_.world().random.draw(purpose, {++draws_}), bound);
   }
@@ -30,7 +32,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
     if (cutover_.standby_has_level && (cutover_.source_has_level || cutover_.kind == CutoverKind::force)) return false;
     const auto loses_member = [](const Action& action) { return spoils_a_disk(action.kind); };
     return now() > plan.faults_until + std::chrono::seconds(40) &&
-           (!plan.broken.empty() || std::ranges::any_of(plan.actions, loses_member));
+           (!plan.broken.empty() || std::ranges::any_of(plan.actions, loses_member) || cutover_.second_faults.has_damaged_any());
   }
 
   void on_timer() override {
@@ -38,6 +40,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
       ++cutover_.counts["promotions_without_level"];
       cutover_.is_done = true;  // the source must go on taking writes
     }
+    cutover_.second_faults.on_time(now());
     if (cutover_.is_done && !stop_at_) return;
     node_.world().clock.arm(*this, node_.world().clock.now() + std::chrono::milliseconds(20));
     if (stop_at_ && now() >= *stop_at_) stop_source();
@@ -55,7 +58,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
     for (std::uint32_t member = cutover_.sources; member < cutover_.plan.members; ++member)
       options.endpoints.push_back(client_address(member));
     std::swap(options.endpoints.front(), options.endpoints[draw("promote-endpoint", options.endpoints.size())]);
-    options.timeout = std::chrono::milliseconds(is_late() ? 15'000 : 20U << draw("promote-timeout", 9));
+    options.timeout = std::chrono::milliseconds(is_patient() ? 15'000 : 20U << draw("promote-timeout", 9));
     options.skips_wait = cutover_.kind != CutoverKind::stop;
     ::etcd::PromotionListener& listener = *this;
     promotion_.emplace(node_.world(), std::move(options), listener);
@@ -65,7 +68,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
   }
 
   void on_progress(const std::string& /*sentence*/) override {
-    const std::uint64_t fate = is_late() ? UINT64_MAX : draw("promote-fate", 6);
+    const std::uint64_t fate = is_patient() ? UINT64_MAX : draw("promote-fate", 6);
     if (fate == 0) promotion_->abort("interrupted");
     if (fate == 2 || fate == 3) cutover_.machines->restart(static_cast<std::uint32_t>(draw("promote-victim", cutover_.plan.members)));
     if (fate != 1) return;
@@ -82,7 +85,10 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
     // Without faults, the standby can tell that the source still runs. Otherwise the command ends only when the source has stopped.
     const bool relies_on_wait = is_late() && cutover_.plan.broken.empty();
     stop_at_ = now() + std::chrono::seconds(relies_on_wait ? 2 : 0);
-    if (relies_on_wait) promotion_->on_switched();
+    if (!relies_on_wait) return;
+    cutover_.is_untrusted = cutover_.has_secure_link && draw("promote-untrusted", 2) == 0;
+    cutover_.counts["untrusted_sources"] += cutover_.is_untrusted ? 1 : 0;
+    promotion_->on_switched();
   }
 
   void stop_source() {
@@ -94,6 +100,7 @@ class Promoter final : public io::sim::Program, private io::Timer, private ::etc
 
   void on_end(const base::Result<::etcd::standby::State>& result) override {
     is_running_ = false;
+    cutover_.is_untrusted = false;
     if (result && result->phase() == ::etcd::standby::PROMOTED) cutover_.is_done = true;
     if (result && cutover_.kind == CutoverKind::abort && is_late()) cutover_.is_done = true;
     if (cutover_.is_done && std::exchange(cutover_.is_lost, false)) cutover_.restart_source();

@@ -20,6 +20,7 @@ ClusterView view_of(::etcd::StateMachine& machine) {
   for (const auto& [name, role] : machine.users().roles()) view.users += name + " ";
   for (const auto& [alarm, stored] : machine.alarms().all()) {
     if (alarm.first == etcdserverpb::CORRUPT) view.alarms.push_back(alarm.second.value());
+    if (alarm.first == etcdserverpb::NOSPACE) view.space_alarms.push_back(alarm.second.value());
   }
   return view;
 }
@@ -32,7 +33,9 @@ void StandbyOracle::on_source(ClusterView view) {
   if (view.applied < source_.applied) return;
   keys_.try_emplace(view.revision, view.keys);
   users_.try_emplace(view.auth_revision, view.users);
-  for (const std::uint64_t alarm : view.alarms) fenced_users_.try_emplace(alarm, view.auth_revision);
+  for (const std::uint64_t alarm : view.alarms) fenced_.try_emplace(alarm, view);
+  if (view.alarms.empty() != source_.alarms.empty()) holds_fence_ = !view.alarms.empty();
+  else if (view.space_alarms.empty() != source_.space_alarms.empty()) holds_fence_ = false;
   source_ = std::move(view);
   if (promoted_) check_promotion();
 }
@@ -49,6 +52,12 @@ void StandbyOracle::on_standby(const ClusterView& view) {
                                 keys_[revision]);
   }
   require(users_[view.auth_revision] == view.users, "the standby's users are not those of the source at the same auth revision");
+  // The operator stops the source in this phase, so it must be right even if the promotion is aborted later.
+  if (state.phase() == ::etcd::standby::FENCED) {
+    const auto fenced = fenced_.find(state.fence());
+    require(fenced != fenced_.end() && fenced->second.revision == view.revision && fenced->second.lease_ttls == view.lease_ttls,
+            "the standby has ended its comparison, but has another revision or other leases than its fenced source");
+  }
   if (!is_promoted) return;
   promoted_ = view;
   check_promotion();
@@ -59,10 +68,12 @@ void StandbyOracle::check_promotion() {
   if (state.bump() > 0) return require(promoted_->revision > source_.revision, "a forced promotion reuses revisions of the source");
   require(std::find(source_.alarms.begin(), source_.alarms.end(), state.fence()) != source_.alarms.end(),
           "the standby is promoted, but the source is not fenced");
+  require(!is_etcd_3_5_ || (holds_fence_ && !source_.space_alarms.empty()),
+          "the standby is promoted, but its source runs etcd 3.5, where a NOSPACE alarm has replaced the fence or would do so");
   require(promoted_->revision == source_.revision, "the standby was promoted at revision " + std::to_string(promoted_->revision) +
                                                        ", but the source has " + std::to_string(source_.revision));
   require(promoted_->lease_ttls == source_.lease_ttls, "the standby was promoted with other leases or TTLs than those of the source");
-  require(promoted_->auth_revision >= fenced_users_[state.fence()],
+  require(promoted_->auth_revision >= fenced_[state.fence()].auth_revision,
           "the standby was promoted without a change of users from before the fence");
 }
 

@@ -19,7 +19,8 @@ struct ClusterView {
   std::map<std::int64_t, std::int64_t> lease_ttls = {};
   std::uint64_t auth_revision = 1;
   std::string users = {};
-  std::vector<std::uint64_t> alarms = {};  // the member IDs in CORRUPT alarms
+  std::vector<std::uint64_t> alarms = {};        // the member IDs in CORRUPT alarms
+  std::vector<std::uint64_t> space_alarms = {};  // and in NOSPACE alarms
   ::etcd::standby::State standby = {};
 };
 
@@ -29,7 +30,8 @@ class StandbyOracle {
  public:
   static constexpr std::string_view kName = "standby";
 
-  explicit StandbyOracle(Findings& findings) : findings_(findings) { on_source({}); }
+  // `is_etcd_3_5`: the source would ignore a CORRUPT alarm as soon as its first NOSPACE alarm is raised or its last one is disarmed.
+  explicit StandbyOracle(Findings& findings, bool is_etcd_3_5 = false) : findings_(findings), is_etcd_3_5_(is_etcd_3_5) { on_source({}); }
 
   void on_source(ClusterView view);
   void on_standby(const ClusterView& view);
@@ -40,10 +42,12 @@ class StandbyOracle {
   void require(bool holds, const std::string& otherwise);
 
   Findings& findings_;
-  ClusterView source_;                                   // the newest
-  std::map<std::int64_t, std::string> keys_;             // of the source, by revision
-  std::map<std::uint64_t, std::string> users_;           // by auth revision
-  std::map<std::uint64_t, std::uint64_t> fenced_users_;  // the auth revision at which each alarm was raised
+  const bool is_etcd_3_5_;
+  bool holds_fence_ = false;                     // such a source would now enforce its CORRUPT alarms
+  ClusterView source_;                           // the newest
+  std::map<std::int64_t, std::string> keys_;     // of the source, by revision
+  std::map<std::uint64_t, std::string> users_;   // by auth revision
+  std::map<std::uint64_t, ClusterView> fenced_;  // the source when each CORRUPT alarm was first raised
   std::optional<ClusterView> promoted_;
 };
 
