@@ -113,6 +113,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'single/seed-2681-turn-on-a-slow-disk', 'single/seed-143530-inner-page-missed-a-write', 'cluster/seed-39-hanging-leader',
     'single/seed-152485-rot-behind-a-rename', 'single/seed-2580-stale-page-under-a-reader',
     'single/seed-7101484-probe-right-after-a-failure',
+    'repair/seed-55500020-damage-found-by-the-replay',
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',

@@ -188,6 +188,23 @@ class CasesTest(unittest.TestCase):
             cluster.start('m2')
             wait_until(lambda: is_redundant(cluster), 'the repair')
 
+    def test_a_failed_start_leaves_no_volume_open(self) -> None:
+        """The repair may have to delete them, and an open file would keep its disk space."""
+        with running() as cluster:
+            self.assertEqual(fetch(cluster, 'm1', '/v3/kv/put', {'key': VALUE, 'value': 200 * VALUE})[0], 200)
+            store = store_of(cluster, 'm1').parent
+            wait_until(lambda: any(one.stat().st_size > 0 for one in store.glob('volume-*')), 'a volume')
+            cluster.processes['m1'].terminate()
+            cluster.processes['m1'].wait()
+            cluster.kill('m2')
+            os.truncate(store / 'volume-1', 10)
+            cluster.start('m1')
+            wait_until(lambda: 'does not respond, so start it' in cluster.last_words('m1'), 'the wait for m2')
+            descriptors = f'/proc/{cluster.pids()["m1"]}/fd'
+            open_files = subprocess.run(['ls', '-l', descriptors], capture_output=True, text=True, check=False).stdout
+            self.assertIn('/wal/', open_files)
+            self.assertNotIn('/volume-', open_files)
+
     def test_two_of_three_damaged(self) -> None:
         """Both refuse, say what to do, and keep their stores."""
         with running('--self-repair=all') as cluster:

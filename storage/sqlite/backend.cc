@@ -269,6 +269,8 @@ void Backend::Impl::on_opened() {
     if (options_.scrub_bytes > 0) arm(scrub_timer_, options_.scrub_delay);
   } else {
     stage_ = Stage::failed;
+    // This closes the volumes. Self-repair deletes them next, and needs their space.
+    open_job_.take_store().reset();
   }
   done.complete(status);
   if (closed_ != nullptr) finish_close();

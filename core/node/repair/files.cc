@@ -5,7 +5,9 @@
 #include <charconv>
 #include <optional>
 
+#include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "storage/sqlite/schema.h"
 
 namespace node {
 
@@ -91,17 +93,23 @@ base::Status copy_file(io::Disk& disk, const std::string& from, const std::strin
   }
 }
 
+// Returns whether it deleted a file. The operator may be looking at these files; what cannot be deleted stays.
+bool delete_sets_except(io::Disk& disk, std::string_view kept) {
+  bool has_deleted = false;
+  for (const std::string& set : paths_in(disk, kQuarantineDirectory).value_or(std::vector<std::string>())) {
+    if (set == kept || !parse_repair(set.substr(kQuarantineDirectory.size() + 1))) continue;
+    for (const std::string& path : paths_in(disk, set).value_or(std::vector<std::string>())) {
+      if (disk.remove(path)) has_deleted = true;
+    }
+    static_cast<void>(disk.remove(set));
+  }
+  return has_deleted;
+}
+
 // Returns the record's directory.
 base::Result<std::string> open_quarantine(io::Disk& disk, const RepairRecord& record) {
   const std::string own = path_in(kQuarantineDirectory, name_of_repair(record));
-  const base::Result<std::vector<std::string>> sets = paths_in(disk, kQuarantineDirectory);
-  if (!sets) return base::fail(sets.error());
-  for (const std::string& set : *sets) {
-    if (set == own || !parse_repair(set.substr(kQuarantineDirectory.size() + 1))) continue;
-    // The operator may be looking at these files. What cannot be deleted stays.
-    for (const std::string& path : paths_in(disk, set).value_or(std::vector<std::string>())) static_cast<void>(disk.remove(path));
-    static_cast<void>(disk.remove(set));
-  }
+  delete_sets_except(disk, own);
   for (const std::string_view directory : {kQuarantineDirectory, std::string_view(own)}) {
     if (base::Status created = disk.create_directory(directory); !created) return base::fail(created.error());
   }
@@ -117,7 +125,8 @@ std::string quarantined_path(const std::string& set, std::string path) {
 bool has_space_beside(io::Disk& disk, const std::vector<std::string>& paths) {
   std::uint64_t bytes = 0;
   for (const std::string& path : paths) bytes += size_or_zero(disk, path);
-  return disk.free_bytes().value_or(UINT64_MAX) / 3 * 2 > bytes;
+  const std::uint64_t free_bytes = disk.free_bytes().value_or(UINT64_MAX);
+  return free_bytes >= kQuarantineFreeBytesMin && free_bytes / 3 * 2 > bytes;
 }
 
 base::Status move_to_quarantine(io::Disk& disk, const std::string& path, const std::string& target) {
@@ -132,6 +141,15 @@ base::Status move_to_quarantine(io::Disk& disk, const std::string& path, const s
   return disk.remove(path);
 }
 
+base::Result<std::string> read_reason(io::Disk& disk, const std::string& path) {
+  const auto file = disk.open_page_file(path, io::Open::existing);
+  if (!file) return base::fail(file.error());
+  std::string reason(kReasonBytesMax, '\0');
+  const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(reason));
+  if (!count) return base::fail(count.error());
+  return reason.substr(0, *count);
+}
+
 }  // namespace
 
 base::Result<std::vector<RepairRecord>> read_repairs(io::Disk& disk) {
@@ -141,12 +159,10 @@ base::Result<std::vector<RepairRecord>> read_repairs(io::Disk& disk) {
   for (const std::string& path : *paths) {
     std::optional<RepairRecord> record = parse_repair(path.substr(kRepairsDirectory.size() + 1));
     if (!record) continue;
-    const auto file = disk.open_page_file(path, io::Open::existing);
-    if (!file) return base::fail(file.error());
-    record->reason.resize(kReasonBytesMax);
-    const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(record->reason));
-    if (!count) return base::fail(count.error());
-    record->reason = record->reason.substr(0, *count);
+    // The name is the record. Only a pending one needs its contents, to find the cluster.
+    const base::Result<std::string> reason = read_reason(disk, path);
+    if (!reason && record->is_pending) return base::fail(reason.error());
+    record->reason = reason.value_or("the record of this repair cannot be read");
     records.push_back(std::move(*record));
   }
   std::stable_sort(records.begin(), records.end(), [](const RepairRecord& a, const RepairRecord& b) { return a.number < b.number; });
@@ -164,7 +180,10 @@ base::Status write_repair(io::Disk& disk, const RepairRecord& record) {
     if (!file) return base::fail(file.error());
     if (base::Status emptied = (*file)->truncate(0); !emptied) return emptied;
     const std::string text = record.reason.empty() ? " " : record.reason;
-    if (base::Status written = (*file)->write(0, base::as_bytes(text)); !written) return written;
+    base::Status written = (*file)->write(0, base::as_bytes(text));
+    // An empty file needs no block of the disk.
+    if (!written && written.error().code == base::Code::no_space && !record.is_pending) written = (*file)->truncate(0);
+    if (!written) return written;
     if (base::Status synced = (*file)->sync(); !synced) return synced;
   }
   if (base::Status named = disk.rename(partial, path_of_repair(record, record.is_pending)); !named) return named;
@@ -172,32 +191,50 @@ base::Status write_repair(io::Disk& disk, const RepairRecord& record) {
 }
 
 base::Status finish_repair(io::Disk& disk, const RepairRecord& record) {
+  ASSERT(record.is_pending);
   if (base::Status named = unless_missing(disk.rename(path_of_repair(record, true), path_of_repair(record, false))); !named) return named;
   return disk.sync_directory(kRepairsDirectory);
 }
 
 base::Status cancel_repair(io::Disk& disk, const RepairRecord& record) {
+  ASSERT(record.is_pending);
   if (base::Status removed = unless_missing(disk.remove(path_of_repair(record, true))); !removed) return removed;
   return disk.sync_directory(kRepairsDirectory);
 }
 
-base::Status quarantine_copy(io::Disk& disk, const RepairRecord& record, const std::string& path) {
-  if (!has_space_beside(disk, {path})) return {};
+base::Status discard_store(io::Disk& disk, const std::string& directory) {
+  const base::Result<std::vector<std::string>> paths = paths_in(disk, directory);
+  if (!paths) return base::fail(paths.error());
+  // The database stays, as an empty file. A start could take a directory without it for a store that was never created.
+  const std::string database = path_in(directory, sqlite::kDatabaseFile);
+  if (std::count(paths->begin(), paths->end(), database) > 0) {
+    const auto file = disk.open_page_file(database, io::Open::existing);
+    if (!file) return base::fail(file.error());
+    if (base::Status emptied = (*file)->truncate(0); !emptied) return emptied;
+    if (base::Status synced = (*file)->sync(); !synced) return synced;
+  }
+  for (const std::string& path : *paths) {
+    if (path == database) continue;
+    if (base::Status removed = disk.remove(path); !removed) return removed;
+  }
+  return {};
+}
+
+void quarantine_copy(io::Disk& disk, const RepairRecord& record, const std::string& path) {
+  if (!has_space_beside(disk, {path})) return;
   const base::Result<std::string> set = open_quarantine(disk, record);
-  if (!set) return base::fail(set.error());
-  return unless_missing(copy_file(disk, path, quarantined_path(*set, path)));
+  if (set) static_cast<void>(copy_file(disk, path, quarantined_path(*set, path)));  // what lies before a bad sector is kept
 }
 
 base::Status quarantine_files(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& paths) {
   if (paths.empty()) return {};
   const base::Result<std::string> set = open_quarantine(disk, record);
-  if (!set && set.error().code != base::Code::no_space) return base::fail(set.error());
   const bool keeps = set && has_space_beside(disk, paths);
   for (const std::string& path : paths) {
-    const base::Status gone = keeps ? move_to_quarantine(disk, path, quarantined_path(*set, path)) : disk.remove(path);
-    if (base::Status status = unless_missing(gone); !status) return status;
+    if (keeps && move_to_quarantine(disk, path, quarantined_path(*set, path))) continue;
+    if (base::Status removed = unless_missing(disk.remove(path)); !removed) return removed;
   }
-  return keeps ? disk.sync_directory(*set) : base::Status();
+  return keeps ? unless_missing(disk.sync_directory(*set)) : base::Status();
 }
 
 base::Status quarantine_directories(io::Disk& disk, const RepairRecord& record, const std::vector<std::string>& directories) {
@@ -212,6 +249,12 @@ base::Status quarantine_directories(io::Disk& disk, const RepairRecord& record, 
     if (base::Status synced = unless_missing(disk.sync_directory(directory)); !synced) return synced;
   }
   return {};
+}
+
+bool delete_quarantine(io::Disk& disk) {
+  const bool has_deleted = delete_sets_except(disk, {});
+  static_cast<void>(disk.remove(kQuarantineDirectory));  // it stays if the operator has put other files there
+  return has_deleted;
 }
 
 }  // namespace node

@@ -4,9 +4,18 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/assert.h"
+#include "core/node/repair/files.h"
 #include "io/retrying_disk.h"
 
 namespace node {
+
+namespace {
+
+// A snapshot that does not fit fills the disk only until it fails. It cannot use up kQuarantineFreeBytesMin between two checks.
+constexpr base::Duration kQuarantineCheckInterval = std::chrono::milliseconds(100);
+
+}  // namespace
 
 void RepairContext::submit(Work work, std::function<void()> done) {
   if (is_stopped_) return;
@@ -14,7 +23,27 @@ void RepairContext::submit(Work work, std::function<void()> done) {
   if (tasks_.size() == 1) on_timer();
 }
 
+void RepairContext::watch_quarantine() {
+  if (is_stopped_ || std::exchange(is_watching_, true)) return;
+  world.clock.arm(quarantine_timer_, world.clock.now() + kQuarantineCheckInterval);
+}
+
+void RepairContext::check_quarantine() {
+  const auto is_kept = std::make_shared<bool>();
+  const auto work = [this, is_kept](io::Disk& disk) {
+    const bool is_short_of_space = disk.free_bytes().value_or(UINT64_MAX) < kQuarantineFreeBytesMin;
+    if (is_short_of_space) has_deleted_quarantine_ = delete_quarantine(disk);
+    *is_kept = disk.exists(kQuarantineDirectory).value_or(true);
+    return base::Status();
+  };
+  submit(work, [this, is_kept] {
+    is_watching_ = false;
+    if (*is_kept) watch_quarantine();
+  });
+}
+
 void RepairContext::on_timer() {
+  ASSERT(running_ == nullptr);
   if (queue_ == nullptr) queue_ = world.workers.open_queue("repair");
   running_ = &tasks_.front();
   queue_->submit(*this);
@@ -23,12 +52,16 @@ void RepairContext::on_timer() {
 void RepairContext::run() {
   io::RetryingDisk disk(world.disk);
   status_ = running_->work(disk);
+  // This task is retried before any later one runs, so it cannot leave that to check_quarantine().
+  if (!status_ && status_.error().code == base::Code::no_space) has_deleted_quarantine_ = delete_quarantine(disk);
 }
 
 void RepairContext::finished() {
   running_ = nullptr;
   if (waiting_ != nullptr) return std::exchange(waiting_, nullptr)->complete({});
   if (is_stopped_) return;
+  if (std::exchange(has_deleted_quarantine_, false))
+    world.observer.log(io::Level::warn, "deleted the quarantine, because the disk is nearly full");
   if (!status_ && status_.error().code == base::Code::no_space) {
     world.observer.log(io::Level::warn, "self-repair waits for disk space", {{"error", std::string_view(status_.error().detail)}});
     return world.clock.arm(*this, world.clock.now() + std::chrono::seconds(1));
@@ -43,6 +76,7 @@ void RepairContext::finished() {
 void RepairContext::stop() {
   is_stopped_ = true;
   world.clock.disarm(*this);
+  world.clock.disarm(quarantine_timer_);
 }
 
 bool RepairContext::wait(io::Completion& done) {

@@ -41,6 +41,8 @@ class RepairContext final : private io::Job, private io::Timer {
 
   // Runs `work` in a job, after earlier work, and then `done` on the loop. It is retried while the disk is full. Other errors stop the member.
   void submit(Work work, std::function<void()> done);
+  // From now on, deletes the quarantine as soon as the disk is nearly full. Call it whenever there may be a quarantine.
+  void watch_quarantine();
   // Starts no further job, and calls no further `done`.
   void stop();
   // Returns false if no job is running. Otherwise `done` completes when it has finished. Requires: stop() was called.
@@ -66,6 +68,12 @@ class RepairContext final : private io::Job, private io::Timer {
     Work work;
     std::function<void()> done;
   };
+  struct QuarantineTimer final : io::Timer {
+    explicit QuarantineTimer(RepairContext& its_context) : context(its_context) {}
+    void on_timer() override { context.check_quarantine(); }
+    RepairContext& context;
+  };
+  void check_quarantine();
   void run() override;
   void finished() override;
   void on_timer() override;
@@ -73,6 +81,9 @@ class RepairContext final : private io::Job, private io::Timer {
   std::deque<Task> tasks_;
   Task* running_ = nullptr;  // the first one, while its job runs
   base::Status status_;
+  bool has_deleted_quarantine_ = false;  // by the last job
+  bool is_watching_ = false;             // the timer is armed, or its task is queued
+  QuarantineTimer quarantine_timer_{*this};
   bool is_stopped_ = false;
   io::Completion* waiting_ = nullptr;
   std::unique_ptr<io::WorkQueue> queue_;

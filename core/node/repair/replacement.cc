@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/node/cluster/member_list.h"
 #include "core/node/repair/files.h"
 #include "storage/sqlite/backend.h"
@@ -44,11 +45,13 @@ Replacement::Replacement(RepairContext& context, wal::Options log, RepairCause c
       log_(std::move(log)),
       cause_(cause),
       old_id_(self.member),
+      listed_id_(self.member),
       failure_(std::move(failure)),
       survey_(context.world, std::move(self), peers, *this) {}
 
 Replacement::Replacement(RepairContext& context, wal::Options log, const RepairRecord& pending, const PeerAddresses& peers)
     : Replacement(context, std::move(log), pending.cause, {{}, pending.member}, peers, std::nullopt) {
+  ASSERT(pending.is_pending);
   record_ = pending;
 }
 
@@ -58,18 +61,21 @@ void Replacement::on_start_failed(const base::Error& error, base::MemberId seen)
 }
 
 void Replacement::fill(RepairReport& report) const {
-  report.set_condition(record_ ? RepairReport::REPAIRING : RepairReport::DAMAGED);
-  report.mutable_state()->set_member_id((record_ ? record_->member : old_id_).value());
+  report.set_condition(record_ && survey_.is_confirmed() ? RepairReport::REPAIRING : RepairReport::DAMAGED);
+  report.mutable_state()->set_member_id(listed_id_.value());
   if (record_) report.set_new_id(record_->subject);
 }
 
-void Replacement::on_survey(const SurveyResult& result) { record_ ? request(result, *record_) : look_up(result); }
+void Replacement::on_survey(const SurveyResult& result) {
+  if (result.listed_id != base::MemberId::none) listed_id_ = result.listed_id;
+  record_ ? request(result, *record_) : look_up(result);
+}
 
 void Replacement::look_up(const SurveyResult& result) {
   if (failure_ && result.removed.contains(old_id_)) return context_.refuse(*failure_, "this member was removed from the cluster");
   if (failure_ && !result.refusal.empty()) return context_.refuse(*failure_, result.refusal);
   if (result.leader == base::MemberId::none) {
-    if (failure_) survey_.log_waiting();
+    if (failure_) survey_.log_waiting(result);
     return;
   }
   const etcdserverpb::Member* const listed = result.find(result.listed_id);
@@ -80,6 +86,8 @@ void Replacement::look_up(const SurveyResult& result) {
 }
 
 void Replacement::draw_id(const SurveyResult& result) {
+  ASSERT(survey_.is_confirmed());
+  ASSERT(result.listed_id != base::MemberId::none);
   survey_.stop();
   if (context_.is_limit_reached()) {
     return context_.refuse(failure_.value_or(base::Error{base::Code::invalid, "the member has lost its WAL"}), RepairContext::kLimitText);
@@ -97,15 +105,26 @@ void Replacement::draw_id(const SurveyResult& result) {
 
 void Replacement::request(const SurveyResult& result, const RepairRecord& record) {
   const base::MemberId new_id(record.subject);
-  if (result.leader == base::MemberId::none) return survey_.log_waiting();
-  if (result.find(record.member) != nullptr) return survey_.request(result, record.member, new_id);
-  if (result.find(new_id) != nullptr) return join(result, record);
+  const bool lists_old_id = result.find(record.member) != nullptr;
+  // The change is final, so the member needs no sound quorum any more. Another repair may be waiting for its promotion.
+  if (!lists_old_id && result.find(new_id) != nullptr) return join(result, record);
+  if (!result.refusal.empty()) return context_.refuse({base::Code::damaged, "the member has lost its WAL"}, result.refusal);
+  if (result.leader == base::MemberId::none) return survey_.log_waiting(result);
+  if (lists_old_id) {
+    survey_.request(result, record.member, new_id);
+    return survey_.log_waiting("its new ID",
+                               "the leader agrees once no process has run under the old ID for five seconds, and it can reach "
+                               "this process at the member's peer URLs");
+  }
   // The operator has removed the member meanwhile, and it stays out.
   survey_.stop();
   context_.submit([record](io::Disk& disk) { return cancel_repair(disk, record); }, [this] { context_.host.restart(); });
 }
 
 void Replacement::join(const SurveyResult& result, const RepairRecord& record) {
+  // The old WAL is given up only after the cluster has given up its ID.
+  ASSERT(result.find(record.member) == nullptr);
+  ASSERT(result.find(base::MemberId(record.subject)) != nullptr);
   survey_.stop();
   raft::Configuration configuration = configuration_of(result.members);
   for (raft::Member& one : configuration.members) one = with_succession(one, {result.successors.contains(one.id), false});

@@ -40,6 +40,7 @@ class Replacement final : private SurveyListener {
   const wal::Options log_;
   const RepairCause cause_;
   const base::MemberId old_id_;  // none if unknown
+  base::MemberId listed_id_;     // the ID under which the cluster last listed the member
   base::MemberId seen_;
   std::optional<base::Error> failure_;
   std::optional<RepairRecord> record_;

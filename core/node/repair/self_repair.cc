@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
@@ -75,6 +76,7 @@ void SelfRepair::load(std::function<void()> done) {
   };
   context_.submit(work, [this, loaded, then = std::move(done)] {
     context_.records = std::move(*loaded);
+    if (!records().empty()) context_.watch_quarantine();
     then();
   });
 }
@@ -82,6 +84,7 @@ void SelfRepair::load(std::function<void()> done) {
 bool SelfRepair::is_replacing() const { return !records().empty() && records().back().is_pending; }
 
 void SelfRepair::resume() {
+  ASSERT(is_replacing());
   PeerAddresses peers;
   for (std::string_view urls = records().back().reason; !urls.empty();) {
     const std::string_view url = urls.substr(0, urls.find('\n'));
@@ -147,6 +150,7 @@ void SelfRepair::salvage_log(const base::Error& error) {
 }
 
 void SelfRepair::replace_id(const base::Error& error, const wal::Identity& identity, const raft::Configuration& configuration) {
+  ASSERT(running_ == nullptr);  // the old ID must not send another Raft message
   PeerAddresses peers = peers_of(configuration, identity.member);
   if (peers.empty()) peers = with_peers_of_flags({}, context_.config);
   if (peers.empty()) return context_.host.on_repair_failed(error);
@@ -156,11 +160,16 @@ void SelfRepair::replace_id(const base::Error& error, const wal::Identity& ident
 }
 
 void SelfRepair::on_started_fenced() {
+  ASSERT(damage_.has_value());
   replacement_.reset();
-  store_repair_ = std::make_unique<StoreRepair>(context_, member_, store_, damage_.value_or(base::Error{base::Code::damaged, {}}));
+  // The replay of the WAL has found the damage. The store's files are open, so the repair continues after the restart that fence() causes.
+  if (machine_.is_open()) return;
+  store_repair_ = std::make_unique<StoreRepair>(context_, member_, store_, *damage_);
 }
 
 void SelfRepair::on_running(Context& context) {
+  ASSERT(!damage_.has_value());
+  ASSERT(!is_fence_durable_);
   replacement_.reset();
   running_ = &context;
   context.repairs = this;
@@ -186,13 +195,18 @@ std::optional<base::Error> SelfRepair::fence_of(base::MemberId member, base::Sto
   return record == nullptr ? std::nullopt : std::optional(base::Error{base::Code::damaged, record->reason});
 }
 
+// The replica has accepted its WAL and its store, and may have begun to apply entries.
+bool SelfRepair::has_booted() const { return member_.replica().identity().member != base::MemberId::none; }
+
 bool SelfRepair::on_store_damaged(const base::Error& error) {
   if (damage_) return refusal_.empty() && member_.replica().is_fenced();
   damage_ = error;
   const std::optional<replica::Replica::Self> self = member_.replica().self();
   if (!self || !can_spare(self->group, self->identity.member)) return false;
-  // Rows that match their checksums but are invalid come from a bug. A member that does not serve yet may not know the current level.
-  if (running_ == nullptr ? machine_.is_open() : running_->is_serving && !has_level()) return false;
+  // A store that opens and is then rejected has rows that match their checksums but are invalid. Those come from a bug.
+  if (machine_.is_open() && !has_booted()) return false;
+  // A member that does not serve yet may not know the current level. It leaves that check to its survey.
+  if (running_ != nullptr && running_->is_serving && !has_level()) return false;
   if (!is_fence_durable_ && context_.is_limit_reached()) {
     refusal_ = RepairContext::kLimitText;
     return false;
@@ -216,15 +230,16 @@ void SelfRepair::fence_diverged(const std::string& reason) {
   member_.replica().fence();
 }
 
-// A starting member writes its record only when the cluster has confirmed the repair, because it does not know the feature level.
 void SelfRepair::fence(RepairCause cause, const base::Error& error) {
+  ASSERT(store_repair_ == nullptr);
   context_.world.observer.log(io::Level::error, "the store is fenced; this member serves no clients until it has a new one",
                               {{"error", std::string_view(error.detail)}});
   on_step(RepairStep::store_damaged);
-  if (running_ == nullptr) return;
+  // Every start finds this damage, so the record can wait until the cluster has confirmed the repair and its feature level.
+  if (!has_booted()) return;
   const replica::Replica& replica = member_.replica();
   const RepairRecord record = context_.begin(cause, replica.identity().member, replica.store_generation().value(), error.detail);
-  context_.host.on_fenced();
+  if (running_ != nullptr) context_.host.on_fenced();
   context_.submit([record](io::Disk& disk) { return write_repair(disk, record); },
                   [this] {
                     is_fence_durable_ = true;
@@ -238,6 +253,7 @@ std::unique_ptr<replica::SnapshotSink> SelfRepair::receive_store(base::MemberId 
 }
 
 void SelfRepair::on_store_replaced() {
+  ASSERT(member_.replica().is_fenced());
   if (store_repair_ == nullptr) return;  // an ordinary snapshot has overtaken the fence, and the restart is due anyway
   context_.world.observer.log(io::Level::warn, "replaced the store with a snapshot from the leader");
   on_step(RepairStep::store_replaced);
@@ -256,18 +272,22 @@ void SelfRepair::on_log_damaged(const wal::DamagedSegment& segment) {
   // The drop does not wait for the record: until it is done, a crash may cost the member its ID.
   member_.replica().drop_damaged_log();
   const auto work = [record, path = segment.path](io::Disk& disk) {
-    const base::Status copied = quarantine_copy(disk, record, path);
-    return copied ? write_repair(disk, record) : copied;
+    quarantine_copy(disk, record, path);
+    return write_repair(disk, record);
   };
-  context_.submit(work, [this] { on_step(RepairStep::wal_dropped); });
+  context_.submit(work, [this] {
+    context_.watch_quarantine();
+    on_step(RepairStep::wal_dropped);
+  });
 }
 
 // --- peers ------------------------------------------------------------------------------------------
 
 std::optional<std::string> SelfRepair::report() const {
   RepairReport report;
-  if (store_repair_ != nullptr) {
-    report.set_condition(store_repair_->is_confirmed() ? RepairReport::REPAIRING : RepairReport::DAMAGED);
+  if (damage_ && member_.replica().is_fenced()) {
+    const bool is_confirmed = store_repair_ != nullptr && store_repair_->is_confirmed();
+    report.set_condition(is_confirmed ? RepairReport::REPAIRING : RepairReport::DAMAGED);
     report.mutable_state()->set_cluster_id(member_.replica().identity().cluster.value());
     report.mutable_state()->set_member_id(member_.replica().identity().member.value());
   } else if (replacement_ != nullptr && replacement_->is_damaged()) {

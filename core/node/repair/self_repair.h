@@ -1,12 +1,28 @@
 // core/node/repair/self_repair.h: decides how a damaged member repairs itself (docs/decisions/0012-self-repair.md).
 //
-// A member ID lives exactly as long as its term, its vote and the entries that it has acknowledged.
+// Invariant: a member ID lives exactly as long as its term, its vote and the entries that it has acknowledged. A store that is known to be
+// damaged serves nothing, and files are given up only after a sound quorum has confirmed the repair, or if the store holds their entries.
 //
-//   damaged or diverged store   fence it, restart, and get a new one (store_repair.h)
-//   damaged WAL history         drop it; this needs no peer
-//   damaged or lost WAL         return under a new ID (replacement.h)
+// Between its durable states a repair restarts the server, so a crash takes the same path as the repair itself.
 //
-// Between its phases a repair restarts the server, so a crash takes the same path as the repair itself.
+//   state                    the member                                      a crash leaves
+//   sound                    serves                                          sound
+//
+//   a damaged or diverged store (store_repair.h)
+//   fencing                  writes the record that fences the store         sound until it finds the damage again, or fenced
+//   fenced                   votes, and waits for a sound quorum             fenced; a start that found the damage finds it again
+//   confirmed                quarantines the store, and receives a new one   fenced, perhaps with an emptied store
+//   replaced                 has a WAL that names the new store              sound
+//
+//   damaged WAL history, whose entries are in the store
+//   dropping                 drops those segments; this needs no peer        sound, or a damaged WAL
+//
+//   a damaged or lost WAL (replacement.h); the member sends no Raft message
+//   looking up its ID        waits for a sound quorum                        the same state, with unchanged files
+//   pending                  has recorded a new ID, and asks the leader      pending, with that ID
+//   joining                  quarantines its files, and creates a new WAL    pending, until that WAL is durable; then a sound learner
+//
+// No wait is final: each is judged again five times a second (judgement.h). It ends in progress or a refusal, or logs what it waits for.
 #pragma once
 
 #include <functional>
@@ -86,6 +102,7 @@ class SelfRepair final : public Repairs, private replica::RepairListener, privat
   bool is_on() const;
   bool has_level() const { return running_->machine.members().level() >= Level::self_repair; }
   void fence(RepairCause cause, const base::Error& error);
+  bool has_booted() const;
   void salvage_log(const base::Error& error);
   void replace_id(const base::Error& error, const wal::Identity& identity, const raft::Configuration& configuration);
 

@@ -1,6 +1,8 @@
 // core/node/repair/store_repair.h: a member that has started fenced gets a new store from the leader, under the same WAL and ID.
 //
 //   waiting (for a sound quorum) -> quarantining -> requesting a snapshot <-> receiving -> the WAL names the new store: restart
+//
+// Every stage needs a confirmed repair (judgement.h). If the confirmation expires, the member waits or refuses as it would after a crash.
 #pragma once
 
 #include <memory>
@@ -19,8 +21,8 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   // `damage` is the member's error if the repair is refused. Requires: the replica has started fenced.
   StoreRepair(RepairContext& context, peer::Member& member, sqlite::BackendOptions options, base::Error damage);
 
-  // A sound quorum has confirmed the repair.
-  bool is_confirmed() const { return stage_ != Stage::waiting; }
+  // A sound quorum has confirmed the repair, or the new store is complete. Other damaged members wait for such a member.
+  bool is_confirmed() const { return replica_.is_installing() || !sources_.empty(); }
   void on_configuration() {
     if (peers_ != nullptr) peers_->follow();
   }
@@ -34,9 +36,10 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   void close(io::Completion& done) { receiver_.close(done); }
 
  private:
-  enum class Stage : std::uint8_t { waiting, quarantining, requesting };
+  enum class Stage : std::uint8_t { waiting, quarantining, requesting, stopped };
 
   void on_survey(const SurveyResult& result) override;
+  bool is_log_full() const;
   void quarantine();
   // For the receiver. The state machine has one too, and the names of queues must be unique.
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view /*owner*/) override { return context_.world.workers.open_queue("new store"); }
@@ -46,7 +49,7 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   const sqlite::BackendOptions options_;
   const base::Error damage_;
   Stage stage_ = Stage::waiting;
-  std::set<base::MemberId> sources_;  // the last sound quorum
+  std::set<base::MemberId> sources_;  // the sound quorum that has confirmed the repair, or empty
   // These two use the member, which is destroyed before the receiver.
   std::unique_ptr<PeerGroup> peers_;
   std::unique_ptr<Survey> survey_;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
@@ -41,19 +42,25 @@ bool PlannedRestart::leads() const { return context_.replica.status().role == ra
 // --- this member's restart --------------------------------------------------------------------------
 
 void PlannedRestart::wait(Stage stage, base::Duration time) {
+  ASSERT(stage_ != Stage::stopped);
   stage_ = stage;
   context_.world.clock.arm(*this, context_.world.clock.now() + time);
 }
 
 void PlannedRestart::on_timer() {
-  if (listener_.is_busy()) return retry("a backup or a hash of the store is in progress");
+  ASSERT(stage_ == Stage::waiting || stage_ == Stage::handing_over || stage_ == Stage::permitted);
+  ASSERT(!context_.replica.is_fenced());  // a repair stops this object, and restarts the member without permission
+  if (const std::string_view obstacle = listener_.restart_obstacle(); !obstacle.empty()) return retry(std::string(obstacle));
   if (stage_ == Stage::waiting) return ask();
   // The voters' health may have changed since they responded.
   if (context_.world.clock.now() - asked_at_ > 2 * context_.config.election_timeout) return retry("the permission has expired");
-  stage_ == Stage::handing_over ? check_handover() : listener_.on_restart_permitted();
+  if (stage_ == Stage::handing_over) return check_handover();
+  listener_.on_restart_permitted();
+  ASSERT(stage_ == Stage::stopped);  // a permission is used once
 }
 
 void PlannedRestart::ask() {
+  ASSERT(stage_ == Stage::waiting);
   const wal::Identity& self = context_.replica.identity();
   const raft::Configuration& group = context_.replica.configuration();
   request_.set_cluster_id(self.cluster.value());
@@ -73,6 +80,7 @@ void PlannedRestart::ask() {
 }
 
 void PlannedRestart::on_round_over(std::vector<PeerResponse> responses) {
+  ASSERT(stage_ == Stage::asking);  // so this member has refused all others since it sent its request
   bool has_leader_agreed = leads();
   if (const std::string refusal = leads() ? leader_refusal(request_) : ""; !refusal.empty()) return retry(refusal);
   for (const PeerResponse& one : responses) {
@@ -120,6 +128,8 @@ std::optional<std::string> PlannedRestart::respond(std::string_view message) con
   response.set_is_leader(leads());
   if (leads()) response.set_refusal(leader_refusal(request));
   if (response.refusal().empty()) response.set_refusal(voter_refusal(request));
+  const bool may_restart_itself = stage_ == Stage::asking || stage_ == Stage::handing_over || stage_ == Stage::permitted;
+  ASSERT(!may_restart_itself || !response.refusal().empty());
   return response.SerializeAsString();
 }
 

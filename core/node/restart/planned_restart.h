@@ -3,6 +3,18 @@
 //   idle -> waiting -> asking -> handing_over (only a leader) -> permitted
 //              ^---------'-----------'  refused, or too slow
 //
+// Invariant: of all voters, at most one is between its permission and serving again, and all others were serving when it asked.
+//
+//   state          the member                                                  other members' requests
+//   idle           serves, and needs no restart                                may be granted
+//   waiting        serves, until it is ready to restart and may ask again      may be granted
+//   asking         serves, and has sent its request                            are refused
+//   handing_over   serves, and transfers its leadership                        are refused
+//   permitted      serves for a moment, unless the permission has expired      are refused
+//   stopped        finishes its requests, and restarts                         get no response, which counts as a refusal
+//
+// No state is durable. A crash in any state leaves the member's files as any other crash does, and the next process begins in `idle`.
+//
 // The member asks all other voters, and each must agree. The leader also checks the feature level, the quorum and the voters' logs.
 // A voter refuses from the moment that it asks for itself until its next process serves clients. Of two members that ask, at least one
 // therefore refuses the other. This needs no clock and no state on the leader, so it holds across elections and crashes.
@@ -24,10 +36,10 @@ class PlannedRestart final : private PeerRoundListener, private io::Timer {
  public:
   class Listener {
    public:
-    // A restart would break work that cannot resume, such as a backup.
-    virtual bool is_busy() = 0;
+    // Why the member should not restart now, or an empty string. It is checked before the request, and again after the permission.
+    virtual std::string_view restart_obstacle() = 0;
     virtual void on_restart_asked() = 0;
-    // Called once, on a separate turn.
+    // Called once, on a separate turn. It must call stop().
     virtual void on_restart_permitted() = 0;
 
    protected:

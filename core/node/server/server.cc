@@ -108,7 +108,7 @@ class Server::Impl final : private io::EndOfTurn,
   void on_fenced() override;
   void restart() override;
   void on_repair_failed(const base::Error& error) override { fail(error); }
-  bool is_busy() override { return clients_->store_readers().readers > 0; }
+  std::string_view restart_obstacle() override;
   void on_restart_asked() override { listener_.on_restart_asked(); }
   void on_restart_permitted() override;
 
@@ -516,7 +516,17 @@ void Server::Impl::plan_restart() {
   planned_restart_->begin();
 }
 
+std::string_view Server::Impl::restart_obstacle() {
+  if (clients_->store_readers().readers > 0) return "a backup or a hash of the store is in progress";
+  // A replay has another listener, so it takes the recorded result.
+  if (!world_.random.replay_hook().verdict(listener_.can_restart())) return "this member could not start again; see its earlier warning";
+  if (!check_opened())
+    return "this member could not start again: the cluster has more learners than its --max-learners, or a newer version";
+  return {};
+}
+
 void Server::Impl::on_restart_permitted() {
+  ASSERT(stage_ == Stage::serving);
   world_.observer.log(io::Level::info, "restarting the member with the cluster's permission");
   listener_.on_restart_permitted();
   stopping_.begin(nullptr, rpc::Drain::for_restart);

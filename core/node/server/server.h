@@ -39,6 +39,8 @@ class ServerListener {
   // Nothing of the server may be called from them.
   virtual void on_restart_asked() {}
   virtual void on_restart_permitted() {}
+  // Whether the next server would start, and on the same files. A planned restart waits while it would not.
+  virtual bool can_restart() const { return true; }
   // Called in the middle of a turn. Nothing of the server may be called from it.
   virtual void on_repair_step(RepairStep step) { static_cast<void>(step); }
 

@@ -1,0 +1,203 @@
+#include "core/node/repair/judgement.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "core/node/maintenance/state_check.h"
+#include "core/node/maintenance/state_comparison.h"
+#include "core/node/parse.h"
+
+namespace node {
+
+namespace {
+
+// What the reports say about one member.
+struct Health {
+  enum class Condition : std::uint8_t { silent, sound, damaged, repairing };
+  Condition condition = Condition::silent;
+  bool acknowledges_entries = true;  // unless there is evidence against it
+};
+using Condition = Health::Condition;
+
+struct Census {
+  std::vector<std::pair<base::MemberId, Health>> voters;
+  std::vector<std::pair<base::MemberId, Health>> successors;
+};
+
+base::MemberId find_listed_id(const DamagedMember& self, const etcdserverpb::MemberListResponse& list) {
+  const auto is_own = [&](const std::string& url) { return std::count(self.peer_urls.begin(), self.peer_urls.end(), url) > 0; };
+  for (const etcdserverpb::Member& one : list.members()) {
+    const bool matches = self.member != base::MemberId::none ? one.id() == self.member.value()
+                                                             : std::any_of(one.peerurls().begin(), one.peerurls().end(), is_own);
+    if (matches) return base::MemberId(one.id());
+  }
+  return {};
+}
+
+// The leader's report, or else that of the sound member that has applied most. Null if no member is sound.
+const RepairReport* find_newest_report(const std::vector<RepairReport>& reports) {
+  const auto rank = [](const RepairReport& report) {
+    const auto& marks = report.state().marks();
+    return std::pair(report.is_leader(), marks.empty() ? 0 : marks.rbegin()->index());
+  };
+  const RepairReport* newest = nullptr;
+  for (const RepairReport& report : reports) {
+    if (report.condition() != RepairReport::SOUND) continue;
+    if (newest == nullptr || rank(report) > rank(*newest)) newest = &report;
+  }
+  return newest;
+}
+
+bool has_alarm(const std::vector<RepairReport>& reports, base::MemberId member) {
+  return std::any_of(reports.begin(), reports.end(), [member](const RepairReport& report) {
+    return std::count(report.alarmed().begin(), report.alarmed().end(), member.value()) > 0;
+  });
+}
+
+Health health_in(const RepairReport& report) {
+  if (report.condition() == RepairReport::SOUND) return {Condition::sound};
+  const bool has_wal = report.state().cluster_id() != 0;  // a member that replaces its ID reports no cluster
+  return {report.condition() == RepairReport::DAMAGED ? Condition::damaged : Condition::repairing, has_wal};
+}
+
+Census take_census(const DamagedMember& self, const SurveyResult& result, const std::vector<RepairReport>& reports, std::size_t silent) {
+  const Health own{Condition::damaged, self.acknowledges_entries};
+  Census census;
+  if (result.members.members().empty()) {
+    // Without a member list, every peer counts as a voter.
+    census.voters.resize(silent);
+    census.voters.emplace_back(self.member, own);
+    for (const RepairReport& report : reports) census.voters.emplace_back(base::MemberId(report.state().member_id()), health_in(report));
+    return census;
+  }
+  std::map<base::MemberId, Health> known;
+  for (const RepairReport& report : reports) known[base::MemberId(report.state().member_id())] = health_in(report);
+  known[result.listed_id] = own;
+  for (const etcdserverpb::Member& listed : result.members.members()) {
+    const base::MemberId member(listed.id());
+    // A silent member with an alarm has exited because of its damage.
+    const Health unknown = has_alarm(reports, member) ? Health{Condition::damaged, false} : Health();
+    const Health health = known.contains(member) ? known.at(member) : unknown;
+    if (!listed.islearner()) census.voters.emplace_back(member, health);
+    else if (result.successors.contains(member)) census.successors.emplace_back(member, health);
+  }
+  return census;
+}
+
+// Returns the refusal if no sound quorum can form without an operator.
+std::string refusal_for(const Census& census) {
+  std::size_t damaged = 0;      // and their repairs are not confirmed
+  std::size_t outside_log = 0;  // they acknowledge no entries
+  std::size_t unsound = 0;      // either of these
+  for (const auto& [member, health] : census.voters) {
+    if (health.condition == Condition::damaged) ++damaged;
+    if (!health.acknowledges_entries) ++outside_log;
+    if (health.condition == Condition::damaged || !health.acknowledges_entries) ++unsound;
+  }
+  std::size_t promotable = 0;
+  std::size_t perhaps_promoted = 0;  // the member list may be older than their promotion
+  for (const auto& [member, health] : census.successors) {
+    if (health.condition != Condition::damaged) ++promotable;
+    if (health.condition == Condition::silent) ++perhaps_promoted;
+  }
+  // Confirmed repairs and promotions add sound voters. But new IDs and promotions need a cluster that can still commit entries.
+  const std::size_t voters = census.voters.size();
+  const bool can_become_sound = 2 * damaged < voters + promotable;
+  const bool can_commit = 2 * outside_log < voters + perhaps_promoted;
+  if (can_become_sound && can_commit) return {};
+  return std::to_string(unsound) + " of " + std::to_string(voters) +
+         " voters are damaged, so there is no sound quorum. Start a sound member with --force-new-cluster and add the others again with "
+         "empty data directories, or restore the cluster from a snapshot";
+}
+
+std::string obstacle_for(const Census& census, const SurveyResult& result, bool has_leader) {
+  if (result.members.members().empty()) return "no sound member responds; start the members that are down";
+  std::string text;
+  const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
+  std::size_t sound = 0;
+  for (const auto& [member, health] : census.voters) {
+    if (member == result.listed_id) continue;
+    const std::string name = "member " + to_text(member);
+    switch (health.condition) {
+      case Condition::silent: add(name + " does not respond, so start it if it is down"); break;
+      case Condition::damaged: add(name + " is damaged too"); break;
+      case Condition::repairing: add(name + " is repairing itself"); break;
+      case Condition::sound: ++sound; break;
+    }
+  }
+  for (const auto& [member, health] : census.successors) {
+    if (member == result.listed_id) continue;
+    const bool is_silent = health.condition == Condition::silent;
+    add("member " + to_text(member) + (is_silent ? " does not respond, so start it if it is down" : " is not promoted yet"));
+  }
+  if (!has_leader) add("no sound member is the leader");
+  else if (2 * sound > census.voters.size()) add("the sound voters lag or have different states, so check `etcdctl alarm list`");
+  return text;
+}
+
+bool is_disputed(base::MemberId leader, const MemberStates& states, const std::set<base::MemberId>& voters) {
+  return std::any_of(states.begin(), states.end(), [&](const auto& other) {
+    return voters.contains(other.first) && find_difference({{leader, states.at(leader)}, other}, 2, {}).has_value();
+  });
+}
+
+}  // namespace
+
+const etcdserverpb::Member* SurveyResult::find(base::MemberId member) const {
+  const auto& all = members.members();
+  const auto found = std::find_if(all.begin(), all.end(), [member](const auto& one) { return one.id() == member.value(); });
+  return found == all.end() ? nullptr : &*found;
+}
+
+SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairReport>& reports, std::size_t silent) {
+  SurveyResult result;
+  MemberStates states;
+  for (const RepairReport& report : reports) {
+    if (report.condition() != RepairReport::SOUND) continue;
+    states[base::MemberId(report.state().member_id())] = hashes_of(report.state());
+    for (const std::uint64_t member : report.removed()) result.removed.emplace(member);
+  }
+  const RepairReport* newest = find_newest_report(reports);
+  if (newest != nullptr && !parse(result.members, newest->members())) newest = nullptr;
+  result.listed_id = find_listed_id(self, result.members);
+  if (newest != nullptr) {
+    for (const std::uint64_t member : newest->successors()) result.successors.emplace(member);
+  }
+
+  const bool has_leader = newest != nullptr && newest->is_leader();
+  const Census census = take_census(self, result, reports, silent);
+  result.refusal = refusal_for(census);
+  result.obstacle = obstacle_for(census, result, has_leader);
+  if (!has_leader) return result;
+  if (!newest->has_feature_level()) {
+    result.refusal = kLevelTooLow;
+    return result;
+  }
+
+  std::set<base::MemberId> voters;
+  for (const auto& [member, health] : census.voters) voters.insert(member);
+  const base::MemberId leader(newest->state().member_id());
+  if (!has_alarm(reports, leader) && !is_disputed(leader, states, voters)) result.undisputed_leader = leader;
+  std::set<base::MemberId> quorum = agreeing_majority(states, voters);
+  if (!result.refusal.empty() || !quorum.contains(leader)) return result;
+  result.leader = leader;
+  result.quorum = std::move(quorum);
+  return result;
+}
+
+void Confirmation::review(SurveyResult& result, base::Instant now) {
+  if (result.leader != base::MemberId::none) {
+    quorum_ = result.quorum;
+  } else if (quorum_.contains(result.undisputed_leader)) {
+    result.leader = result.undisputed_leader;
+  }
+  if (result.leader != base::MemberId::none) expires_at_ = now + kLifetime;
+  if (now >= expires_at_) quorum_.clear();
+  result.quorum = quorum_;
+  if (holds()) result.refusal.clear();
+  ASSERT(result.leader == base::MemberId::none || quorum_.contains(result.leader));
+}
+
+}  // namespace node
