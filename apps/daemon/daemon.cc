@@ -3,6 +3,9 @@
 #include <csignal>
 
 #include "apps/daemon/check.h"
+#include "apps/daemon/directory/data_directory_check.h"
+#include "apps/daemon/directory/log_directory.h"
+#include "apps/daemon/directory/paths.h"
 #include "apps/daemon/process/allocator_messages.h"
 #include "apps/daemon/process/machine.h"
 #include "apps/daemon/settings/recorded_flags.h"
@@ -49,6 +52,8 @@ Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataD
                Handover& handover)
     : settings_(settings),
       host_(host),
+      directory_(directory),
+      member_(member),
       handover_(handover),
       renews_(member.config.planned_restarts != node::PlannedRestarts::off),
       options_(member.options),
@@ -141,11 +146,23 @@ base::Result<int> Daemon::run() {
   return signal_;
 }
 
+// Repeats the checks of a start, and makes sure that it would open the files that this member uses.
+base::Status Daemon::check_renewal(const DirectoryIdentity& directories) const {
+  const std::string& path = options_.data_directory;
+  if (base::Status same = check_paths(directories, path); !same) return same;
+  if (base::Status present = check_open_files(path); !present) return present;
+  if (base::Status writable = check_writable(path); !writable) return writable;
+  if (const auto looked = look_at_data_directory(settings_, member_); !looked) return base::fail(looked.error());
+  const base::Result<LogPlace> place = look_at_log_directory(*settings_.program, path, options_.log_directory);
+  if (!place) return base::fail(place.error());
+  if (!place->has_log || place->needs_link)
+    return base::fail(base::Code::invalid, "the WAL that this member uses is no longer in " + place->directory + "; move it back");
+  if (base::Status disk = recorder_.check_disk(); !disk) return disk;
+  return check_restart(settings_, host_);
+}
+
 void Daemon::begin_renewal() {
-  const auto check = [this] {
-    const base::Status disk = recorder_.check_disk();
-    return disk ? check_restart(settings_, host_) : disk;
-  };
+  const auto check = [this, directories = *handover_.directories] { return check_renewal(directories); };
   renewal_.emplace(world_.world(), options_.flight_renew_interval, check, [this] {
     world_.world().observer.log(io::Level::info, "asking for a restart to renew the flight recording");
     recorder_.mark(flight::Mark::renewal);
@@ -155,6 +172,7 @@ void Daemon::begin_renewal() {
 
 void Daemon::on_ready() {
   was_ready_ = true;
+  handover_.directories = identify(directory_);
   if (handover_.renewals == 0) supervisor_.on_ready();
 }
 

@@ -44,6 +44,7 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
   void on_removed(const base::Error& why) override;
   void on_restart_needed() override;
   void on_restart_permitted() override { handover_.sockets.is_collecting = true; }
+  bool can_restart() const override { return renewal_ && renewal_->can_restart(); }
   // The first stops gracefully. A further one ends the process at once: what was acknowledged is durable, and the next start recovers.
   void on_stop_signal(int signal) override;
   void on_other_signal(int signal) override;
@@ -51,9 +52,12 @@ class Daemon final : private node::ServerListener, private io::real::SignalHandl
 
   base::Status secure();
   void begin_renewal();
+  base::Status check_renewal(const DirectoryIdentity& directories) const;  // on a worker
 
   const Settings& settings_;
   const Host& host_;
+  const io::real::DataDirectory& directory_;
+  const Member& member_;
   Handover& handover_;
   const bool renews_;
   const ProcessOptions& options_;

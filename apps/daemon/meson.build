@@ -5,7 +5,8 @@ shell_deps = [settings_dep, flight_dep]
 shell_lib = static_library('lockstep_shell',
   'check.cc', 'daemon.cc', 'discovery.cc', 'run.cc',
   'directory/data_directory_check.cc',
-  'process/handover.cc', 'process/machine.cc', 'process/memory_lock.cc', 'process/process_tools.cc', 'process/supervisor.cc',
+  'process/directory_identity.cc', 'process/handover.cc', 'process/loaded_libraries.cc', 'process/machine.cc', 'process/memory_lock.cc',
+  'process/process_tools.cc', 'process/supervisor.cc',
   kwargs: library_settings, dependencies: shell_deps)
 shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_inc, dependencies: shell_deps)
 

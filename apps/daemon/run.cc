@@ -18,6 +18,7 @@
 #include "apps/daemon/directory/log_directory.h"
 #include "apps/daemon/directory/markers.h"
 #include "apps/daemon/process/handover.h"
+#include "apps/daemon/process/loaded_libraries.h"
 #include "apps/daemon/process/machine.h"
 #include "apps/daemon/process/machine_memory.h"
 #include "apps/daemon/process/memory_lock.h"
@@ -83,6 +84,7 @@ std::vector<std::string> environment() {
 
 int run(const Program& program, const std::vector<std::string>& arguments, const Importer* importer) {
   open_missing_descriptors();
+  const LoadedLibraries libraries;
   Parsed<Settings> settings = parse_arguments(program, arguments);
   if (!settings) return report_refusal(program, settings.error());
   if (settings->is_set("help")) {
@@ -127,6 +129,10 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     fatal_log.reset();
     options.log.writer.reset();
   };
+  if (handover.directories) {
+    if (const base::Status same = check_paths(*handover.directories, options.data_directory); !same)
+      return report_failure(program, same.error());
+  }
   if (imports) {
     const base::Result<int> interrupted = importer->run(*settings, host, options.log);
     if (!interrupted) return report_failure(program, interrupted.error());
@@ -157,6 +163,10 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   base::Result<int> signal = 0;
   bool was_ready = false;
   for (bool needs_start = true; needs_start;) {
+    if (const base::Status same = handover.directories ? check_wal(*handover.directories, *directory) : base::Status(); !same) {
+      signal = base::fail(same.error());
+      break;
+    }
     auto daemon = std::make_unique<Daemon>(*settings, host, *directory, *member, handover);
     signal = daemon->run();
     was_ready = daemon->was_ready();
@@ -168,7 +178,11 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     settings->values.erase("force-new-cluster");
     member->config.force_new_cluster = false;
     static_cast<void>(options.log.writer->flush(std::chrono::milliseconds(200)));
-    options.warnings = {"restarting within the process: " + execute_again(arguments, *settings, handover).detail};
+    // A restart within the process needs neither the data directory's path nor the dynamic loader.
+    base::Status can_execute = check_paths(*handover.directories, options.data_directory);
+    if (can_execute) can_execute = libraries.check_unchanged();
+    const base::Error why_not = can_execute ? execute_again(arguments, *settings, handover) : can_execute.error();
+    options.warnings = {"restarting within the process: " + why_not.detail};
   }
   if (!signal && signal.error().code == base::Code::damaged && program.is_etcd()) {
     signal.error().detail += ". Without a sound member or a recent backup, save what is intact with `lockstep snapshot export FILE " +

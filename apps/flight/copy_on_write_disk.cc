@@ -7,22 +7,33 @@
 
 namespace flight {
 
+// The member has priority over its recordings.
+template <typename Call>
+auto CopyOnWriteDisk::with_priority(const Call& call) {
+  auto result = call();
+  if (result || result.error().code != base::Code::no_space) return result;
+  const std::optional<FileStatus> root = status_of(root_);
+  if (root && recordings_.on_no_space(root->id.first)) result = call();
+  return result;
+}
+
 class CopyOnWriteDisk::File final : public io::PageFile {
  public:
-  File(KeptRecordings& recordings, FileId id, std::unique_ptr<io::PageFile> file)
-      : recordings_(recordings), id_(id), file_(std::move(file)) {}
+  // `shared` is the file's ID if a recording shares it.
+  File(CopyOnWriteDisk& disk, std::optional<FileId> shared, std::unique_ptr<io::PageFile> file)
+      : disk_(disk), shared_(std::move(shared)), file_(std::move(file)) {}
 
   base::Status write(std::uint64_t offset, std::span<const std::byte> data) override {
-    recordings_.before_change({id_, offset, offset + data.size()}, *file_);
-    return file_->write(offset, data);
+    if (shared_) disk_.recordings_.before_change({*shared_, offset, offset + data.size()}, *file_);
+    return disk_.with_priority([&] { return file_->write(offset, data); });
   }
   base::Status truncate(std::uint64_t size) override {
-    recordings_.before_change({id_, size, UINT64_MAX}, *file_);
+    if (shared_) disk_.recordings_.before_change({*shared_, size, UINT64_MAX}, *file_);
     return file_->truncate(size);
   }
   // Syncing the old pages first lets the recording survive a power loss, except during a checkpoint.
   base::Status sync() override {
-    recordings_.sync();
+    if (shared_) disk_.recordings_.sync();
     return file_->sync();
   }
 
@@ -34,8 +45,8 @@ class CopyOnWriteDisk::File final : public io::PageFile {
   base::Result<std::uint64_t> size() override { return file_->size(); }
 
  private:
-  KeptRecordings& recordings_;
-  const FileId id_;
+  CopyOnWriteDisk& disk_;
+  const std::optional<FileId> shared_;
   const std::unique_ptr<io::PageFile> file_;
 };
 
@@ -92,10 +103,14 @@ base::Result<std::unique_ptr<io::LogFile>> CopyOnWriteDisk::open_log_file(std::s
 }
 
 base::Result<std::unique_ptr<io::PageFile>> CopyOnWriteDisk::open_page_file(std::string_view path, io::Open mode) {
-  base::Result<std::unique_ptr<io::PageFile>> file = ForwardingDisk::open_page_file(path, mode);
-  const std::optional<FileStatus> shared = file ? find_shared(path) : std::nullopt;
-  if (!shared) return file;
-  return std::make_unique<File>(recordings_, shared->id, std::move(*file));
+  base::Result<std::unique_ptr<io::PageFile>> file = with_priority([&] { return ForwardingDisk::open_page_file(path, mode); });
+  if (!file || recordings_.is_empty()) return file;
+  const std::optional<FileStatus> shared = find_shared(path);
+  return std::make_unique<File>(*this, shared ? std::optional(shared->id) : std::nullopt, std::move(*file));
+}
+
+base::Status CopyOnWriteDisk::create_directory(std::string_view path) {
+  return with_priority([&] { return ForwardingDisk::create_directory(path); });
 }
 
 base::Status CopyOnWriteDisk::rename(std::string_view from, std::string_view to) {

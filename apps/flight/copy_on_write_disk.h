@@ -1,6 +1,7 @@
 // apps/flight/copy_on_write_disk.h: the member's disk, which notifies the recordings before it changes a file that they share.
 //
-// Only jobs write pages, truncate files and open WAL files, so the event loop never waits for this.
+// Only jobs write pages, truncate files and open WAL files, so the event loop never waits for this. A call that fails for lack of space
+// costs the recordings, and is tried once more.
 #pragma once
 
 #include <memory>
@@ -26,6 +27,7 @@ class CopyOnWriteDisk final : public io::ForwardingDisk {
 
   base::Result<std::unique_ptr<io::LogFile>> open_log_file(std::string_view path) override;
   base::Result<std::unique_ptr<io::PageFile>> open_page_file(std::string_view path, io::Open mode) override;
+  base::Status create_directory(std::string_view path) override;
   base::Status rename(std::string_view from, std::string_view to) override;
   base::Status remove(std::string_view path) override;
 
@@ -33,6 +35,8 @@ class CopyOnWriteDisk final : public io::ForwardingDisk {
   class File;
 
   std::optional<FileStatus> find_shared(std::string_view path) const;
+  template <typename Call>
+  auto with_priority(const Call& call);
 
   const std::string root_;
   KeptRecordings& recordings_;

@@ -129,6 +129,21 @@ void KeptRecordings::before_removal(const FileStatus& file) {
   make_room();
 }
 
+// A recording's links keep the files that the member has removed, such as the whole store that a repair replaces.
+bool KeptRecordings::on_no_space(std::uint64_t device) {
+  const std::optional<FileStatus> shelf = status_of(options_.shelf);
+  if (!shelf || shelf->id.first != device || !is_disk_full()) return false;
+  bool had_any = false;
+  for (Kept& archive : archives_) {
+    had_any = had_any || !archive.is_deleted;
+    erase(archive);
+  }
+  if (current_.pages == nullptr || current_.is_deleted) return had_any;
+  current_.pages->close();
+  if (options_.on_current_lost) options_.on_current_lost("its disk is full");
+  return true;
+}
+
 void KeptRecordings::sync() {
   for (Kept* const kept : all_) kept->pages->sync();
 }

@@ -38,8 +38,9 @@ class KeptRecordings {
   base::Status open_archives(const MemberFiles& files);
   base::Status open_current(const Recording& recording, const MemberFiles& files);
 
-  // The other methods are thread-safe. These four never wait.
+  // The other methods are thread-safe. These five never wait.
   bool shares(FileId file) const;
+  bool is_empty() const { return archives_.empty() && all_.empty(); }
   std::uint64_t bytes() const;
   bool exceeds_limit() const { return exceeds_limit_; }  // although nothing more may be deleted
   // The paths of crash recordings that were deleted since the last call. For one thread only.
@@ -49,6 +50,8 @@ class KeptRecordings {
   void before_growth(std::uint64_t bytes);
   void before_change(const FileChange& change, io::PageFile& file);
   void before_removal(const FileStatus& file);
+  // The member has run out of space on this device. If the recordings are there too, all are given up. Returns whether there were any.
+  bool on_no_space(std::uint64_t device);
   void sync();
   void close_current();
   // Call it when the member has stopped.

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 #include "apps/flight/copy_on_write_disk.h"
 #include "apps/flight/recording_directory.h"
@@ -142,6 +143,29 @@ TEST_CASE_FIXTURE(Processes, "on a full disk the last crash stays until it needs
   start(EndKind::none);
   CHECK_EQ(restorable(), "12");
   write("store-1/written", 0);
+  CHECK_EQ(restorable(), "");
+}
+
+TEST_CASE_FIXTURE(Processes, "all recordings give way when the member finds their disk full") {
+  // It fails the first call, and has space afterwards.
+  struct FullDisk final : io::ForwardingDisk {
+    using ForwardingDisk::ForwardingDisk;
+    base::Status create_directory(std::string_view path) override {
+      if (std::exchange(is_full, false)) return base::fail(base::Code::no_space, "no space left on device");
+      return ForwardingDisk::create_directory(path);
+    }
+    bool is_full = true;
+  };
+  start(EndKind::failed);
+  options.free_bytes_min = UINT64_MAX / 2;
+  options.on_current_lost = [this](const std::string& /*why*/) { remove_recording(shelf + kCurrent); };
+  start(EndKind::none);
+  REQUIRE(disk->remove("store-1/written"));
+  const std::uint64_t device = status_of(data).value().id.first;
+  CHECK_FALSE(kept->on_no_space(device + 1));
+  CHECK_EQ(restorable(), "01");
+  FullDisk full(world.disk());
+  CHECK(CopyOnWriteDisk(full, data, *kept).create_directory("store-2"));
   CHECK_EQ(restorable(), "");
 }
 

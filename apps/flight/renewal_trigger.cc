@@ -23,10 +23,12 @@ RenewalTrigger::RenewalTrigger(const io::World& world, base::Duration interval, 
 }
 
 void RenewalTrigger::finished() {
+  constexpr base::Duration kRecheckInterval = std::chrono::milliseconds(500);
   constexpr base::Duration kRetryInterval = std::chrono::seconds(5);
-  if (checked_) return on_due_();
-  world_.observer.log(io::Level::warn, "cannot renew the flight recording", {{"error", checked_.error().detail}});
-  world_.clock.arm(*this, world_.clock.now() + kRetryInterval);
+  can_restart_ = checked_.has_value();
+  world_.clock.arm(*this, world_.clock.now() + (can_restart_ ? kRecheckInterval : kRetryInterval));
+  if (!can_restart_) return world_.observer.log(io::Level::warn, "cannot renew the flight recording", {{"error", checked_.error().detail}});
+  if (!std::exchange(was_due_, true)) on_due_();
 }
 
 }  // namespace flight

@@ -1,6 +1,7 @@
 // apps/flight/renewal_trigger.h: decides when a member whose recording is nearly full asks for a restart.
 //
 // It waits for the minimum interval. Then a job checks that the member could start again, since a restart reads its certificates anew.
+// The cluster's permission may take days, so the check is repeated until the member restarts.
 #pragma once
 
 #include <functional>
@@ -20,6 +21,9 @@ class RenewalTrigger final : private io::Timer, private io::Job {
   // Requires: the world is abandoned.
   ~RenewalTrigger() { world_.clock.disarm(*this); }
 
+  // The last check has succeeded.
+  bool can_restart() const { return can_restart_; }
+
  private:
   void on_timer() override { queue_->submit(*this); }
   void run() override { checked_ = check_(); }
@@ -28,7 +32,9 @@ class RenewalTrigger final : private io::Timer, private io::Job {
   const io::World& world_;
   const std::function<base::Status()> check_;
   const std::function<void()> on_due_;
-  base::Status checked_;
+  base::Status checked_;  // the job's while it runs
+  bool can_restart_ = false;
+  bool was_due_ = false;
   const std::unique_ptr<io::WorkQueue> queue_;
 };
 

@@ -14,7 +14,8 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from rig import LOCKSTEPD, PATIENCE, RENEWS, Cluster, FlightTest, Member, bench, crash, etcdctl, http, leader_of, listed, renewals, wait_for
+from rig import (LOCKSTEPD, PATIENCE, RENEWS, TROUBLES, Cluster, FlightTest, Member, bench, crash, etcdctl, http, leader_of, listed,
+                 renewals, wait_for)
 
 from certificates import Authority
 from etcdctl import start_watch
@@ -113,6 +114,36 @@ class OneMember(FlightTest):
             moved.rename(key)
             wait_until(lambda: renewals(member.client_url) == 1, 'the renewal', PATIENCE)
 
+    def test_it_renews_only_on_the_files_that_it_uses(self) -> None:
+        wal, away = self.scratch / 'wal', self.scratch / 'away'
+
+        def replace(directory: Path) -> None:
+            directory.rename(away)
+            directory.mkdir()
+
+        cases = [('data directory that this member uses', lambda: replace(self.data)),
+                 ('WAL directory that this member uses', lambda: replace(wal)),
+                 ('db was deleted', lambda: (self.data / 'store-1/db').unlink())]
+        for reason, change in cases:
+            with self.subTest(reason), self.member(SMALL, *ALONE, '--wal-dir', str(wal)) as member:
+                etcdctl(member.client_url, 'put', 'a', 'acknowledged')
+                change()
+                fill(member.client_url)
+                wait_until(lambda: any('cannot renew' in line and reason in line for line in member.lines), reason, PATIENCE)  # noqa: B023
+                self.assertIn('acknowledged', etcdctl(member.client_url, 'get', 'a'))
+                self.assertEqual(renewals(member.client_url), 0)
+            for directory in (self.data, wal, away):
+                shutil.rmtree(directory, ignore_errors=True)
+
+    def test_it_restarts_within_the_process_if_a_library_has_changed(self) -> None:
+        library = Path(shutil.copy(TROUBLES, self.scratch / 'library.so'))
+        prefix = ['env', f'LD_PRELOAD={library}', f'LOCKSTEP_TROUBLES={self.scratch}']
+        with Member(LOCKSTEPD, str(self.data), [SMALL, *ALONE], prefix) as member:
+            library.unlink()
+            renew(member.client_url)
+            etcdctl(member.client_url, 'put', 'a', 'b')
+        self.assertIn(f'restarting within the process: the library {library}', ''.join(member.lines))
+
 
 class LateCrash(FlightTest):
     def test_a_crash_after_twenty_times_the_limit_replays_from_an_export(self) -> None:
@@ -151,7 +182,14 @@ class ThreeMembers(FlightTest):
             wait_until(lambda: cluster.count_logged('waiting for permission to restart'), 'the request to restart', PATIENCE)
             etcdctl(url, f'--command-timeout={PATIENCE}s', 'put', 'a', 'b')
             self.assertEqual(renewals(url), 0)
+            # The member checks again what may have changed during the wait.
+            moved = (self.scratch / leader).rename(self.scratch / 'moved')
+            wait_until(lambda: cluster.count_logged('cannot renew'), 'the next check', PATIENCE)
             cluster.heal()
+            cluster.wait_until_ready(timeout=PATIENCE)
+            cluster.wait_for_log('cannot renew')
+            self.assertEqual(renewals(url), 0)
+            moved.rename(self.scratch / leader)
             wait_until(lambda: renewals(url) == 1, 'the renewal', PATIENCE)
             self.assertGreater(metric(url, FREE_BYTES), 0)
             self.assertEqual(cluster.dead(), [])

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/flight/file_calls.h"
+#include "core/base/assert.h"
 
 namespace shell {
 
@@ -37,6 +38,7 @@ std::optional<Handover> take_handover(Settings& settings) {
   settings.warnings.clear();
   Handover handover;
   all["renewals"].get_to(handover.renewals);
+  handover.directories = {all["data"].get<flight::FileId>(), all["wal"].get<flight::FileId>()};
   for (const nlohmann::json& socket : all["sockets"]) {
     ::fcntl(socket[1].get<int>(), F_SETFD, FD_CLOEXEC);
     handover.sockets.by_address.emplace(socket[0].get<std::string>(), socket[1].get<int>());
@@ -45,10 +47,13 @@ std::optional<Handover> take_handover(Settings& settings) {
 }
 
 base::Error execute_again(const std::vector<std::string>& arguments, const Settings& settings, const Handover& handover) {
+  ASSERT(handover.directories.has_value());
   std::array<char, 16> name{};
   ::prctl(PR_GET_NAME, name.data());
   nlohmann::json all = {{"process", ::getpid()},   {"name", name.data()},   {"values", settings.values},
                         {"lists", settings.lists}, {"file", settings.file}, {"renewals", handover.renewals}};
+  all["data"] = handover.directories->data;
+  all["wal"] = handover.directories->wal;
   for (const auto& [address, socket] : handover.sockets.by_address) {
     ::fcntl(socket.get(), F_SETFD, 0);
     all["sockets"].push_back(nlohmann::json::array({address, socket.get()}));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/daemon/process/directory_identity.h"
 #include "apps/daemon/settings/command_line.h"
 #include "core/base/result.h"
 #include "io/real/listener.h"
@@ -15,6 +16,7 @@ namespace shell {
 struct Handover {
   std::uint64_t renewals = 0;
   io::real::KeptSockets sockets;
+  std::optional<DirectoryIdentity> directories;  // set once the member has served; every restart must find them
 };
 
 // Returns what execute_again() has passed, and replaces `settings` with those of the previous process. Returns nullopt at an ordinary
