@@ -275,6 +275,14 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
        "Read the leader's log first"},
       {"all differ", [](ClusterFacts& facts) { answer_of(facts, 0).status.errors = {"alarm:CORRUPT"}; }, "corrupt",
        "grep 'applied a log entry differently'"},
+      {"one has repaired a divergence",
+       [](ClusterFacts& facts) {
+         set_metrics(facts, 1,
+                     "lockstep_repairs_total{cause=\"store\"} 0\nlockstep_repairs_total{cause=\"divergence\"} 1\n"
+                     "lockstep_repair_last_timestamp_seconds " +
+                         std::to_string(facts.now) + "\n");
+       },
+       "repaired", "a handler is not deterministic"},
       {"the quota is nearly reached", fill, "quota-nearly-full", "1.0 MB of 1.1 MB (91 %) used\n"},
       {"the quota is reached",
        [&fill](ClusterFacts& facts) {
@@ -316,7 +324,8 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
     const std::string report = text_of(facts, judge(facts), false);
     CAPTURE(report);
     CHECK_NE(report.find(one.text), std::string::npos);
-    for (const std::string_view word : {"lockstepd", "ompact", "defrag", "hashkv", "keys", "lease", "auth enable", "puts"}) {
+    for (const std::string_view word :
+         {"lockstepd", "ompact", "defrag", "hashkv", "keys", "lease", "auth enable", "puts", "Check its disk"}) {
       CAPTURE(word);
       CHECK_EQ(report.find(word), std::string::npos);
     }

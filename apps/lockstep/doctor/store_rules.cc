@@ -230,16 +230,31 @@ void judge_repairs(const ClusterFacts& facts, const MemberFacts& member, Finding
   const Metrics& metrics = member.answer->metrics;
   const double hours = (static_cast<double>(facts.now) - metrics.value("lockstep_repair_last_timestamp_seconds").value_or(0)) / 3600;
   std::vector<std::string> causes;
+  bool has_diverged = false;
+  bool had_damage = false;
   for (const Metrics::Sample& sample : metrics.all("lockstep_repairs_total")) {
+    if (sample.value > 0) (sample.label("cause") == "divergence" ? has_diverged : had_damage) = true;
     if (sample.value > 0) causes.push_back(std::string(sample.label("cause")) + format(": %.0f", sample.value));
   }
   if (causes.empty() || hours >= 24) return;
+  // A diverged store has valid checksums, so its disk is not the cause.
+  std::string advice;
+  if (has_diverged && service_of(facts) != nullptr) {
+    advice =
+        "Its state differed from that of the others, most likely because a handler is not deterministic. Search the members' logs for "
+        "`applied a log entry differently`, and fix that handler, because a second divergence within 24 hours stops all writes. ";
+  } else if (has_diverged) {
+    advice =
+        "Its state differed from that of the others, because of bad memory or a bug. Test its memory, because a second divergence "
+        "within 24 hours stops all writes. ";
+  }
+  if (had_damage) advice += "Check its disk and memory, because a third repair within 24 hours is refused. ";
   const std::string name = name_of(member.listed);
   findings.push_back({Cause::repaired,
                       name + " has repaired itself",
                       {name},
                       format("%.1f h ago; repairs by cause: ", std::max(hours, 0.0)) + joined(causes),
-                      "Check its disk and memory, because a third repair within 24 hours is refused. The old files are in quarantine/",
+                      advice + "The old files are in quarantine/, unless the disk was nearly full",
                       {}});
 }
 
