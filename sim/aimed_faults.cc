@@ -5,6 +5,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/replica/command.h"
+#include "sim/plan/second_faults.h"
 
 namespace sim {
 
@@ -54,12 +55,17 @@ std::string event_name(const io::Event& event) {
 
 AimedFaults::AimedFaults(const Plan& plan) {
   for (const Action& action : plan.actions) {
-    if (action.aim) waiting_.push_back(&action);
+    if (is_second_fault(action)) second_faults_.emplace(action.aim->event.substr(kSecondFaultPrefix.size()), SecondFault{&action});
+    else if (action.aim) waiting_.push_back(&action);
   }
 }
 
 void AimedFaults::on_event(std::uint32_t member, std::string_view name) {
   if (name.empty()) return;
+  for (auto one = second_faults_.lower_bound(name); one != second_faults_.end() && one->first == name; ++one) {
+    SecondFault& fault = one->second;
+    if (++fault.occurrences == fault.action->aim->occurrence) due_second_faults_.push_back({fault.action, member});
+  }
   auto count = counts_.find(name);
   if (count == counts_.end()) count = counts_.emplace(name, 0).first;
   ++count->second;
@@ -67,6 +73,8 @@ void AimedFaults::on_event(std::uint32_t member, std::string_view name) {
   const std::optional<Aim>& aim = waiting_.front()->aim;
   if (aim && aim->event == name && aim->occurrence == count->second) source_ = member;
 }
+
+std::vector<AimedFaults::Due> AimedFaults::take_due_second_faults() { return std::exchange(due_second_faults_, {}); }
 
 std::optional<AimedFaults::Due> AimedFaults::take_due() {
   if (!source_) return std::nullopt;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
 
 namespace sim {
 
@@ -16,6 +15,32 @@ constexpr base::Duration kNoticedWithin = std::chrono::seconds(3);
 void RepairRun::add(const Action& action) {
   waiting_.push_back(action);
   if (waiting_.size() == 1) look();
+}
+
+void RepairRun::add_second(const Action& action) {
+  Member& member = *course_.members[action.member];
+  if (!spoils_a_disk(action.kind)) {
+    member.begin(action);
+    if (action.kind == ActionKind::disk_full) course_.sim.after(action.lasting, [this, &member] { keep_disk_full(member); });
+    return;
+  }
+  // The member itself may be damaged in any state, but at most one other member may be.
+  const auto is_other_unsound = [&](const Member* one) { return one != &member && !is_sound(*one); };
+  if (std::count_if(course_.members.begin(), course_.members.end(), is_other_unsound) > 1) return;
+  const bool is_repairing = !is_sound(member);
+  if (may_damage(member, action.kind) || (is_repairing && action.kind != ActionKind::lost_disk)) strike(action);
+}
+
+// The quarantine takes exactly the space that the member lacks. This lasts into the recovery phase, since only the member can end it.
+void RepairRun::keep_disk_full(Member& member) {
+  if (course_.is_inspecting) return;
+  const std::vector<io::sim::FileStanding> files = member.node().files();
+  const auto is_quarantined = [](const io::sim::FileStanding& file) { return file.is_there && file.path.starts_with("quarantine/"); };
+  const bool is_full = std::any_of(files.begin(), files.end(), is_quarantined);
+  member.node().disk_faults().is_full = is_full;
+  if (!is_full) return;
+  course_.oracles.calm().on_late_fault();
+  course_.sim.after(kDamageLookInterval, [this, &member] { keep_disk_full(member); });
 }
 
 bool RepairRun::is_voter(const Member& member) const {
@@ -41,6 +66,7 @@ bool RepairRun::may_damage(const Member& member, ActionKind kind) const {
 void RepairRun::strike(const Action& action) {
   waited_ = {};
   course_.members[action.member]->begin(struck_.emplace_back(action));
+  course_.aimed.on_event(action.member, "repair_disk_fault");
 }
 
 void RepairRun::look() {
@@ -63,22 +89,17 @@ void RepairRun::look() {
 }
 
 std::string RepairRun::obstacle() const {
-  for (const Member* const member : course_.members) {
+  for (Member* const member : course_.members) {
     if (member->is_gone()) return "member " + member->name() + " has stopped instead of repairing itself: " + *member->is_gone();
+    if (member->node().disk_faults().is_full) return "member " + member->name() + " keeps its quarantine on a full disk";
     if (!member->is_ready()) return "member " + member->name() + " does not serve";
     if (!is_voter(*member)) return "member " + member->name() + " is not a voter";
   }
   return {};
 }
 
-bool RepairRun::has_sound_quorum() const {
-  const Configurations& configurations = course_.oracles.configurations();
-  std::set<base::MemberId> sound;
-  for (const Member* const member : course_.members) {
-    if (member->is_gone()) return false;
-    if (is_sound(*member)) sound.insert(configurations.id_of(member->name()));
-  }
-  return configurations.committed() == nullptr || is_quorum(configurations.committed()->configuration, sound);
+bool RepairRun::has_refusal() const {
+  return std::any_of(course_.members.begin(), course_.members.end(), [](const Member* one) { return one->is_gone().has_value(); });
 }
 
 void RepairRun::at_end() const {

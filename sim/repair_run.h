@@ -1,6 +1,9 @@
 // sim/repair_run.h: times the disk faults of a run whose members repair themselves, and checks that all members are back at its end.
 //
 // A disk fault waits until all other members are sound voters again. So one run can destroy every disk in turn, and must lose nothing.
+//
+// A second fault (sim/plan/second_faults.h) does not wait. If it leaves no sound quorum, a member may refuse its repair. Until one does,
+// the run must still make progress, so members cannot wait for each other forever.
 #pragma once
 
 #include <deque>
@@ -18,10 +21,12 @@ class RepairRun {
 
   // Requires: the action corrupts a disk.
   void add(const Action& action);
+  // A full disk also stays full for as long as the member keeps its quarantine. Requires: not an action on links.
+  void add_second(const Action& action);
   // Empty if every member serves as a voter. Otherwise it describes one that does not.
   std::string obstacle() const;
-  // No member has refused its repair, and the voters with sound disks are a quorum.
-  bool has_sound_quorum() const;
+  // A member has stopped instead of repairing itself.
+  bool has_refusal() const;
   void at_end() const;
   std::uint64_t fault_count() const { return struck_.size(); }
 
@@ -31,6 +36,7 @@ class RepairRun {
   bool is_sound(const Member& member) const;
   bool may_damage(const Member& member, ActionKind kind) const;
   void strike(const Action& action);
+  void keep_disk_full(Member& member);
 
   Course& course_;
   std::deque<Action> waiting_;

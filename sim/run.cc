@@ -252,6 +252,10 @@ class Engine final : private Truth, private Machines {
       }
       marks.clear();
     }
+    for (const AimedFaults::Due& second : course_->aimed.take_due_second_faults()) {
+      const Action& action = aimed_.emplace_back(moved_to(member_for(second.action->aim->target, second.source), *second.action));
+      is_on_links(action.kind) ? begin_on_links(action) : repairs_->add_second(action);
+    }
     const std::optional<AimedFaults::Due> due = course_->aimed.take_due();
     if (!due) return;
     waiting_cuts_.clear();
@@ -357,7 +361,7 @@ class Engine final : private Truth, private Machines {
 
   // What cannot recover need not. Of what it says nothing is excused.
   void excuse() {
-    if (oracles_->ledger().is_beyond() && !(repairs_ ? repairs_->has_sound_quorum() : has_quorum())) findings_.excuse_progress();
+    if (oracles_->ledger().is_beyond() && (repairs_ ? repairs_->has_refusal() : !has_quorum())) findings_.excuse_progress();
   }
 
   // Whoever's log the group may go by, it has a quorum without this machine and those that are broken already.

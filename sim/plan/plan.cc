@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/base/assert.h"
+#include "sim/plan/second_faults.h"
 
 namespace sim {
 
@@ -125,7 +126,8 @@ std::string contradiction(const Plan& plan) {
       return "action " + std::to_string(action.id) + " is of a kind that does not support `hits_leader`";
     }
     // Oracles take the times of these faults from the plan.
-    const bool needs_time = action.kind == ActionKind::clock_drift || action.is_suspension || spoils_a_disk(action.kind);
+    const bool needs_time = action.kind == ActionKind::clock_drift || action.is_suspension || (spoils_a_disk(action.kind) && !is_second_fault(action));
+    if (is_second_fault(action) && self_repair_of(plan) == 0) return "action " + std::to_string(action.id) + " is aimed at a repair, but the size `self_repair` is 0";
     if (action.aim && (needs_time || action.hits_leader || action.kind == ActionKind::cut_leader)) {
       return "action " + std::to_string(action.id) + " is of a kind that cannot be aimed at an event";
     }

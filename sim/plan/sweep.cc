@@ -6,6 +6,7 @@
 
 #include "sim/plan/catalogue.h"
 #include "sim/plan/rates.h"
+#include "sim/plan/second_faults.h"
 #include "sim/plan/swarm.h"
 
 namespace sim {
@@ -50,6 +51,7 @@ std::ptrdiff_t aim_count(const Plan& plan) {
 
 // Removes the faults that would go on after an aimed one.
 Plan without_lasting_faults(Plan plan) {
+  std::erase_if(plan.actions, is_second_fault);
   plan.broken.clear();
   std::erase_if(plan.actions, [](const Action& action) { return spoils_a_disk(action.kind); });
   plan.rates.erase("disk.no_descriptor");

@@ -7,6 +7,7 @@
 #include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/extreme_sizes.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/plan/second_faults.h"
 #include "sim/plan/swarm.h"
 
 namespace sim {
@@ -99,6 +100,7 @@ void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
   draw_more_faults(decisions, plan);
   plan.broken.clear();
   draw_damage_in_turn(decisions, plan);
+  if (decisions.happens("plan-has-second-faults", {}, 600'000)) draw_second_faults(decisions, plan);
   workload(kOperations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
 }
 
