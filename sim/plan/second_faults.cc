@@ -65,6 +65,9 @@ void draw_crashes_before_detection(io::sim::Decisions& decisions, Plan& plan) {
 
 // A member of the confirming quorum is damaged while a full disk delays the snapshot. Single faults seldom hit that short time.
 void draw_loss_of_quorum(io::sim::Decisions& decisions, Plan& plan) {
+  // A later crash or disk error would restart the members, and so hide a wait that does not end by itself.
+  std::erase_if(plan.actions, [](const Action& action) { return !spoils_a_disk(action.kind) && !is_second_fault(action); });
+  std::erase_if(plan.rates, [](const auto& rate) { return rate.first.ends_with("_error"); });
   const auto occurrence = static_cast<std::uint32_t>(1 + decisions.below("plan-second-quorum-at", {}, 2));
   const Target target = decisions.happens("plan-second-quorum-leader", {}, 500'000) ? Target::leader : Target::follower;
   const bool loses_disk = self_repair_of(plan) > 1 && decisions.happens("plan-second-quorum-disk", {}, 500'000);
