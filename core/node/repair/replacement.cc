@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/node/cluster/member_list.h"
+#include "core/node/lineage/record.h"
 #include "core/node/repair/files.h"
 #include "storage/sqlite/backend.h"
 #include "storage/wal/create.h"
@@ -33,6 +34,7 @@ base::Status replace_files(io::Disk& disk, io::Random& random, const RepairRecor
     return name.starts_with(prefix) && name.find_first_not_of("0123456789", prefix.size()) == std::string::npos;
   });
   if (base::Status moved = quarantine_directories(disk, record, directories); !moved) return moved;
+  if (base::Status removed = write_lineage(disk, {}); !removed) return removed;  // the successor is a new member
   if (base::Status created = wal::create(disk, random, log, state); !created) return created;
   return finish_repair(disk, record);
 }
