@@ -59,7 +59,8 @@ PROXY = """listen etcd
   option redispatch 1
   option allbackups
   default-server check observe layer4 error-limit 1 on-error mark-down
-""" + ''.join(f'  server old{address} {address}:2379\n  server new{address} {address}:2479 backup\n' for address in ADDRESSES)
+""" + ''.join(f'  server old{address} {address}:2379 on-marked-up shutdown-backup-sessions\n'
+              f'  server new{address} {address}:2479 backup\n' for address in ADDRESSES)
 
 
 def run(*command: str | Path) -> str:

@@ -42,6 +42,8 @@ class ReleasedData(unittest.TestCase):
                 '--advertise-client-urls', client, '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer])))
         for member in members:
             member.wait_for_log()
+        for member in members:
+            member.wait_for_log("adopted the cluster's lineage")
 
     def restore(self, program: Path, backup: Path) -> Any:
         """Returns a running member with the state of the backup."""

@@ -8,19 +8,25 @@ from pathlib import Path
 from etcdctl import run_etcdctl
 
 
-def build_released(source: Path, commit: str, folder: Path) -> Path:
-    """Builds the daemon of this commit, unless LOCKSTEPD_<commit> names it. Raises SkipTest if the repository lacks the commit."""
-    if built := os.environ.get(f'LOCKSTEPD_{commit}'):
+def build_released(source: Path, commit: str, folder: Path, target: str = 'apps/lockstepd/lockstepd') -> Path:
+    """Builds a program of this commit, unless a variable such as LOCKSTEPD_<commit> names it. Raises SkipTest without the commit."""
+    if built := os.environ.get(f'{Path(target).name.upper()}_{commit}'):
         return Path(built)
-    tree, archive = folder / 'released', folder / 'released.tar'
+    tree = folder / 'released'
+    if not tree.exists():
+        configure_released(source, commit, tree)
+    subprocess.run(['ninja', '-C', 'build', target], cwd=tree, check=True, stdout=subprocess.DEVNULL)
+    return tree / 'build' / target
+
+
+def configure_released(source: Path, commit: str, tree: Path) -> None:
+    archive = tree.with_suffix('.tar')
     if subprocess.run(['git', '-C', source, 'archive', '-o', archive, commit], capture_output=True, check=False).returncode != 0:
         raise unittest.SkipTest(f'the history of this clone does not have {commit}')
     tree.mkdir()
     subprocess.run(['tar', '-xf', archive, '-C', tree], check=True)
     # Without optimisation it is built in half the time, and is fast enough.
     subprocess.run(['meson', 'setup', 'build', '-Doptimization=0'], cwd=tree, check=True, stdout=subprocess.DEVNULL)
-    subprocess.run(['ninja', '-C', 'build', 'apps/lockstepd/lockstepd'], cwd=tree, check=True, stdout=subprocess.DEVNULL)
-    return tree / 'build/apps/lockstepd/lockstepd'
 
 
 class Writer:

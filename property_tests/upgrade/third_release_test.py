@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""A cluster of the release bbeee1ff gets its lineage by a rolling upgrade, and then rejects a restored member. So does a service's.
+
+usage: third_release_test.py SOURCE LOCKSTEPD QUEUED LOCKSTEP
+
+The old programs are built from the history of the git repository SOURCE. Without it the tests are skipped.
+"""
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, ClassVar
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
+from cluster import Cluster  # noqa: E402
+from etcdctl import retry_etcdctl  # noqa: E402
+from member import READY, WAIT_SECONDS_MAX, metric, retry, wait_until  # noqa: E402
+from releases import build_released  # noqa: E402
+
+SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:5])
+RELEASED_LEVEL = 10
+
+
+def post(url: str, request: dict[str, Any]) -> Any:
+    with urllib.request.urlopen(url, json.dumps(request).encode(), timeout=WAIT_SECONDS_MAX) as response:
+        return json.load(response)
+
+
+def put_key(url: str) -> int:
+    """Returns the number of writes so far."""
+    return int(post(url + '/v3/kv/put', {'key': 'aw==', 'value': 'dg=='})['header']['revision']) - 1
+
+
+def put_job(url: str) -> int:
+    """Returns the number of writes so far."""
+    post(url + '/jobs.Queue/Put', {'body': 'ag=='})
+    return int(post(url + '/jobs.Queue/Size', {})['ready'])
+
+
+class ThirdReleaseTest(unittest.TestCase):
+    builds: ClassVar[Path]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.builds = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+
+    def check_upgrade(self, released: Path, current: Path, write: Callable[[str], int]) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cluster = self.enterContext(Cluster(str(released), str(folder), 3))
+        cluster.wait_until_ready()
+        count = 0
+        # One member goes back before the last one has followed.
+        for name, program in (('m0', current), ('m1', current), ('m0', released), ('m0', current), ('m2', current)):
+            self.assertEqual(metric(cluster.client_url('m2'), 'lockstep_feature_level'), RELEASED_LEVEL)
+            cluster.processes[name].stop()
+            cluster.program = str(program)
+            cluster.start(name)
+            cluster.wait_until_ready(name)
+            for one in cluster.names:
+                previous, count = count, retry(lambda: write(cluster.client_url(one)), f'a write at {one}', OSError)
+                self.assertGreater(count, previous)
+
+        def lineages(name: str) -> list[str]:
+            return [path.name for path in (folder / name).glob('lineage/id-*')]
+
+        wait_until(lambda: all(lineages(name) for name in cluster.names), 'a lineage on every member')
+        self.assertEqual([lineages('m1'), lineages('m2')], [lineages('m0')] * 2)
+
+        self.restore(cluster, 'm2')
+        cluster.processes['m2'].wait_for_log('lineage mismatch')
+        self.assertGreater(retry(lambda: write(cluster.client_url('m0')), 'a write beside the restored member', OSError), count)
+        self.assertEqual(retry_etcdctl(cluster.client_url('m0'), 'alarm', 'list'), '')
+        self.assertNotIn(READY, cluster.processes['m2'].output())
+
+    def restore(self, cluster: Cluster, name: str) -> None:
+        """Restores a new backup on this member alone, with its usual flags."""
+        backup, directory = Path(cluster.directory) / 'backup', Path(cluster.directory) / name
+        subprocess.run([LOCKSTEP, 'snapshot', 'save', backup, '--endpoints', cluster.client_url(name)], check=True, capture_output=True)
+        cluster.processes[name].stop()
+        shutil.rmtree(directory)
+        members = ','.join(f'{one}={cluster.peer_url(one)}' for one in cluster.names)
+        subprocess.run([LOCKSTEP, 'snapshot', 'restore', backup, '--name', name, '--data-dir', directory, '--initial-cluster', members,
+                        '--initial-cluster-token', 'test', '--initial-advertise-peer-urls', cluster.peer_url(name)],
+                       check=True, capture_output=True)
+        cluster.start(name)
+
+    def test_lockstepd(self) -> None:
+        self.check_upgrade(build_released(SOURCE, 'bbeee1ff', self.builds), LOCKSTEPD, put_key)
+
+    def test_a_service(self) -> None:
+        self.check_upgrade(build_released(SOURCE, 'bbeee1ff', self.builds, 'apps/examples/queue/queued'), QUEUED, put_job)
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1])
