@@ -27,6 +27,16 @@ base::Error superseded_by(const std::string& caller) {
 
 std::uint64_t draw_lineage(io::Random& random) { return std::max<std::uint64_t>(random.draw("lineage", {}), 1); }
 
+// A lineage that --force-new-cluster draws keeps these bits, so the members that it has dropped are recognised after any number of such starts.
+constexpr std::uint64_t kAncestryBits = 0xffff'ffff'0000'0000U;
+
+std::uint64_t draw_descendant(io::Random& random, std::uint64_t ancestor) {
+  const std::uint64_t drawn = draw_lineage(random);
+  if (ancestor == 0) return drawn;
+  const std::uint64_t descendant = (ancestor & kAncestryBits) | (drawn & ~kAncestryBits) | 1U;
+  return descendant != ancestor ? descendant : descendant ^ 2U;
+}
+
 }  // namespace
 
 // --- what this member knows ---------------------------------------------------------------------------
@@ -64,8 +74,6 @@ base::Status Lineage::load(const LineageRecord& record) {
   ASSERT(!writer_);
   if (!is_on()) return {};
   if (record.is_superseded && !config_.force_new_cluster) return base::fail(superseded_by("another member"));
-  // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
-  if (config_.force_new_cluster) forced_id_ = draw_lineage(world_.random);
   writer_.emplace(world_, record, [this] { advance(); });
   return {};
 }
@@ -75,6 +83,8 @@ void Lineage::start(peer::Member& member) {
   member_ = &member;
   if (!is_on()) return;
   is_running_ = true;
+  // The members that it leaves behind may still run. They must not take it for one of them, even before its new lineage is committed.
+  if (config_.force_new_cluster) forced_id_ = draw_descendant(world_.random, id());
   poll_.emplace(member.world(), member.replica(), [this](const base::Error& why) { listener_.on_foreign_history(why); });
   if (writer_->wanted().stage == LineageStage::unknown) writer_->write(first_record());
   world_.clock.arm(*this, world_.clock.now() + config_.election_timeout);
@@ -199,7 +209,8 @@ std::optional<std::string> Lineage::refusal(std::string_view path, const rpc::Ca
   const std::optional<LineageClaim> caller = decode_claim(*text);
   if (!caller) return kCorruptClaim;
   // The members that --force-new-cluster has dropped may learn that they are removed.
-  const bool was_dropped = caller->id != 0 && members() != nullptr && caller->id == members()->lineage().previous();
+  const bool is_forced = members() != nullptr && members()->lineage().previous() != 0;
+  const bool was_dropped = is_forced && (caller->id & kAncestryBits) == (id() & kAncestryBits);
   if (was_dropped && path == kPeerRemovedPath) return std::nullopt;
   // A single call does not say whether the caller knows a publication of the callee. If it does, it must not get this member's hashes.
   if (is_new() && id() == 0 && !caller->is_new && path != kPeerLevelPath) return "this member has not joined the cluster yet";

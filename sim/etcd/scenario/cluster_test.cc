@@ -159,10 +159,11 @@ TEST_CASE("whoever puts a key with a lease that nobody granted is refused, and t
 
 TEST_CASE("what a member forgets without noticing, the others give it again") {
   std::uint64_t forgotten = 0;
-  for (std::uint32_t i = 0; i < 90; ++i) {
+  // Only a bit of the last synced batch is forgotten, and few draws hit that.
+  for (std::uint32_t i = 0; i < 90 || (forgotten == 0 && i < 900); ++i) {
     CAPTURE(i);
     Plan plan = short_plan(5);
-    const base::Duration at = std::chrono::milliseconds(2000 + 11 * i);
+    const base::Duration at = std::chrono::milliseconds(2000 + 11 * (i % 90));
     plan.actions = {action_of(ActionKind::bit_rot, i % 5, {}, at, {}),
                     action_of(ActionKind::power_loss, i % 5, {}, at + std::chrono::microseconds(1), std::chrono::milliseconds(200))};
     plan.actions[0].part = Part::log;
