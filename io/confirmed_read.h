@@ -40,7 +40,7 @@ inline base::Result<std::size_t> read_confirmed(PageFile& file, std::uint64_t of
   for (std::size_t done = 0; done < into.size(); done += kPieceBytes) {
     const std::span<std::byte> piece = into.subspan(done, std::min(kPieceBytes, into.size() - done));
     for (int comparisons = 0;; ++comparisons) {
-      const base::Result<std::size_t> count = confirm_damage([&](bool /*is_repeat*/) { return file.read(offset + done, piece); });
+      base::Result<std::size_t> count = confirm_damage([&](bool /*is_repeat*/) { return file.read(offset + done, piece); });
       if (!count) return count;
       const std::string_view bytes = base::as_text(piece.first(*count));
       if (comparisons > 0 && replay_hook.verdict(bytes == earlier)) break;

@@ -51,7 +51,7 @@ Parsed<Normalised> normalise(const Program& program, std::span<const std::string
     if (flag != nullptr && flag->support == Support::obsolete) {
       if (flag->kind != Kind::boolean && !value && i + 1 < arguments.size()) value = arguments[++i];
       const std::string fault = flag->fault_in != nullptr ? flag->fault_in(value.value_or("")) : "";
-      if (!fault.empty()) return refuse(ExitCode::bad_syntax, "flag -" + name + ": " + fault);
+      if (!fault.empty()) return refuse(ExitCode::bad_syntax, ("flag -" + name + ": ").append(fault));
       result.warnings.push_back("flag -" + name + " is no longer supported, ignored");
       continue;
     }

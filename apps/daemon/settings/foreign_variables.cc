@@ -22,19 +22,18 @@ Parsed<std::vector<std::string>> check_foreign_variables(const Settings& setting
   // With a configuration file, all variables are ignored.
   const std::string advice = settings.file.empty() ? "write " + own_prefix + " instead of " + foreign_prefix + " in the variables' names"
                                                    : "put the settings into " + settings.file;
+  const std::string cannot_join = " says to join a cluster, but " + program.name() + " ignores " + foreign_prefix +
+                                  "* variables and would found a new one; " + advice +
+                                  ", or unset them if they are meant for another program";
+  const std::string is_ignored = " is ignored; if it is meant for " + program.name() + ", " + advice;
   std::vector<std::string> warnings;
   for (const Flag& flag : program.flags()) {
     if (settings.is_set(flag.name) || flag.name == "version" || flag.name == "help") continue;
     const std::string variable = foreign_prefix + program.variable_of(flag).substr(own_prefix.size());
     const std::string_view value = variable_value(environment, variable);
     if (value.empty()) continue;
-    if (flag.name == "initial-cluster-state" && value == "existing" && !has_log) {
-      return refuse(ExitCode::failed, variable + " says to join a cluster, but " + program.name() + " ignores " + foreign_prefix +
-                                          "* variables and would found a new one; " + advice +
-                                          ", or unset them if they are meant for another program");
-    }
-    // The value may be a password.
-    warnings.push_back("environment variable " + variable + " is ignored; if it is meant for " + program.name() + ", " + advice);
+    if (flag.name == "initial-cluster-state" && value == "existing" && !has_log) return refuse(ExitCode::failed, variable + cannot_join);
+    warnings.push_back(("environment variable " + variable).append(is_ignored));  // without the value, which may be a password
   }
   return warnings;
 }

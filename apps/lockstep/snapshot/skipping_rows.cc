@@ -32,7 +32,7 @@ base::Status for_each_record(sqlite::Rows& rows, const Visit& visit) {
 std::string damaged_value_placeholder() { return std::string(mvcc::bulk_of(mvcc::encode({.key = "any", .value = kDamagedValue}))); }
 
 base::Status SkippingRows::find_damaged_values() {
-  const base::Status searched = for_each_record(rows_, [this](const sqlite::RowView& row, const mvcc::Record& record) {
+  base::Status searched = for_each_record(rows_, [this](const sqlite::RowView& row, const mvcc::Record& record) {
     if (record.value == kDamagedValue) {
       skipped_.keys[std::string(record.key)] = {row.id, row.main, true};
       skipped_.compacted = row.main;
@@ -74,7 +74,7 @@ base::Result<std::optional<sqlite::RowView>> SkippingRows::next() {
 
 base::Result<std::optional<sqlite::RowView>> SkippingRows::next_of_compaction() {
   if (compaction_) return std::nullopt;
-  const base::Result<std::optional<sqlite::RowView>> row = rows_.next();
+  base::Result<std::optional<sqlite::RowView>> row = rows_.next();
   if (!row) return row;
   const base::Result<mvcc::Revision> stored = *row ? mvcc::parse_compacted_row(**row) : mvcc::Revision();
   if (!stored) return base::fail(stored.error());

@@ -103,7 +103,7 @@ rpc::Status Connection::check_member(std::string_view response) {
   return {rpc::StatusCode::failed_precondition, "several members respond on one connection, so " + std::string(kIsProxyAdvice)};
 }
 
-void Connection::read_cluster_id(std::function<void(std::uint64_t)> then) {
+void Connection::read_cluster_id(const std::function<void(std::uint64_t)>& then) {
   if (!channel_) return;
   identity_.on_data = [this, then](std::string_view response) {
     const std::uint64_t cluster = header_of_response(response).cluster_id();

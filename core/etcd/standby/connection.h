@@ -60,7 +60,7 @@ class Connection {
   // repeated once. Open streams go on, since a server checks the token only when they start.
   void log_in(const std::string& user, const std::string& password, Then then);
   // Works without a login or a leader, since even a refused watch returns the ID. Reports 0 if there is no response. Call it only once.
-  void read_cluster_id(std::function<void(std::uint64_t)> then);
+  void read_cluster_id(const std::function<void(std::uint64_t)>& then);
 
   template <typename Response>
   void call(std::string_view path, const google::protobuf::MessageLite& request, std::function<void(const Response&)> then,

@@ -132,7 +132,7 @@ void SourceLink::if_comparable(Then compare, Then otherwise) {
           [compare = std::move(compare), otherwise = std::move(otherwise)](bool was_compared) { was_compared ? compare() : otherwise(); });
 }
 
-void SourceLink::confirm_hash(Then then) {
+void SourceLink::confirm_hash(const Then& then) {
   const auto on_hash = [this, then](const SourceHash& hash) { confirm(hash, [then](bool /*was_compared*/) { then(); }); };
   if_comparable([this, on_hash] { read_hash(on_hash); }, then);
 }

@@ -63,7 +63,7 @@ class SourceLink {
   void read_hash(std::function<void(const SourceHash&)> then);
   void confirm(std::optional<SourceHash> hash, MajorityCheck::OnPassed then);
   void if_comparable(Then compare, Then otherwise);
-  void confirm_hash(Then then);
+  void confirm_hash(const Then& then);
   void beat();
   void beat_later();
   void watch_progress(std::int64_t earlier_source, std::int64_t earlier_lag);
