@@ -184,13 +184,15 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
     const base::Error why_not = can_execute ? execute_again(arguments, *settings, handover) : can_execute.error();
     options.warnings = {"restarting within the process: " + why_not.detail};
   }
-  if (!signal) io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), signal.error().detail);
-  close_log();
-  if (!signal && signal.error().code == base::Code::damaged && program.is_etcd()) {
-    // The error itself stays the last line.
-    io::real::write_to_stderr(program.name() + ": without a sound member or a recent backup, save what is intact with `lockstep snapshot " +
-                              "export FILE --skip-damaged --data-dir " + options.data_directory + "`\n");
+  if (!signal) {
+    std::string text = signal.error().detail;
+    if (signal.error().code == base::Code::damaged && program.is_etcd()) {
+      text += ". Without a sound member or a recent backup, save what is intact with `lockstep snapshot export FILE --skip-damaged " +
+              ("--data-dir " + options.data_directory + "`");
+    }
+    io::real::log_fatal(was_ready ? "the member has failed" : start_failed(program), text);
   }
+  close_log();
   if (!signal) return report_refusal(program, {ExitCode::failed, signal.error().detail});
   if (*signal == 0) return static_cast<int>(ExitCode::success);
   end_by_signal(*signal);

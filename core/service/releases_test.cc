@@ -161,7 +161,7 @@ TEST_CASE("every release of protobuf writes maps in the order of their keys, als
   CHECK(canonical_bytes(item) == expected);
   CHECK(item.SerializeAsString() == expected);
   google::protobuf::Any any;
-  any.PackFrom(item);
+  static_cast<void>(any.PackFrom(item));
   CHECK(any.value() == expected);
   CHECK(lockstep::pack_any(item).value() == expected);
   CHECK(lockstep::pack_any(item).type_url() == any.type_url());

@@ -26,7 +26,7 @@ class CatalogService : public lockstep::Service {
     // Both releases know all fields of this message, so protobuf's own function is safe too.
     Labels labels;
     *labels.mutable_labels() = request.labels();
-    item.add_packed()->PackFrom(labels);
+    static_cast<void>(item.add_packed()->PackFrom(labels));
     items_.put(item.name(), item);
     pending_.set(lockstep::canonical_bytes(request), at.now + std::chrono::milliseconds(10));
     return item;

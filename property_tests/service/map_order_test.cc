@@ -24,7 +24,7 @@ struct KeyJoiner : lockstep::Service {
       for (const auto& entry : lockstep::sorted_map(request.numbers())) keys += entry.first;
     } else if constexpr (kUse == MapUse::packed) {
       google::protobuf::Any any;
-      any.PackFrom(request);
+      static_cast<void>(any.PackFrom(request));
       keys = any.value();
     } else {
       for (const auto& entry : (kUse == MapUse::row ? row : request).numbers()) keys += entry.first;
