@@ -114,6 +114,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'single/seed-152485-rot-behind-a-rename', 'single/seed-2580-stale-page-under-a-reader',
     'single/seed-7101484-probe-right-after-a-failure',
     'repair/seed-55500020-damage-found-by-the-replay',
+    'repair/seed-9000056-empty-member-among-replaced-peers',
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',

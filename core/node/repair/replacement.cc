@@ -75,14 +75,18 @@ void Replacement::on_survey(const SurveyResult& result) {
 
 void Replacement::look_up(const SurveyResult& result) {
   if (failure_ && result.removed.contains(old_id_)) return context_.refuse(*failure_, "this member was removed from the cluster");
-  if (failure_ && !result.refusal.empty()) return context_.refuse(*failure_, result.refusal);
-  if (result.leader == base::MemberId::none) {
-    if (failure_) survey_.log_waiting(result);
-    return;
-  }
   const etcdserverpb::Member* const listed = result.find(result.listed_id);
   const bool has_run = listed != nullptr && (cause_ == RepairCause::wal || result.listed_id == seen_ || listed->clienturls_size() > 0 ||
                                              result.successors.contains(result.listed_id));
+  // If all peers have been replaced, none has the ID in this member's flags. Its start then never fails, and only the list shows the loss.
+  const bool is_lost = failure_ || has_run;
+  if (is_lost && !result.refusal.empty()) {
+    return context_.refuse(failure_.value_or(base::Error{base::Code::damaged, "the member has lost its WAL"}), result.refusal);
+  }
+  if (result.leader == base::MemberId::none) {
+    if (is_lost) survey_.log_waiting(result);
+    return;
+  }
   if (has_run) return draw_id(result);
   if (failure_) context_.host.on_repair_failed(*failure_);
 }
