@@ -25,7 +25,7 @@ struct LineageClaim {
   friend bool operator==(const LineageClaim&, const LineageClaim&) = default;
 };
 
-// The value of the metadata (docs/formats/peer.md).
+// The value of the metadata (docs/formats/lineage.md).
 std::string encode_claim(const LineageClaim& claim);
 // nullopt: it is malformed, or its checksum is wrong.
 std::optional<LineageClaim> decode_claim(std::string_view text);

@@ -7,14 +7,14 @@
 //
 // new         The data directory was restored, imported or created empty, and the member has never proposed its publication. It may have
 //             no lineage yet, so its peers go by its origin and by whether they know an earlier publication of it.
-// published   The member has the lineage, if the feature level allows one. Members of released versions are in this stage.
+// published   The member has the lineage, if the feature level allows one. A member that has run without a record counts as published.
 // superseded  The member founded a cluster alone, and members of another history call it. It refuses to run.
 //
 // Invariant: a member proposes its publication only after its record (record.h) durably says that it is no longer new. So if a peer knows
 // a publication of a new member, then that came from another data directory.
 //
-// A crash before the first record is durable leaves a log without entries, which marks the member as new again. A crash at any later time
-// leaves the old stage or the next one, and the member continues from there.
+// After a crash before the first record is durable, the member is new again if its log has no entries. Raft does not wait for the record, so
+// the log may have some; the member then counts as published. A crash at any later time leaves the old stage or the next one.
 #pragma once
 
 #include <cstdint>
