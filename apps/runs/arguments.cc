@@ -5,18 +5,19 @@
 #include <optional>
 #include <vector>
 
+#include "apps/runs/campaign/commands.h"
 #include "apps/runs/commands.h"
 #include "sim/plan/catalogue.h"
 
 namespace runs {
-
-namespace {
 
 std::vector<std::string> split_at_commas(std::string_view list) {
   std::vector<std::string> out;
   for (std::size_t at = 0; at <= list.size(); at += out.back().size() + 1) out.emplace_back(list.substr(at, list.find(',', at) - at));
   return out;
 }
+
+namespace {
 
 base::Status take_kinds(std::string_view names, std::vector<io::sim::FaultKind>& out) {
   for (const std::string& name : split_at_commas(names)) {
@@ -36,10 +37,10 @@ base::Status take(const Flags::Value& value, Arguments& out) {
   if (key == "jobs" && !parse_jobs(value.text, out.jobs)) return bad_value(value, "a number from 1 to 256");
   if (key == "runs" && !parse_number(value.text, out.runs_max)) return bad_value(value, "a number");
   if (key == "until" && (!parse_number(value.text, out.until_turn) || out.until_turn == 0)) return bad_value(value, "a turn number of 1 or more");
-  if (key == "time-limit" || key == "cpu-limit") {
+  if (key == "time-limit" || key == "cpu-limit" || key == "hang-limit") {
     std::uint64_t seconds = 0;
     if (!parse_number(value.text, seconds)) return bad_value(value, "a whole number of seconds");
-    (key == "time-limit" ? out.seconds_max : out.cpu_seconds_max) = static_cast<double>(seconds);
+    (key == "time-limit" ? out.seconds_max : key == "cpu-limit" ? out.cpu_seconds_max : out.hang_seconds) = static_cast<double>(seconds);
   }
   return {};
 }
@@ -129,7 +130,7 @@ CommandGroup simulator_commands(const Program& program) {
   commands.push_back(
       {"sim", "", "run simulations with injected faults",
        "Runs one deterministic simulation per seed, and checks each run with the scenario's oracles. The first 20 failing runs are "
-       "saved as trace files, which you can replay, shrink and report." + scenarios,
+       "saved as trace files, which you can replay, shrink and report. For a long search, use `campaign`." + scenarios,
        {scenario,
         {"seed", "N", "run only this seed"},
         seeds,
@@ -143,19 +144,23 @@ CommandGroup simulator_commands(const Program& program) {
         {"until-oracle", "NAME", "stop when this oracle reports a failure, or 30 CPU seconds after the first failure of another oracle"},
         {"time-limit", "SECONDS", "stop after this wall-clock time; 0 means no limit", "0"},
         {"cpu-limit", "SECONDS", "stop when all runs together have used this CPU time; 0 means no limit", "0"},
+        kHangLimitFlag,
         {"traces", "DIR", "directory for the traces of failing runs", "."},
         {"all-traces", "", "also save the traces of passing runs"},
         {"digests", "FILE", "write the seed and the digest of each run to this file"},
         {"verbose", "", "also print the counts of operations, crashes, faults and coverage probes"},
         kJsonFlag},
        "sim --seeds 1..100 --jobs 4",
-       "0 no run failed; 1 a run failed or was not deterministic; 2 invalid command line.",
+       "0 no run failed; 1 a run failed, hung or was not deterministic, or no run was completed; 2 invalid command line.",
        with(run_sim, Needs::nothing)});
+  commands.push_back(campaign::campaign_command(program));
+  commands.push_back(campaign::merge_command());
   commands.push_back(
       {"replay", "TRACE", "run a simulation again from its trace",
        "Runs the simulation that a trace file describes, and compares its verdict and digest with the recorded ones.",
        {{"log", "", "print the log lines of the simulated members"},
         {"until", "TURN", "stop after this turn (one step of the event loop), and print the state of members, disks, clients and messages"},
+        kHangLimitFlag,
         kJsonFlag,
         kFilesFlag},
        "replay failure.trace.json --log",
@@ -166,6 +171,7 @@ CommandGroup simulator_commands(const Program& program) {
        "Removes machines, operations and faults from a failing trace for as long as the run still fails in the same way.",
        {{"output", "FILE", "file for the smaller trace", "", 'o'},
         {"runs", "N", "maximum number of simulations to try", "2000"},
+        kHangLimitFlag,
         kIgnoredJsonFlag,
         kFilesFlag},
        "shrink failure.trace.json -o small.trace.json",
@@ -174,7 +180,7 @@ CommandGroup simulator_commands(const Program& program) {
   commands.push_back(
       {"report", "TRACE -o FILE", "draw a simulation as an HTML page",
        "Replays a trace and writes its timeline as one HTML page, which needs no network access. It also prints the faults and operations of a short run.",
-       {{"output", "FILE", "file for the HTML page", "", 'o'}, kIgnoredJsonFlag, kFilesFlag},
+       {{"output", "FILE", "file for the HTML page", "", 'o'}, kHangLimitFlag, kIgnoredJsonFlag, kFilesFlag},
        "report small.trace.json -o report.html",
        "0 the run passed; 1 the run failed; 2 invalid command line or file.",
        with(run_report, Needs::trace_and_output)});

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/runs/child_process.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
 #include "core/base/result.h"
@@ -33,6 +34,7 @@ struct Arguments {
   bool log = false;                // of replay: the members' log lines
   std::uint64_t until_turn = 0;    // of replay: stop behind this turn and say how everything stands; 0: run to the end
   double seconds_max = 0;
+  double hang_seconds = kHangSeconds;
   double cpu_seconds_max = 0;      // of sim: of all runs together; 0: no limit
   std::string until_oracle;        // of sim: a failure that this oracle finds is enough
   std::uint64_t runs_max = 2000;   // of shrink
@@ -46,8 +48,9 @@ struct Arguments {
 inline constexpr Flag kJsonFlag{"json", "", "print the result as JSON"};
 inline constexpr Flag kIgnoredJsonFlag{"json", "", ""};
 inline constexpr Flag kFilesFlag{"files", "LIST", ""};  // another way to give positional arguments
+inline constexpr Flag kHangLimitFlag{"hang-limit", "SECONDS", "fail a run if one turn of its event loop computes or sleeps this long; 0 means no limit", "10"};
 
-// The table entries of sim, replay, shrink, report and compare. `program` must outlive them.
+// The table entries of sim, campaign, merge, replay, shrink, report and compare. `program` must outlive them.
 CommandGroup simulator_commands(const Program& program);
 // The positional arguments and the values of --files, each split at its commas.
 std::vector<std::string> listed_files(const Flags& flags);
@@ -56,5 +59,6 @@ std::vector<std::string> listed_files(const Flags& flags);
 bool parse_number(std::string_view text, std::uint64_t& out);
 bool parse_seeds(std::string_view text, Seeds& out);    // `7` or `1..200`
 bool parse_jobs(std::string_view text, unsigned& out);  // 1 to 256
+std::vector<std::string> split_at_commas(std::string_view list);
 
 }  // namespace runs

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "apps/runs/arguments.h"
 #include "apps/runs/program.h"
@@ -19,6 +20,8 @@ int run_compare(const Program& program, const Arguments& arguments);
 
 // Says on stderr what is wrong with the command line or a file; returns the exit code for that.
 int refuse(const Program& program, const base::Error& error);
+// Null if the program has no such scenario.
+const sim::Scenario* find_scenario(const Program& program, std::string_view name);
 // Ends the process with exit code 2 for another name.
 const sim::Scenario& scenario_named(const Program& program, const std::string& name);
 base::Result<sim::Trace> read_trace(const std::string& path);

@@ -40,7 +40,7 @@ std::string group_of(const std::string& purpose) { return purpose.substr(0, purp
 
 int run_compare(const Program& program, const Arguments& arguments) {
   const sim::Scenario& scenario = scenario_named(program, arguments.scenario);
-  warm_up(scenario);
+  warm_up(scenario, arguments.hang_seconds);
   std::map<std::string, Share> groups;
   std::uint64_t compared = 0;
   for (std::uint64_t seed = arguments.seeds.first; seed <= arguments.seeds.last; ++seed) {

@@ -24,10 +24,17 @@ int refuse(const Program& program, const base::Error& error) {
   return 2;
 }
 
+const sim::Scenario* find_scenario(const Program& program, std::string_view name) {
+  for (const std::unique_ptr<sim::Scenario>& scenario : program.scenarios) {
+    if (scenario->name() == name) return scenario.get();
+  }
+  return nullptr;
+}
+
 const sim::Scenario& scenario_named(const Program& program, const std::string& name) {
+  if (const sim::Scenario* const found = find_scenario(program, name)) return *found;
   std::string names;
   for (const std::unique_ptr<sim::Scenario>& scenario : program.scenarios) {
-    if (scenario->name() == name) return *scenario;
     names += (names.empty() ? "" : ", ") + std::string(scenario->name());
   }
   std::fprintf(stderr, "%s: unknown scenario `%s`; the scenarios are %s\n", program.name.c_str(), name.c_str(), names.c_str());

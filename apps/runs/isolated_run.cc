@@ -1,19 +1,15 @@
 #include "apps/runs/isolated_run.h"
 
-#include <poll.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 
-#include "apps/runs/stderr_tap.h"
+#include "apps/runs/run_pool.h"
 #include "core/base/assert.h"
 #include "core/base/mark.h"
 
@@ -26,6 +22,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr int kInvalidPlanCode = 2;
+
 double cpu_seconds_of(int whose) {
   rusage usage{};
   getrusage(whose, &usage);
@@ -36,32 +34,6 @@ double cpu_seconds_of(int whose) {
 base::Hash128 parse_hash(const std::string& text) {
   return {std::strtoull(text.substr(0, 16).c_str(), nullptr, 16), std::strtoull(text.substr(16).c_str(), nullptr, 16)};
 }
-
-RunReport crash_report(std::uint64_t seed, int status, std::string_view said) {
-  RunReport report;
-  report.seed = seed;
-  report.outcome.verdict.kind = sim::VerdictKind::crash;
-  report.outcome.verdict.oracle = "process";
-  report.outcome.verdict.message = crash_text(status, said);
-  return report;
-}
-
-void write_all(int fd, const std::string& text) {
-  for (std::size_t done = 0; done < text.size();) {
-    const ssize_t count = write(fd, text.data() + done, text.size() - done);
-    if (count < 0) _exit(3);  // the parent is gone
-    done += static_cast<std::size_t>(count);
-  }
-}
-
-// A child that reports seeds first, first + step, … as lines.
-struct Worker {
-  pid_t pid = -1;
-  int fd = -1;
-  std::uint64_t next_seed = 0;  // not yet reported
-  std::string buffered;
-  StderrTap said;
-};
 
 Json json_of_report(const RunReport& report) {
   const sim::Outcome& outcome = report.outcome;
@@ -102,15 +74,15 @@ Json json_of_report(const RunReport& report) {
 
 std::string json_as_line(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace) + "\n"; }
 
-std::string worker_line(const RunReport& report) {
+}  // namespace
+
+std::string to_json_line(const RunReport& report) { return json_as_line(json_of_report(report)); }
+
+std::string to_worker_line(const RunReport& report) {
   Json json = json_of_report(report);
   json["events"] = report.outcome.events;
   return json_as_line(json);
 }
-
-}  // namespace
-
-std::string to_json_line(const RunReport& report) { return json_as_line(json_of_report(report)); }
 
 RunReport from_json_line(const std::string& line) {
   const Json json = Json::parse(line);
@@ -150,13 +122,30 @@ RunReport from_json_line(const std::string& line) {
   return report;
 }
 
-void warm_up(const sim::Scenario& scenario) {
+RunReport report_of_failed(const ChildProcess& child, std::uint64_t seed) {
+  RunReport report;
+  report.seed = seed;
+  report.outcome.verdict = child.failure();
+  report.cpu_seconds = child.cpu_seconds();
+  report.is_plan_invalid = child.has_exited_with(kInvalidPlanCode);
+  return report;
+}
+
+void warm_up(const sim::Scenario& scenario, double hang_seconds) {
   sim::Plan plan = scenario.draw_plan(0);
   plan.faults_until = std::chrono::milliseconds(200);
   plan.duration = std::chrono::milliseconds(300);
   plan.actions.clear();
   plan.rates.clear();
-  static_cast<void>(sim::run(scenario, plan));
+  const auto run = [&](std::uint64_t* turn_begun) {
+    sim::RunOptions options;
+    options.turn_begun = turn_begun;
+    static_cast<void>(sim::run(scenario, plan, options));
+    return 0;
+  };
+  ChildProcess trial([&](const ParentLink& parent) { return run(parent.turn_begun()); }, hang_seconds, Stderr::hidden);
+  trial.wait_for_end();
+  if (trial.result()) run(nullptr);
 }
 
 namespace {
@@ -167,158 +156,62 @@ sim::Outcome run_once(const sim::Scenario& scenario, const sim::Plan& plan, cons
   if (lockstep_preload_end != nullptr) lockstep_preload_end();
   if (!outcome) {
     std::fprintf(stderr, "the plan cannot be run: %s\n", outcome.error().detail.c_str());
-    std::exit(2);
+    std::exit(kInvalidPlanCode);
   }
   return std::move(*outcome);
 }
 
 }  // namespace
 
-RunReport run_here(const sim::Scenario& scenario, const sim::Plan& plan, bool twice) {
+RunReport run_here(const sim::Scenario& scenario, const sim::Plan& plan, bool twice, std::uint64_t* turn_begun) {
+  sim::RunOptions options;
+  options.turn_begun = turn_begun;
   RunReport report;
   report.seed = plan.seed;
   const double begin = cpu_seconds_of(RUSAGE_SELF);
-  report.outcome = run_once(scenario, plan, {}, nullptr);
+  report.outcome = run_once(scenario, plan, options, nullptr);
   report.cpu_seconds = cpu_seconds_of(RUSAGE_SELF) - begin;
-  if (twice) report.second_digest = base::to_text(run_once(scenario, plan, {}, nullptr).digest);
+  if (twice) report.second_digest = base::to_text(run_once(scenario, plan, options, nullptr).digest);
   return report;
 }
-
-namespace {
-
-RunReport run_with(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits, base::Duration until) {
-  sim::RunOptions options;
-  options.keep_hits = hits == Hits::kept;
-  options.until = until;
-  sim::Recording recording;
-  RunReport report;
-  report.seed = plan.seed;
-  report.outcome = run_once(scenario, plan, options, &recording);
-  report.hits = std::move(recording.hits);
-  return report;
-}
-
-}  // namespace
 
 double cpu_seconds_spent() { return cpu_seconds_of(RUSAGE_SELF) + cpu_seconds_of(RUSAGE_CHILDREN); }
 
-RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, Hits hits, base::Duration until, Stderr errors) {
-  int pipe_fds[2];
-  if (pipe(pipe_fds) != 0) std::exit(3);
-  StderrTap said(errors);
-  said.open();
-  const pid_t pid = fork();
-  if (pid < 0) std::exit(3);
-  if (pid == 0) {
-    close(pipe_fds[0]);
-    said.in_child();
-    write_all(pipe_fds[1], to_json_line(run_with(scenario, plan, hits, until)));
-    _exit(0);
-  }
-  close(pipe_fds[1]);
-  said.in_parent();
-  std::string line;
-  for (bool has_more = true; has_more || said.fd() >= 0;) {
-    pollfd polled[] = {{has_more ? pipe_fds[0] : -1, POLLIN, 0}, {said.fd(), POLLIN, 0}};
-    poll(polled, 2, -1);
-    if (polled[1].revents != 0) said.read();
-    if (polled[0].revents == 0) continue;
-    char buffer[65536];
-    const ssize_t count = read(pipe_fds[0], buffer, sizeof buffer);
-    has_more = count > 0;
-    if (has_more) line.append(buffer, static_cast<std::size_t>(count));
-  }
-  close(pipe_fds[0]);
-  int status = 0;
-  waitpid(pid, &status, 0);
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return from_json_line(line);
-  return crash_report(plan.seed, status, said.text());
+RunReport run_isolated(const sim::Scenario& scenario, const sim::Plan& plan, const IsolatedOptions& isolated) {
+  const auto work = [&](const ParentLink& parent) {
+    sim::RunOptions options;
+    options.keep_hits = isolated.hits == Hits::kept;
+    options.until = isolated.until;
+    options.turn_begun = parent.turn_begun();
+    sim::Recording recording;
+    RunReport report;
+    report.seed = plan.seed;
+    report.outcome = run_once(scenario, plan, options, &recording);
+    report.hits = std::move(recording.hits);
+    parent.send(to_json_line(report));
+    return 0;
+  };
+  ChildProcess child(work, isolated.hang_seconds, isolated.errors);
+  child.wait_for_end();
+  const std::optional<std::string> line = child.take_line();
+  return line ? from_json_line(*line) : report_of_failed(child, plan.seed);
 }
 
 void run_batch(const sim::Scenario& scenario, const BatchOptions& options, ReportListener& listener) {
   const auto begin = std::chrono::steady_clock::now();
-  const std::uint64_t step = options.jobs;
-  std::vector<std::unique_ptr<Worker>> workers;
-  const auto start = [&](std::unique_ptr<Worker>& place, std::uint64_t first) {
-    place = std::make_unique<Worker>();
-    Worker& worker = *place;
-    worker.next_seed = first;
-    if (first > options.last_seed) return;
-    int pipe_fds[2];
-    if (pipe(pipe_fds) != 0) std::exit(3);
-    worker.said.open();
-    worker.pid = fork();
-    if (worker.pid < 0) std::exit(3);
-    if (worker.pid == 0) {
-      close(pipe_fds[0]);
-      for (const std::unique_ptr<Worker>& other : workers) {
-        if (other == nullptr || other.get() == &worker) continue;
-        if (other->fd >= 0) close(other->fd);
-        other->said.close_reader();
-      }
-      worker.said.in_child();
-      for (std::uint64_t seed = first; seed <= options.last_seed; seed += step) {
-        RunReport report = run_here(scenario, scenario.draw_plan(seed), options.twice);
-        report.seed = seed;  // an aimed plan may carry another
-        write_all(pipe_fds[1], worker_line(report));
-      }
-      _exit(0);
-    }
-    close(pipe_fds[1]);
-    worker.said.in_parent();
-    worker.fd = pipe_fds[0];
+  Next next = Next::go_on;
+  const auto on_report = [&](const RunReport& report) {
+    if (report.is_plan_invalid) std::exit(kInvalidPlanCode);
+    if (next != Next::stop) next = std::max(next, listener.on_report(report));
   };
-  workers.resize(options.jobs);
-  for (unsigned job = 0; job < options.jobs; ++job) start(workers[job], options.first_seed + job);
-
-  bool is_enough = false;
-  while (!is_enough) {
-    std::vector<pollfd> polled;
-    for (const std::unique_ptr<Worker>& worker : workers) {
-      if (worker->fd < 0) continue;
-      polled.push_back({worker->fd, POLLIN, 0});
-      polled.push_back({worker->said.fd(), POLLIN, 0});
-    }
-    if (polled.empty()) break;
-    poll(polled.data(), polled.size(), 1000);
-    for (std::unique_ptr<Worker>& place : workers) {
-      Worker& worker = *place;
-      const auto is_ready = [&](int fd) {
-        return fd >= 0 && std::any_of(polled.begin(), polled.end(), [fd](const pollfd& p) { return p.fd == fd && p.revents != 0; });
-      };
-      if (is_ready(worker.said.fd())) worker.said.read();
-      if (!is_ready(worker.fd)) continue;
-      char buffer[65536];
-      const ssize_t count = read(worker.fd, buffer, sizeof buffer);
-      if (count > 0) {
-        worker.buffered.append(buffer, static_cast<std::size_t>(count));
-        for (std::size_t end = 0; !is_enough && (end = worker.buffered.find('\n')) != std::string::npos;) {
-          const RunReport report = from_json_line(worker.buffered.substr(0, end));
-          worker.buffered.erase(0, end + 1);
-          worker.next_seed = report.seed + step;
-          is_enough = !listener.on_report(report);
-        }
-        continue;
-      }
-      close(worker.fd);
-      worker.fd = -1;
-      worker.said.drain();
-      int status = 0;
-      waitpid(worker.pid, &status, 0);
-      if (WIFEXITED(status) && WEXITSTATUS(status) == 2) std::exit(2);  // it has said why
-      if (WIFEXITED(status) && WEXITSTATUS(status) == 0) continue;
-      const std::uint64_t seed = worker.next_seed;
-      is_enough = !listener.on_report(crash_report(seed, status, worker.said.text()));
-      if (!is_enough) start(place, seed + step);
-    }
-    const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
-    if (options.seconds_max > 0 && elapsed.count() > options.seconds_max) is_enough = true;
+  RunPool pool(options.hang_seconds, Stderr::forwarded);
+  for (unsigned job = 0; job < options.jobs && job <= options.last_seed - options.first_seed; ++job) {
+    pool.start({&scenario, options.first_seed + job, options.last_seed, options.jobs, options.twice, on_report});
   }
-  for (const std::unique_ptr<Worker>& worker : workers) {
-    if (worker->fd < 0) continue;
-    close(worker->fd);
-    kill(worker->pid, SIGKILL);
-    waitpid(worker->pid, nullptr, 0);
+  while (pool.size() > 0 && next != Next::stop) {
+    pool.wait();
+    const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
+    if (next == Next::finish || (options.seconds_max > 0 && elapsed.count() > options.seconds_max)) pool.finish_batches();
   }
 }
 

@@ -5,6 +5,7 @@
 // Which tenant the scenarios are of is their business.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,9 +20,11 @@ struct Program {
   std::string build;  // versions of our code and of the libraries on which a run depends; stands in traces
   std::vector<std::unique_ptr<sim::Scenario>> scenarios;  // the first is meant where none is named
   bool runs_etcd = true;  // false: summaries omit the coverage probes of etcd's code
+  // The share of a campaign's CPU time that each scenario gets, by name. A scenario that is not listed has the weight 4.
+  std::map<std::string, unsigned> weights = {};
 };
 
-// `sim`, `replay`, `shrink`, `report` or `compare`.
+// `sim`, `campaign`, `merge`, `replay`, `shrink`, `report` or `compare`.
 bool is_command(std::string_view word);
 // One line for each of them. run() also answers `--help`, `COMMAND --help` and `help COMMAND`.
 std::string usage(const Program& program);

@@ -39,8 +39,9 @@ int write_page(const Program& program, const Arguments& arguments, const sim::Tr
 int run_report(const Program& program, const Arguments& arguments) {
   const base::Result<sim::Trace> trace = read_trace(arguments.file);
   if (!trace) return refuse(program, trace.error());
-  warm_up(scenario_named(program, trace->plan.scenario));
-  const std::optional<int> code = run_up_to_crash(0, [&](const Attempt& attempt) { return write_page(program, arguments, *trace, attempt); });
+  warm_up(scenario_named(program, trace->plan.scenario), arguments.hang_seconds);
+  const std::optional<int> code =
+      run_up_to_crash(0, [&](const Attempt& attempt) { return write_page(program, arguments, *trace, attempt); }, arguments.hang_seconds);
   if (!code) {
     std::fprintf(stderr, "%s: no page was written: the run crashed, and could not be replayed up to the turn before the crash\n", program.name.c_str());
     return 1;

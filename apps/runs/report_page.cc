@@ -6,19 +6,18 @@
 
 namespace runs {
 
-namespace {
-
 std::string as_html(std::string_view text) {
   std::string out;
   for (const char c : text) {
     if (c == '<') out += "&lt;";
     else if (c == '&') out += "&amp;";
+    else if (c == '>') out += "&gt;";
+    else if (c == '"') out += "&quot;";
+    else if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') out += ' ';  // XML has no control characters
     else out += c;
   }
   return out;
 }
-
-}  // namespace
 
 std::string report_page(std::string_view title, std::string_view json) {
   const std::string safe_title = as_html(title);

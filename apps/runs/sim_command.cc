@@ -17,6 +17,7 @@
 #include "apps/runs/progress_line.h"
 #include "apps/runs/sweep_batch.h"
 #include "sim/plan/catalogue.h"
+#include "sim/plan/focused_scenario.h"
 #include "sim/probes.h"
 
 namespace runs {
@@ -61,25 +62,12 @@ struct BudgetTotals {
   }
 };
 
-class Focused final : public sim::Scenario {
- public:
-  explicit Focused(const sim::Scenario& scenario) : scenario_(scenario) {}
-  std::string_view name() const override { return scenario_.name(); }
-  sim::Plan draw_plan(std::uint64_t seed) const override { return scenario_.draw_focused_plan(seed); }
-  base::Result<std::unique_ptr<sim::Tenant>> make_tenant(const sim::Plan& plan, sim::Findings& findings) const override {
-    return scenario_.make_tenant(plan, findings);
-  }
-
- private:
-  const sim::Scenario& scenario_;
-};
-
 class Totals final : public ReportListener {
  public:
   Totals(const Program& program, const Arguments& arguments, const sim::Scenario& scenario, const sim::Sweep& sweep)
       : program_(program), arguments_(arguments), scenario_(scenario), sweep_(sweep) {}
 
-  bool on_report(const RunReport& report) override {
+  Next on_report(const RunReport& report) override {
     const sim::Outcome& outcome = report.outcome;
     ++runs_;
     if (sweep_.is_aimed(report.seed)) ++aimed_;
@@ -118,7 +106,8 @@ class Totals final : public ReportListener {
           {{"seed", report.seed}, {"digest", digests_[report.seed]}, {"trace", save_trace(report)}, {"cpu_seconds", report.cpu_seconds}});
     }
     show_progress();
-    return !(has_failed && arguments_.stop_at_failure) && !has_seen_enough(outcome.verdict);
+    if ((has_failed && arguments_.stop_at_failure) || has_seen_enough(outcome.verdict)) return Next::stop;
+    return arguments_.cpu_seconds_max > 0 && cpu_seconds_ >= arguments_.cpu_seconds_max ? Next::finish : Next::go_on;
   }
 
   int finish() {
@@ -129,7 +118,8 @@ class Totals final : public ReportListener {
     }
     if (arguments_.json) std::printf("%s\n", summary().dump(1).c_str());
     else print();
-    return failures_.empty() && nondeterministic_ == 0 ? 0 : 1;
+    if (runs_ == 0) std::fprintf(stderr, "%s: no run was completed, so nothing was tested; raise --time-limit\n", program_.name.c_str());
+    return runs_ > 0 && failures_.empty() && nondeterministic_ == 0 ? 0 : 1;
   }
 
  private:
@@ -144,7 +134,6 @@ class Totals final : public ReportListener {
   };
 
   bool has_seen_enough(const sim::Verdict& verdict) const {
-    if (arguments_.cpu_seconds_max > 0 && cpu_seconds_ >= arguments_.cpu_seconds_max) return true;
     if (arguments_.until_oracle.empty() || failures_.empty()) return false;
     const bool is_awaited = verdict.is_failure() && verdict.oracle == arguments_.until_oracle;
     return is_awaited || cpu_seconds_ >= failures_.front().cpu_seconds + kLooksOnForCpuSeconds;
@@ -375,15 +364,15 @@ class Totals final : public ReportListener {
 
 int run_sim(const Program& program, const Arguments& arguments) {
   const sim::Without scenario(scenario_named(program, arguments.scenario), arguments.without);
-  warm_up(scenario);
+  warm_up(scenario, arguments.hang_seconds);
   sim::Sweep sweep(scenario, arguments.without);
-  const Focused focused(scenario);
+  const sim::FocusedScenario focused(scenario);
   const sim::Scenario* plans = &scenario;
   if (arguments.focused) plans = &focused;
   if (arguments.sweep) plans = &sweep;
   Totals totals(program, arguments, *plans, sweep);
   const std::uint64_t last = arguments.whole_sweep ? UINT64_MAX : arguments.seeds.last;
-  const BatchOptions options{arguments.seeds.first, last, arguments.jobs, arguments.twice, arguments.seconds_max};
+  const BatchOptions options{arguments.seeds.first, last, arguments.jobs, arguments.twice, arguments.seconds_max, arguments.hang_seconds};
   if (arguments.sweep) run_sweep_batch(sweep, options, arguments.whole_sweep, totals);
   else run_batch(*plans, options, totals);
   return totals.finish();

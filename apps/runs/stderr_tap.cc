@@ -71,8 +71,8 @@ std::string last_words(std::string_view text) {
 }
 
 std::string crash_text(int status, std::string_view text) {
-  if (!WIFSIGNALED(status)) return "the run's process ended with code " + std::to_string(WEXITSTATUS(status));
   const std::string words = last_words(text);
+  if (!WIFSIGNALED(status)) return "the run's process ended with code " + std::to_string(WEXITSTATUS(status)) + (words.empty() ? "" : ": " + words);
   return std::string("the code under test ended itself: ") + strsignal(WTERMSIG(status)) + (words.empty() ? "" : ": " + words);
 }
 

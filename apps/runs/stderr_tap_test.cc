@@ -39,9 +39,9 @@ class Failing final : public sim::Scenario {
 
 class Collected final : public ReportListener {
  public:
-  bool on_report(const RunReport& report) override {
+  Next on_report(const RunReport& report) override {
     reports.push_back(report);
-    return true;
+    return Next::go_on;
   }
   std::vector<RunReport> reports;
 };

@@ -12,10 +12,11 @@ class RoundListener final : public ReportListener {
   RoundListener(sim::Sweep& sweep, ReportListener& next) : sweep_(sweep), next_(next) {}
   bool wants_more() const { return wants_more_; }
 
-  bool on_report(const RunReport& report) override {
+  Next on_report(const RunReport& report) override {
     sweep_.on_outcome(report.seed, report.outcome);
-    wants_more_ = next_.on_report(report) && wants_more_;
-    return wants_more_;
+    const Next next = next_.on_report(report);
+    wants_more_ = wants_more_ && next == Next::go_on;
+    return next;
   }
 
  private:

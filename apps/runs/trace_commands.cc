@@ -3,7 +3,7 @@
 
 #include "apps/runs/commands.h"
 #include "apps/runs/isolated_run.h"
-#include "sim/plan/shrink.h"
+#include "apps/runs/isolated_shrink.h"
 
 namespace runs {
 
@@ -13,24 +13,6 @@ void print_verdict(const char* who, const sim::Verdict& verdict) {
   std::printf("%s: %s%s%s%s%s\n", who, std::string(sim::to_text(verdict.kind)).c_str(), verdict.oracle.empty() ? "" : " (",
               verdict.oracle.c_str(), verdict.oracle.empty() ? "" : "): ", verdict.message.c_str());
 }
-
-class IsolatedRunner final : public sim::PlanRunner {
- public:
-  explicit IsolatedRunner(const sim::Scenario& scenario) : scenario_(scenario) {}
-  Result run(const sim::Plan& plan, base::Duration until) override {
-    // What a plan says of a machine that was taken away may be nothing that clients can do.
-    sim::Findings findings;
-    if (!scenario_.make_tenant(plan, findings)) return {};
-    // A candidate may crash, for example with sizes that do not fit together. Its assertion would only confuse the user.
-    const RunReport report = run_isolated(scenario_, plan, Hits::dropped, until, Stderr::hidden);
-    return {report.outcome.verdict, report.outcome.simulated};
-  }
-  // A run that ends its process tells nothing.
-  std::vector<std::uint64_t> hits(const sim::Plan& plan) override { return run_isolated(scenario_, plan, Hits::kept, {}, Stderr::hidden).hits; }
-
- private:
-  const sim::Scenario& scenario_;
-};
 
 class Progress final : public sim::ShrinkProgress {
  public:
@@ -47,7 +29,7 @@ int run_replay(const Program& program, const Arguments& arguments) {
   const base::Result<sim::Trace> trace = read_trace(arguments.file);
   if (!trace) return refuse(program, trace.error());
   const sim::Scenario& scenario = scenario_named(program, trace->plan.scenario);
-  warm_up(scenario);
+  warm_up(scenario, arguments.hang_seconds);
   if (arguments.until_turn > 0) return run_until(program, arguments, *trace);
   RunReport report;
   if (arguments.log) {
@@ -61,7 +43,7 @@ int run_replay(const Program& program, const Arguments& arguments) {
     report.seed = trace->plan.seed;
     report.outcome = *outcome;
   } else {
-    report = run_isolated(scenario, trace->plan);
+    report = run_isolated(scenario, trace->plan, {arguments.hang_seconds});
   }
   if (arguments.json) {
     std::printf("%s", to_json_line(report).c_str());
@@ -79,23 +61,22 @@ int run_shrink(const Program& program, const Arguments& arguments) {
   const base::Result<sim::Trace> trace = read_trace(arguments.file);
   if (!trace) return refuse(program, trace.error());
   const sim::Scenario& scenario = scenario_named(program, trace->plan.scenario);
-  warm_up(scenario);
-  const RunReport before = run_isolated(scenario, trace->plan);
+  warm_up(scenario, arguments.hang_seconds);
+  const RunReport before = run_isolated(scenario, trace->plan, {arguments.hang_seconds});
   if (!before.outcome.verdict.is_failure()) {
     return refuse(program, {base::Code::invalid, arguments.file + ": this run does not fail in this build, so there is nothing to shrink"});
   }
-  IsolatedRunner runner(scenario);
   Progress progress;
-  const sim::Shrunk shrunk = sim::shrink(trace->plan, before.outcome.verdict, arguments.runs_max, runner, &progress);
-  const RunReport after = run_isolated(scenario, shrunk.plan);
-  const sim::Trace smaller{shrunk.plan, after.outcome.verdict, after.outcome.digest, program.build};
+  const sim::Trace failing{trace->plan, before.outcome.verdict, before.outcome.digest, program.build};
+  const SmallerTrace shrunk = shrink_isolated(scenario, failing, {arguments.runs_max, 0, arguments.hang_seconds}, &progress);
+  const sim::Trace& smaller = shrunk.trace;
   if (const base::Status written = write_file(arguments.output, sim::encode(smaller)); !written) return refuse(program, written.error());
   std::printf("%u -> %u machines, %zu -> %zu operations, %zu -> %zu scheduled faults, %zu -> %zu fault rates, %zu pinned faults\n"
               "%.1f -> %.1f simulated seconds, shrunk in %llu runs and %.1f CPU seconds\n",
-              machines_of(trace->plan), machines_of(shrunk.plan), trace->plan.operations.size(), shrunk.plan.operations.size(),
-              trace->plan.actions.size(), shrunk.plan.actions.size(), trace->plan.rates.size(), shrunk.plan.rates.size(),
-              shrunk.plan.pins.size(), static_cast<double>(trace->plan.duration.count()) / 1e9,
-              static_cast<double>(shrunk.plan.duration.count()) / 1e9, static_cast<unsigned long long>(shrunk.runs), cpu_seconds_spent());
+              machines_of(trace->plan), machines_of(smaller.plan), trace->plan.operations.size(), smaller.plan.operations.size(),
+              trace->plan.actions.size(), smaller.plan.actions.size(), trace->plan.rates.size(), smaller.plan.rates.size(),
+              smaller.plan.pins.size(), static_cast<double>(trace->plan.duration.count()) / 1e9,
+              static_cast<double>(smaller.plan.duration.count()) / 1e9, static_cast<unsigned long long>(shrunk.runs), cpu_seconds_spent());
   print_verdict("smaller trace", smaller.verdict);
   std::printf("  replay: %s replay %s\n", program.name.c_str(), arguments.output.c_str());
   std::printf("  report: %s report %s -o report.html\n", program.name.c_str(), arguments.output.c_str());

@@ -34,7 +34,7 @@ int tell(const Program& program, const Arguments& arguments, const sim::Trace& t
 
 int run_until(const Program& program, const Arguments& arguments, const sim::Trace& trace) {
   const std::optional<int> code =
-      run_up_to_crash(arguments.until_turn, [&](const Attempt& attempt) { return tell(program, arguments, trace, attempt); });
+      run_up_to_crash(arguments.until_turn, [&](const Attempt& attempt) { return tell(program, arguments, trace, attempt); }, arguments.hang_seconds);
   if (code) return *code;
   std::fprintf(stderr, "%s: the run crashed, and could not be replayed up to the turn before the crash\n", program.name.c_str());
   return 1;

@@ -1,38 +1,10 @@
 #include "apps/runs/up_to_crash.h"
 
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <string>
 
-#include <cstdio>
-#include <cstdlib>
-#include <new>
-
-#include "apps/runs/stderr_tap.h"
+#include "apps/runs/child_process.h"
 
 namespace runs {
-
-namespace {
-
-int status_of_child(const std::function<int(const Attempt&)>& work, const Attempt& attempt, StderrTap& said) {
-  std::fflush(stdout);
-  said.open();
-  const pid_t pid = fork();
-  if (pid < 0) std::exit(3);
-  if (pid == 0) {
-    said.in_child();
-    const int code = work(attempt);
-    std::fflush(stdout);
-    _exit(code);
-  }
-  said.in_parent();
-  said.drain();
-  int status = 0;
-  waitpid(pid, &status, 0);
-  return status;
-}
-
-}  // namespace
 
 sim::RunOptions story_of(const Attempt& attempt) {
   sim::RunOptions options;
@@ -42,20 +14,17 @@ sim::RunOptions story_of(const Attempt& attempt) {
   return options;
 }
 
-std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work) {
+std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work, double hang_seconds) {
   // What the code under test did last is known even if it ended its own process.
-  void* const shared = mmap(nullptr, sizeof(std::uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  if (shared == MAP_FAILED) std::exit(3);
-  auto* const turn_begun = new (shared) std::uint64_t(0);
-  StderrTap said;
-  int status = status_of_child(work, {turns_max, turn_begun}, said);
-  if (!WIFEXITED(status) && *turn_begun > 1) {
-    const std::uint64_t last = *turn_begun - 1;
-    const sim::Verdict died{sim::VerdictKind::crash, "process", "in turn " + std::to_string(*turn_begun) + " " + crash_text(status, said.text())};
-    status = status_of_child(work, {last, nullptr, died}, said);
-  }
-  munmap(shared, sizeof(std::uint64_t));
-  return WIFEXITED(status) ? std::optional(WEXITSTATUS(status)) : std::nullopt;
+  ChildProcess first([&](const ParentLink& parent) { return work({turns_max, parent.turn_begun()}); }, hang_seconds, Stderr::forwarded);
+  first.wait_for_end();
+  if (first.result() || first.last_turn() <= 1) return first.result();
+  sim::Verdict died = first.failure();
+  died.message.insert(0, "in turn " + std::to_string(first.last_turn()) + " ");
+  // The turns before that one are known to end.
+  ChildProcess second([&](const ParentLink&) { return work({first.last_turn() - 1, nullptr, died}); }, 0, Stderr::forwarded);
+  second.wait_for_end();
+  return second.result();
 }
 
 }  // namespace runs

@@ -21,7 +21,7 @@ struct Attempt {
 sim::RunOptions story_of(const Attempt& attempt);
 
 // Runs `work` up to `turns_max` (0: to the end); when that ends the process, once more up to the turn before. What `work` returned; none if
-// it ended the process in its first turn, or again.
-std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work);
+// it ended the process in its first turn, or again. A hang counts as such an end; `hang_seconds` is as for ChildProcess.
+std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work, double hang_seconds = 0);
 
 }  // namespace runs

@@ -24,7 +24,9 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   if (argc > 1 && std::string(argv[1]) == "sim" && workload->definition().version > 1 && !given.make_previous) {
     std::fputs("note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`\n", stderr);
   }
-  const runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
+  runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
+  // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.
+  program.weights = {{"mixed", 12}, {"cluster", 12}, {"rot", 1}, {"checks", 2}, {"renewal", 2}, {"lineage", 2}};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
   const shell::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
   const runs::CommandGroup real{

@@ -38,7 +38,7 @@ class Shrinker {
   }
 
  private:
-  bool is_exhausted() const { return best_.runs >= runs_max_; }
+  bool is_exhausted() const { return best_.runs >= runs_max_ || runner_.is_out_of_time(); }
 
   void reduce_and_leap() {
     do reduce();

@@ -25,6 +25,8 @@ class PlanRunner {
   virtual Result run(const Plan& plan, base::Duration until) = 0;
   // What happens by chance in that run, as Recording::hits; nothing if it cannot be told.
   virtual std::vector<std::uint64_t> hits(const Plan& plan) = 0;
+  // Ends the shrinking early, with the smallest plan so far.
+  virtual bool is_out_of_time() const { return false; }
 
  protected:
   ~PlanRunner() = default;

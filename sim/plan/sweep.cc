@@ -83,11 +83,12 @@ void Sweep::begin_round(std::uint64_t first, std::uint64_t count) {
     io::sim::Decisions decisions(first + i);
     // The event with the fewest tries is next. Its name breaks a tie, differently for each seed.
     const auto rank = [&](const auto& one) {
-      return std::pair(one.second.tries, decisions.draw("sweep-event", {io::sim::key(one.first)}));
+      return std::pair(tries_of(one.first), decisions.draw("sweep-event", {io::sim::key(one.first)}));
     };
     auto& [name, event] =
         *std::min_element(events_.begin(), events_.end(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
-    const AimedKind& kind = aimed_kinds()[(io::sim::key(name) % aimed_kinds().size() + event.tries++) % aimed_kind_count(has_clusters_)];
+    const std::vector<std::size_t> faults = faults_for(name);
+    const AimedKind& kind = aimed_kinds()[faults[(io::sim::key(name) % aimed_kinds().size() + tries_[name]++) % faults.size()]];
     const auto occurrence = static_cast<std::uint32_t>(1 + decisions.below("sweep-occurrence", {}, event.occurrences));
     Plan plan = *event.plan;
     // Aimed faults have no time, so they come first, in the order in which they strike.
@@ -110,6 +111,7 @@ void Sweep::learn(std::uint64_t seed, const EventCounts& counts) {
   if (has_clusters_ && !is_cluster) return;
   io::sim::Decisions decisions(seed);
   for (const auto& [name, count] : counts) {
+    if (faults_for(name).empty()) continue;
     Event& event = events_[name];
     // Aimed runs outnumber the others. If each replaced the event's plan, all would soon descend from one.
     if (event.plan != nullptr && is_aimed(seed) && decisions.below("sweep-replaces", {io::sim::key(name)}, kRoundSeeds) != 0) continue;
@@ -118,10 +120,31 @@ void Sweep::learn(std::uint64_t seed, const EventCounts& counts) {
   }
 }
 
+std::vector<std::size_t> Sweep::faults_for(const std::string& event) const {
+  std::vector<std::size_t> faults;
+  for (std::size_t fault = 0; fault < aimed_kind_count(has_clusters_); ++fault) {
+    if ((io::sim::key(event) % shards_ + fault) % shards_ == shard_) faults.push_back(fault);
+  }
+  return faults;
+}
+
+std::uint64_t Sweep::tries_of(const std::string& event) const {
+  const auto found = tries_.find(event);
+  return found == tries_.end() ? 0 : found->second;
+}
+
 std::uint64_t Sweep::remaining() const {
-  const std::uint64_t wanted = aimed_kind_count(has_clusters_);
   std::uint64_t sum = 0;
-  for (const auto& [name, event] : events_) sum += wanted - std::min(wanted, event.tries);
+  for (const auto& [name, event] : events_) {
+    const std::uint64_t wanted = faults_for(name).size();
+    sum += wanted - std::min(wanted, tries_of(name));
+  }
+  return sum;
+}
+
+std::uint64_t Sweep::tried() const {
+  std::uint64_t sum = 0;
+  for (const auto& [name, tries] : tries_) sum += std::min<std::uint64_t>(tries, faults_for(name).size());
   return sum;
 }
 

@@ -29,9 +29,7 @@ class SweptScenario final : public Scenario {
 };
 
 // Every run commits five times. An election follows any aimed fault.
-std::vector<Plan> plans_of_a_sweep(std::vector<io::sim::FaultKind> without = {}) {
-  const SweptScenario scenario;
-  Sweep sweep(scenario, std::move(without));
+std::vector<Plan> plans_of(Sweep& sweep) {
   std::vector<Plan> plans;
   for (std::uint64_t first = 1; first <= 2 * Sweep::kRoundSeeds || sweep.remaining() > 0; first += Sweep::kRoundSeeds) {
     sweep.begin_round(first, Sweep::kRoundSeeds);
@@ -43,6 +41,12 @@ std::vector<Plan> plans_of_a_sweep(std::vector<io::sim::FaultKind> without = {})
     }
   }
   return plans;
+}
+
+std::vector<Plan> plans_of_a_sweep(std::vector<io::sim::FaultKind> without = {}) {
+  const SweptScenario scenario;
+  Sweep sweep(scenario, std::move(without));
+  return plans_of(sweep);
 }
 
 }  // namespace
@@ -61,6 +65,23 @@ TEST_CASE("a whole sweep aims every fault at every event and target, with at mos
   }
   CHECK_EQ(tried["committed"].size(), 28);
   CHECK(tried["became_leader"] == tried["committed"]);
+}
+
+TEST_CASE("the shards of a sweep together try every pair, and no two try the same") {
+  const SweptScenario scenario;
+  for (const std::uint64_t shards : {3U, 40U}) {
+    std::map<std::tuple<ActionKind, Target, Shape, std::size_t>, std::set<std::uint64_t>> shards_by_fault;
+    for (std::uint64_t shard = 0; shard < shards; ++shard) {
+      Sweep sweep(scenario, shard, shards, {});
+      for (const Plan& plan : plans_of(sweep)) {
+        if (plan.actions.size() != 1) continue;
+        const Action& fault = plan.actions.front();
+        shards_by_fault[{fault.kind, fault.aim.value_or(Aim()).target, fault.shape, fault.others.size()}].insert(shard);
+      }
+    }
+    CHECK_EQ(shards_by_fault.size(), 28);
+    CHECK(std::ranges::all_of(shards_by_fault, [](const auto& one) { return one.second.size() == 1; }));
+  }
 }
 
 TEST_CASE("a sweep aims no fault of a kind that is left out") {

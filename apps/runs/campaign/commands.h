@@ -1,0 +1,13 @@
+// apps/runs/campaign/commands.h: the commands `campaign` and `merge` (docs/simulator/campaigns.md).
+#pragma once
+
+#include "apps/runs/command_table.h"
+#include "apps/runs/program.h"
+
+namespace runs::campaign {
+
+// `program` must outlive the command.
+Command campaign_command(const Program& program);
+Command merge_command();
+
+}  // namespace runs::campaign
