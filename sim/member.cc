@@ -7,6 +7,7 @@
 #include "core/peer/bootstrap_check.h"
 #include "core/peer/seen_peers.h"
 #include "sim/oracles/progress.h"
+#include "sim/recovery_watch.h"
 #include "sim/report/words.h"
 #include "storage/sqlite/page.h"
 #include "storage/sqlite/volume_format.h"
@@ -121,6 +122,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
   if (course_.recorder != nullptr) course_.recorder->on_event(number_, event);
   if (!course_.is_calm) course_.aimed.on_event(number_, event_name(event));
   course_.oracles.on_event(node, event);
+  if (course_.recovery != nullptr) course_.recovery->on_event(number_, event);
   tell_group(event);
   if (!course_.findings.is_clean()) course_.findings.on_said_by(node, index_of(event));
 }
@@ -128,6 +130,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
 void Member::on_repair(RepairEvent event, std::string_view step) {
   ++course_.repair_steps[std::string(step)];
   course_.oracles.calm().on_late_fault();
+  if (course_.recovery != nullptr) course_.recovery->on_broken(number_);
   if (!course_.is_calm) course_.aimed.on_event(number_, "repair_" + std::string(step));
   if (event == RepairEvent::store_fenced) course_.oracles.fence().on_store_fenced(name());
   if (event != RepairEvent::store_given_up) return;
@@ -137,11 +140,15 @@ void Member::on_repair(RepairEvent event, std::string_view step) {
 }
 
 // A member that has asked during the faults may get permission only after them.
-void Member::on_restart_permitted() { course_.oracles.calm().on_late_fault(); }
+void Member::on_restart_permitted() {
+  course_.oracles.calm().on_late_fault();
+  if (course_.recovery != nullptr) course_.recovery->on_shutdown(number_);
+}
 
 void Member::on_ready() {
   if (!course_.is_inspecting) course_.oracles.fence().on_ready(name());
   is_ready_ = true;
+  if (course_.recovery != nullptr) course_.recovery->on_ready(number_);
   // A plain server accepts clients while it waits for its peers, before it has any files.
   const bool has_files = course_.oracles.configurations().id_of(name()) != base::MemberId::none;
   has_served_ = has_served_ || (has_files && !course_.is_inspecting);
@@ -209,8 +216,13 @@ void Member::retire() {
   if (has_run_ && node_.is_up()) end_process();
 }
 
-void Member::end_process() {
+void Member::on_process_gone() {
   course_.oracles.on_crash(name());
+  if (course_.recovery != nullptr) course_.recovery->on_down(number_);
+}
+
+void Member::end_process() {
+  on_process_gone();
   static_cast<void>(node_.crash(CrashKind::process_kill, io::sim::AsFault::no));
   is_ready_ = false;
   is_stopping_ = has_ended_ = false;
@@ -231,6 +243,7 @@ bool Member::is_asked_when_removed() {
 void Member::begin_stop(base::Duration down) {
   io::sim::Program* const program = node_.program();
   if (program == nullptr || !course_.tenant.stop_member(*program)) return is_removed_ ? retire() : crash(CrashKind::process_kill, down);
+  if (course_.recovery != nullptr) course_.recovery->on_shutdown(number_);
   is_stopping_ = true;
   stopped_for_ = down;
   stops_until_ = course_.sim.now() + kStopPatience;
@@ -265,6 +278,7 @@ void Member::fail() {
   const base::Error error = *failed_;
   failed_.reset();
   tell(StoryKind::stopped, error.detail);
+  if (course_.recovery != nullptr) course_.recovery->on_failed(number_, error);
   const Subject subject{{}, name(), {}};
   const bool is_of_damage = error.code == base::Code::damaged || (self_repair_of(course_.plan) > 1 && peer::is_already_bootstrapped(error));
   if (is_of_damage && !course_.oracles.ledger().is_whole(name())) {
@@ -295,6 +309,7 @@ void Member::go(const std::string& why) {
 
 void Member::begin(const Action& action) {
   if (!is_in_use_) return;
+  if (course_.recovery != nullptr) course_.recovery->on_action(action);
   const auto later = [this](base::Duration lasting, auto&& end) {
     course_.sim.after(lasting, [this, end] {
       if (!course_.is_calm) end();
@@ -417,7 +432,7 @@ void Member::lose_disk(const Action& action) {
   tell(action);
   course_.oracles.ledger().on_disk_lost(name());
   if (node_.is_up()) {
-    course_.oracles.on_crash(name());
+    on_process_gone();
     failed_.reset();
     static_cast<void>(node_.crash(CrashKind::power_loss));
     is_ready_ = is_stopping_ = has_ended_ = false;
@@ -516,7 +531,7 @@ void Member::crash(CrashKind kind, base::Duration down) {
   is_removed_ = false;  // it will find out again
   has_come_back_empty_ = false;
   const bool was_recovering = !is_ready_;
-  course_.oracles.on_crash(name());
+  on_process_gone();
   failed_.reset();
   tell(StoryKind::crashed, kind == CrashKind::power_loss ? "power lost" : "process killed");
   const io::sim::CrashReport report = node_.crash(kind);
@@ -569,7 +584,7 @@ void Member::stay_broken(Ailment ailment) {
   switch (ailment) {
     case Ailment::down:
       if (!node_.is_up()) return;
-      course_.oracles.on_crash(name());
+      on_process_gone();
       tell(StoryKind::crashed, "power lost permanently");
       static_cast<void>(node_.crash(CrashKind::power_loss));
       is_ready_ = false;
@@ -591,7 +606,7 @@ bool Member::is_late() const { return !is_ready_ && course_.sim.now() - calm_sin
 
 void Member::stop_for_inspection() {
   ASSERT(course_.is_inspecting);
-  course_.oracles.on_crash(name());
+  on_process_gone();
   if (node_.is_up()) static_cast<void>(node_.crash(CrashKind::process_kill, io::sim::AsFault::no));
   is_ready_ = false;
 }

@@ -28,6 +28,7 @@ struct CrashCounts {
 };
 
 class Member;
+class RecoveryWatch;
 
 // What the members of one run share. All references outlive them.
 struct Course {
@@ -45,6 +46,7 @@ struct Course {
   std::map<std::string, std::uint64_t> repair_steps = {};
   std::uint64_t failures = 0;  // of members that stopped themselves
   Recorder* recorder = nullptr;  // null: nobody wants the story
+  RecoveryWatch* recovery = nullptr;  // null: the tenant has no rules for it
 };
 
 class Member final : private io::sim::ProgramFactory, private io::sim::ObserverListener, private MemberHost {
@@ -118,6 +120,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   void crash(io::sim::CrashKind kind, base::Duration down);
   void start_over();
   void end_process();
+  void on_process_gone();
   void begin_stop(base::Duration down);
   void end_stop();
   bool is_asked_when_removed();

@@ -16,6 +16,7 @@
 #include "sim/oracles/oracles.h"
 #include "sim/oracles/progress.h"
 #include "sim/plan/rates.h"
+#include "sim/recovery_watch.h"
 #include "sim/repair_run.h"
 #include "sim/report/recorder.h"
 
@@ -100,6 +101,9 @@ class Engine final : private Truth, private Machines {
     if (self_repair_of(plan_) > 0) {
       oracles_->expect_repairs();
       repairs_.emplace(*course_);
+    }
+    if (const std::optional<RecoveryRules> rules = tenant_->recovery_rules(); rules && tenant_->reports_raft_events()) {
+      course_->recovery = &recovery_.emplace(*course_, *rules);
     }
     tenant_->use(*this);
     if (options_.keep_story) recorder_ = std::make_unique<Recorder>(sim_, tenant_->teller());
@@ -194,6 +198,10 @@ class Engine final : private Truth, private Machines {
     });
   }
 
+  void on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure) override {
+    if (recovery_) recovery_->on_waited(client, what, waited, failure);
+  }
+
   void begin(const Action& action) {
     if (course_->aimed.has_struck()) return;
     if (!is_on_links(action.kind)) return begin_on_member(action);
@@ -217,6 +225,7 @@ class Engine final : private Truth, private Machines {
 
   void begin_on_links(const Action& action) {
     if (recorder_ != nullptr) recorder_->on_action(action, machines_of(plan_));
+    if (recovery_) recovery_->on_action(action);
     links_.begin(action);
   }
 
@@ -249,6 +258,7 @@ class Engine final : private Truth, private Machines {
       std::vector<base::Mark>& marks = member->node().observation().new_marks;
       for (const base::Mark mark : marks) {
         if (!course_->is_calm) course_->aimed.on_event(member->number(), base::to_text(mark));
+        if (recovery_) recovery_->on_probe(member->number(), mark);
       }
       marks.clear();
     }
@@ -273,6 +283,7 @@ class Engine final : private Truth, private Machines {
       oracles_->calm().on_marks(member->name(), member->node().observation().marks, faults_.peer_corrupt_per_million > 0);
     }
     cut_leader();
+    if (recovery_) recovery_->after_turn();
   }
 
   // From here on nothing goes wrong any more, but with those who stay broken for good.
@@ -286,6 +297,7 @@ class Engine final : private Truth, private Machines {
       if (members_[broken.member]->is_gone()) continue;
       if ((plan_.spares > 0 || spoils_disks()) && !is_dispensable(broken.member)) continue;
       if (recorder_ != nullptr) recorder_->on_broken(broken);
+      if (recovery_) recovery_->on_broken(broken.member);
       if (broken.ailment == Ailment::undialled) {
         has_undialled_ = true;
         links_.refuse_dials_to(broken.member);
@@ -464,6 +476,7 @@ class Engine final : private Truth, private Machines {
 
   void judge_end() {
     ASSERT(course_->is_calm);
+    if (recovery_) recovery_->end();
     excuse();
     if (repairs_) repairs_->at_end();
     for (const Member* const member : core()) {
@@ -610,6 +623,7 @@ class Engine final : private Truth, private Machines {
   std::vector<std::unique_ptr<ClientFactory>> client_factories_;
   std::unique_ptr<Course> course_;
   std::optional<RepairRun> repairs_;
+  std::optional<RecoveryWatch> recovery_;
   std::vector<std::unique_ptr<Member>> members_;
   std::vector<Node*> clients_;
   std::unique_ptr<Recorder> recorder_;  // it hears the wire, which the nodes use while they end

@@ -14,6 +14,7 @@
 #include "io/sim/node.h"
 #include "sim/oracles/committed_log.h"
 #include "sim/oracles/member_stats.h"
+#include "sim/oracles/recovery_rules.h"
 #include "sim/plan/plan.h"
 #include "sim/report/teller.h"
 #include "sim/verdict.h"
@@ -65,6 +66,8 @@ class Machines {
   virtual void kill_client(std::uint32_t client, base::Duration down) = 0;
   // It executes nothing for a while.
   virtual void pause_client(std::uint32_t client, base::Duration time) = 0;
+  // A client has waited this long for `what`, which depends on nothing but a working cluster. `failure` is empty if it then got that.
+  virtual void on_waited(std::uint32_t /*client*/, std::string_view /*what*/, base::Duration /*waited*/, std::string_view /*failure*/) {}
 
  protected:
   ~Machines() = default;
@@ -90,6 +93,8 @@ class Tenant {
   virtual CommittedListener* committed_listener() = 0;  // may be null
   // For how long a member that gave its vote does not campaign, on its own clock, at least; zero: the tenant does not say.
   virtual base::Duration election_timeout() const { return {}; }
+  // Nullopt turns off the oracles of needless recovery and of steady progress.
+  virtual std::optional<RecoveryRules> recovery_rules() const { return std::nullopt; }
 
   // Members that have applied this index may repair themselves; nullopt: none may yet.
   virtual std::optional<base::LogIndex> repairs_from() const { return std::nullopt; }

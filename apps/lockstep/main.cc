@@ -28,6 +28,7 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_checks());
   program.scenarios.push_back(sim::etcd::make_cluster());
   program.scenarios.push_back(sim::etcd::make_membership());
+  program.scenarios.push_back(sim::etcd::make_sparse());
   program.scenarios.push_back(sim::etcd::make_discovery());
   program.scenarios.push_back(sim::etcd::make_import());
   program.scenarios.push_back(sim::etcd::make_disaster());
@@ -38,6 +39,9 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));
+  // Most bugs need a cluster, and the steady scenarios exist for measurements.
+  program.weights = {{"cluster", 24}, {"membership", 16}, {"single", 10}, {"repair", 10}, {"standby", 6}, {"sparse", 10},   {"rot", 1},
+                     {"discovery", 1}, {"import", 2},     {"disaster", 2}, {"steady-20", 1}, {"steady-40", 1}, {"steady-200", 1}};
   return program;
 }
 

@@ -45,7 +45,7 @@ constexpr std::array kScenarioKinds = {
     ScenarioKind{"single", draw_single, 2, true},    ScenarioKind{"rot", draw_rot, 1, false},
     ScenarioKind{"cluster", draw_cluster, 10, true}, ScenarioKind{"membership", draw_membership, 5, true},
     ScenarioKind{"checks", draw_checks, 2, false},   ScenarioKind{"repair", draw_repair, 0, false},
-    ScenarioKind{"renewal", draw_renewal, 0, false},
+    ScenarioKind{"renewal", draw_renewal, 0, false}, ScenarioKind{"sparse", draw_sparse, 0, true},
 };
 
 const ScenarioKind& draw_kind(Decisions& decisions) {

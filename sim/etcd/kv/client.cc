@@ -90,6 +90,7 @@ void Client::ask() {
   asked_ = std::move(operations_.front());
   operations_.pop_front();
   is_asking_ = true;
+  asked_at_ = world_.clock.now();
   has_answer_ = false;
   request_ = oracle_.send(options_.client, asked_.number, asked_.operation);
   removal_when_asked_ = removal();
@@ -117,8 +118,18 @@ void Client::judge_removal() {
   if (now && removal_when_asked_ && now->life == removal_when_asked_->life) oracle_.on_removed(request_, now->cleared);
 }
 
+// The other kinds of requests wait for long work or for an election.
+void Client::report_wait(const rpc::Status& status) const {
+  const OperationKind kind = asked_.operation.kind;
+  const bool is_short = kind == OperationKind::put || kind == OperationKind::get || kind == OperationKind::erase || kind == OperationKind::txn;
+  if (options_.machines == nullptr || !is_short) return;
+  const bool has_failed = status.code == rpc::StatusCode::unavailable || status.code == rpc::StatusCode::deadline_exceeded;
+  options_.machines->on_waited(options_.client, "a response", world_.clock.now() - asked_at_, has_failed ? status.message : std::string_view());
+}
+
 void Client::on_status(const rpc::Status& status) {
   ASSERT(is_asking_);
+  report_wait(status);
   is_asking_ = false;
   if (request_.wire.is_stream && status.code == rpc::StatusCode::ok) {
     oracle_.on_end(request_);

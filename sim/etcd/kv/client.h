@@ -17,6 +17,7 @@
 #include "sim/etcd/kv/operation.h"
 #include "sim/etcd/kv/removals.h"
 #include "sim/etcd/kv/request_line.h"
+#include "sim/tenant.h"
 
 namespace sim::etcd {
 
@@ -40,6 +41,7 @@ struct ClientOptions {
   base::Duration request_timeout = std::chrono::seconds(8);  // a little more than the server's own
   base::Duration redial_delay = std::chrono::milliseconds(100);
   const Removals* removals = nullptr;  // null: nobody knows
+  Machines* machines = nullptr;        // learns how long requests take; may be null
 };
 
 // Idle -> waiting (for its time or a connection) -> asking -> …
@@ -67,12 +69,14 @@ class Client final : private io::Timer, private rpc::ClientCall, private rpc::Ch
   void insist();
   std::optional<Removals::State> removal() const;
   void judge_removal();
+  void report_wait(const rpc::Status& status) const;
 
   const io::World& world_;
   const ClientOptions options_;
   KvOracle& oracle_;
   std::deque<ClientOperation> operations_;
   ClientOperation asked_;
+  base::Instant asked_at_;
   std::uint32_t insisted_ = 0;  // how often anything was
   std::size_t server_ = 0;
   std::uint32_t roamed_ = UINT32_MAX;  // the request before which it last went elsewhere for no reason

@@ -30,6 +30,7 @@ std::unique_ptr<io::sim::Program> KvClients::start(io::sim::Node& node, ClientSe
   if (roams_) options.roams_until = plan_.faults_until;
   options.calm_from = plan_.faults_until;
   options.removals = &removals_;
+  options.machines = setting.machines;
   const std::uint32_t client = setting.client;
   options.speaks_json = speaks_json(plan_, client);
   if (options.speaks_json) setting.library = Library::own;

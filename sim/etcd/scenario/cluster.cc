@@ -45,19 +45,25 @@ void draw_usual(io::sim::Decisions& decisions, Plan& plan) {
 // Of members that stay the same.
 class GroupScenario : public Scenario {
  public:
-  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final { return make_group(plan, {}, findings); }
+  base::Result<std::unique_ptr<Tenant>> make_tenant(const Plan& plan, Findings& findings) const final {
+    return make_group(plan, {}, findings);
+  }
 };
 
+// All kinds of clients, with the members and faults of `draw_shape`.
 class ClusterScenario final : public GroupScenario {
  public:
-  std::string_view name() const override { return "cluster"; }
+  using DrawShape = void (*)(io::sim::Decisions&, const DrawWorkload&, Plan&);
+  ClusterScenario(std::string_view name, DrawShape draw_shape) : name_(name), draw_shape_(draw_shape) {}
+
+  std::string_view name() const override { return name_; }
 
   Plan draw_plan(std::uint64_t seed) const override {
     io::sim::Decisions decisions(seed);
     Plan plan;
     plan.scenario = name();
     plan.seed = seed;
-    draw_cluster(decisions, varied_kv_workload(decisions), plan);
+    draw_shape_(decisions, varied_kv_workload(decisions), plan);
     draw_watchers(decisions, plan);
     draw_lessees(decisions, plan.faults_until + kLastRequestsAfter, plan);
     draw_unfinished(decisions, plan);
@@ -74,7 +80,13 @@ class ClusterScenario final : public GroupScenario {
     return plan;
   }
 
-  Plan draw_focused_plan(std::uint64_t seed) const override { return draw_focused(name(), seed, draw_cluster); }
+  Plan draw_focused_plan(std::uint64_t seed) const override {
+    return draw_shape_ == draw_cluster ? draw_focused(name(), seed, draw_cluster) : draw_plan(seed);
+  }
+
+ private:
+  const std::string_view name_;
+  const DrawShape draw_shape_;
 };
 
 // What *cluster* is, with as many members, seconds and operations as make runs comparable.
@@ -94,7 +106,8 @@ class SteadyScenario final : public GroupScenario {
     plan.duration = kSteadyDuration;
     draw_usual(decisions, plan);
     draw_faults(decisions, Budget::within, plan);
-    draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)), {kSteadyAsksUntil, kSteadyLast}, plan);
+    draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)),
+                  {kSteadyAsksUntil, kSteadyLast}, plan);
     hasten_compactions(plan);
     add_first_in_calm(plan);
     return plan;
@@ -126,7 +139,8 @@ class SteadyScenario final : public GroupScenario {
 
 }  // namespace
 
-std::unique_ptr<Scenario> make_cluster() { return std::make_unique<ClusterScenario>(); }
+std::unique_ptr<Scenario> make_cluster() { return std::make_unique<ClusterScenario>("cluster", draw_cluster); }
+std::unique_ptr<Scenario> make_sparse() { return std::make_unique<ClusterScenario>("sparse", draw_sparse); }
 std::unique_ptr<Scenario> make_steady(std::uint32_t per_second) { return std::make_unique<SteadyScenario>(per_second); }
 
 }  // namespace sim::etcd

@@ -24,6 +24,7 @@ std::unique_ptr<io::sim::Program> WatchClients::start(io::sim::Node& node, Clien
   options.client = setting.client;
   options.servers = std::move(setting.servers);
   options.listener = setting.listener;
+  options.machines = setting.machines;
   options.faults_until = plan_.faults_until;
   options.window_bytes = watch_window_bytes(plan_);
   options.speaks_gzip = setting.speaks_gzip;

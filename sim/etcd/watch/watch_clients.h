@@ -16,7 +16,7 @@ class WatchClients final : public ClientKind {
   base::Result<bool> take(const Operation& line) override;
   bool has(std::uint32_t client) const override { return lines_.has(client); }
   std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
-  void on_committed(const base::Entry& /*entry*/, base::Duration /*now*/) override { oracle_.on_committed(); }
+  void on_committed(const base::Entry& /*entry*/, base::Duration now) override { oracle_.on_committed(now); }
   void at_end(base::Duration /*now*/) override { oracle_.at_end(); }
   std::optional<Tenant::Waiting> unanswered() const override { return oracle_.untold(); }
   void add_counts(std::map<std::string, std::uint64_t>& counts) const override;

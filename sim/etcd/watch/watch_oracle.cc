@@ -6,6 +6,16 @@
 
 namespace sim::etcd {
 
+void WatchOracle::on_committed(base::Duration now) {
+  log_.on_committed();
+  committed_at_.emplace(log_.revision(), now);
+}
+
+base::Duration WatchOracle::committed_at(std::int64_t revision) const {
+  const auto found = committed_at_.lower_bound(revision);
+  return found == committed_at_.end() ? base::Duration() : found->second;
+}
+
 void WatchOracle::on_time(base::Duration now) {
   if (!to_be_told_ && now >= told_from_) to_be_told_ = log_.revision();
 }

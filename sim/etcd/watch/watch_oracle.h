@@ -40,7 +40,9 @@ class WatchOracle {
   WatchOracle(const Model& model, base::Duration told_from, Findings& findings) : log_(model), told_from_(told_from), findings_(findings) {}
 
   // The model has replayed one more entry.
-  void on_committed() { log_.on_committed(); }
+  void on_committed(base::Duration now = {});
+  // In true time; zero for a revision that is not committed.
+  base::Duration committed_at(std::int64_t revision) const;
 
   // A client wants this watcher from now on, whatever becomes of its streams; and no more.
   void want(const OperationName& watcher) { wanted_.insert(watcher); }
@@ -67,6 +69,7 @@ class WatchOracle {
   const base::Duration told_from_;
   Findings& findings_;
   WatchCounts counts_;
+  std::map<std::int64_t, base::Duration> committed_at_;  // by the newest revision of each entry
   std::set<OperationName> wanted_;
   std::map<std::uint32_t, WatchStream*> streams_;  // by client, which has one at a time
   std::optional<std::int64_t> to_be_told_;         // the revision at told_from_; none: it has not come to that

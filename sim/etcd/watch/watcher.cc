@@ -222,7 +222,11 @@ void Watcher::ask_whether_anybody_is_there() {
   send_create(nothing, std::nullopt);
 }
 
-void Watcher::on_status(const rpc::Status&) {
+void Watcher::on_status(const rpc::Status& status) {
+  // A status that is read right after a pause may be as old as that pause.
+  if (options_.machines != nullptr && status.code == rpc::StatusCode::unavailable && world_.clock.now() > reads_at_ + kAskEvery) {
+    options_.machines->on_waited(options_.client, "its watch events", {}, status.message);
+  }
   go_elsewhere();
   go_on_soon();
 }
@@ -245,9 +249,18 @@ void Watcher::on_message(std::string_view message) {
     for (const auto& one : numbers_) note(owns_.at(one.second), revision + 1);
     return;
   }
+  if (number != numbers_.end() && !response.events().empty()) report_wait(owns_.at(number->second), response.events(0));
   if (number == numbers_.end() || response.fragment()) return;  // of a part it does not know how much of its last revision it holds
   const std::int64_t next = 1 + (response.events().empty() ? revision : response.events(response.events_size() - 1).kv().mod_revision());
   note(owns_.at(number->second), next);
+}
+
+// An event may rightly wait for the client to read, and behind the events of the stream's other watches.
+void Watcher::report_wait(const Own& own, const mvccpb::Event& event) {
+  const base::Instant now = world_.clock.now();
+  const base::Instant committed_at{oracle_.committed_at(event.kv().mod_revision())};
+  const base::Instant due = std::max({committed_at, own.created_at, reads_at_, std::exchange(events_arrived_at_, now)});
+  if (options_.machines != nullptr && due < now) options_.machines->on_waited(options_.client, "a watch event", now - due, {});
 }
 
 void Watcher::on_created(const etcdserverpb::WatchResponse& response) {
@@ -262,6 +275,7 @@ void Watcher::on_created(const etcdserverpb::WatchResponse& response) {
   Own& own = owns_.at(*number);
   if (response.canceled()) return forget(*number, OperationEnd::refused, response.cancel_reason());
   own.id = response.watch_id();
+  own.created_at = world_.clock.now();
   numbers_[*own.id] = *number;
   if (own.create.start_revision() == 0) note(own, response.header().revision() + 1);
   if (own.is_unwanted) send_cancel(*own.id);

@@ -39,6 +39,7 @@ struct WatcherOptions {
   std::uint32_t client = 0;
   std::vector<io::Address> servers;
   OperationListener* listener = nullptr;  // for the story of a run; null: nobody wants to know
+  Machines* machines = nullptr;           // learns how long events take; may be null
   base::Duration faults_until{};
   std::optional<std::uint64_t> window_bytes;  // what may come before it reads; none: as the channel has it
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
@@ -63,6 +64,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
     std::optional<std::int64_t> id;           // once it is created
     bool is_asked_for = false;                // on this stream
     bool is_unwanted = false;
+    base::Instant created_at;
   };
 
   void on_timer() override { go_on(); }
@@ -73,6 +75,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   void on_gateway_fault(const std::string& what) override;
 
   void go_on();
+  void report_wait(const Own& own, const mvccpb::Event& event);
   void go_on_soon() { world_.clock.arm(*this, world_.clock.now()); }
   bool is_left_waiting() const;  // by a member that stays broken
   void do_line(const ScheduledWatchLine& scheduled);
@@ -116,6 +119,7 @@ class Watcher final : private io::Timer, private rpc::ClientCall, private Gatewa
   bool wants_leader_ = false;  // the newest stream of gRPC
   bool has_paused_ = false;
   bool has_seen_calm_ = false;
+  base::Instant events_arrived_at_;  // on any watch
 };
 
 }  // namespace sim::etcd

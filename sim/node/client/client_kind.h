@@ -31,6 +31,7 @@ struct ClientSetting {
   base::Duration request_timeout{};
   std::set<std::uint32_t> broken;         // servers that stay broken in the recovery phase
   OperationListener* listener = nullptr;  // records the run's timeline; may be null
+  Machines* machines = nullptr;           // for Machines::on_waited(); may be null
   Library library = Library::own;
   bool speaks_gzip = false;
 };

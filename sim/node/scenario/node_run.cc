@@ -82,6 +82,7 @@ base::Status NodeRun::take(const Operation& line, const ClientKind* owner) {
 }
 
 void NodeRun::use(Machines& machines) {
+  machines_ = &machines;
   roster_.use(machines);
   for (const auto& kind : kinds_) kind->use(machines);
 }
@@ -124,6 +125,7 @@ MemberStats NodeRun::figures(const io::sim::Program& program) const {
 std::unique_ptr<io::sim::Program> NodeRun::start_client(io::sim::Node& node, std::uint32_t client) {
   ClientSetting setting;
   setting.client = client;
+  setting.machines = machines_;
   // When the membership changes, any machine may become a voter.
   const std::uint32_t servers = plan_.spares > 0 ? machines_of(plan_) : voters_of(plan_);
   for (std::uint32_t member = 0; member < servers; ++member) setting.servers.push_back(client_address(member));
@@ -144,6 +146,18 @@ std::unique_ptr<io::sim::Program> NodeRun::start_with(io::sim::Node& node, Clien
 // The first tick may come immediately.
 base::Duration NodeRun::election_timeout() const {
   return (shared_config_.election_timeout / shared_config_.heartbeat_interval - 1) * shared_config_.heartbeat_interval;
+}
+
+// A leader retains half of its log's limits. On a nearly full disk, the limit of bytes is four segments (core/replica/retention.cc).
+std::optional<RecoveryRules> NodeRun::recovery_rules() const {
+  const node::Tuning defaults;
+  const std::uint64_t log_bytes_max = std::min(size_or(plan_, "kept_bytes_max", defaults.kept_bytes_max),
+                                               4 * size_or(plan_, "log_segment_bytes", defaults.log_segment_bytes));
+  return RecoveryRules{.heartbeat_interval = shared_config_.heartbeat_interval,
+                       .election_timeout = shared_config_.election_timeout,
+                       .retained_entries = size_or(plan_, "kept_entries_max", defaults.kept_entries_max) / 2,
+                       .retained_bytes = log_bytes_max / 2,
+                       .judges_clients = !plan_.sizes.contains("memory_limit_bytes")};
 }
 
 std::vector<std::string> NodeRun::store_files(base::StoreGeneration generation) const {

@@ -39,6 +39,7 @@ class NodeRun : public Tenant, private CommittedListener {
 
   CommittedListener* committed_listener() final { return this; }
   base::Duration election_timeout() const final;
+  std::optional<RecoveryRules> recovery_rules() const final;
   std::optional<base::LogIndex> repairs_from() const final { return repairs_from_; }
   std::vector<std::string> store_files(base::StoreGeneration generation) const final;
   std::string store_wal_file(base::StoreGeneration generation) const final { return store_files(generation).front() + "-wal"; }
@@ -84,6 +85,7 @@ class NodeRun : public Tenant, private CommittedListener {
   Renewals renewals_;
   MemberContext context_;
   std::vector<std::unique_ptr<ClientKind>> kinds_;
+  Machines* machines_ = nullptr;  // set by use()
   bool has_unfinished_requests_ = false;
   std::optional<base::LogIndex> repairs_from_;
   const io::sim::Node* node_ = nullptr;  // any node of the run; null until one has started

@@ -6,8 +6,10 @@
 #include "sim/node/members/change.h"
 #include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/extreme_sizes.h"
+#include "sim/node/sizes/limit_sizes.h"
 #include "sim/node/sizes/sizes.h"
 #include "sim/plan/second_faults.h"
+#include "sim/plan/sparse_faults.h"
 #include "sim/plan/swarm.h"
 
 namespace sim {
@@ -101,6 +103,21 @@ void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
   plan.broken.clear();
   draw_damage_in_turn(decisions, plan);
   if (decisions.happens("plan-has-second-faults", {}, 600'000)) draw_second_faults(decisions, plan);
+  workload(kOperations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
+}
+
+void draw_sparse(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::uint32_t kOperations = 1000;
+  constexpr std::array<std::uint32_t, 8> kMembers = {3, 3, 3, 3, 3, 3, 5, 1};
+  plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
+  if (plan.members == 5) plan.learners = static_cast<std::uint32_t>(decisions.below("plan-learners", {}, 3));
+  plan.faults_until = seconds(70);
+  plan.duration = plan.faults_until + kSingleRecovery;
+  plan.clients = 1 + static_cast<std::uint32_t>(decisions.below("plan-clients", {}, 8));
+  draw_node_sizes(decisions, plan);
+  draw_group_sizes(decisions, plan);
+  draw_limit_sizes(decisions, plan);
+  draw_sparse_faults(decisions, election_timeout_of(plan), plan);
   workload(kOperations, {plan.faults_until, plan.faults_until + kLastRequestsAfter}, plan);
 }
 

@@ -21,6 +21,8 @@ void draw_membership(io::sim::Decisions& decisions, const DrawWorkload& workload
 void draw_checks(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 // Members that repair themselves. Under all other faults, one disk after the other is corrupted or lost.
 void draw_repair(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
+// A steady load, and a few single faults with long rests between them (sim/plan/sparse_faults.h).
+void draw_sparse(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);
 
 // `cluster`, or in one seed of four `membership`, with members that restart themselves to renew their flight recordings.
 void draw_renewal(io::sim::Decisions& decisions, const DrawWorkload& workload, Plan& plan);

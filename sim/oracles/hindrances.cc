@@ -1,0 +1,121 @@
+#include "sim/oracles/hindrances.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "sim/links.h"
+
+namespace sim {
+
+namespace {
+
+// The longest time that one call takes on a slow disk (io/sim/faults.h), for a write and the sync after it.
+constexpr base::Duration kSlowCallsEndWithin = std::chrono::seconds(2);
+
+}  // namespace
+
+std::uint32_t Hindrances::number_of(std::string_view member) {
+  ASSERT(member.size() == 2);
+  const auto number = static_cast<std::uint32_t>(member[1] - '1');
+  ASSERT(number < kMembersMax);
+  return number;
+}
+
+void Hindrances::set_members(std::vector<std::uint32_t> voters, std::vector<std::uint32_t> learners) {
+  voters_ = std::move(voters);
+  members_ = std::move(learners);
+  members_.insert(members_.end(), voters_.begin(), voters_.end());
+}
+
+void Hindrances::on_action(const Action& action, base::Duration now) {
+  const base::Duration until = now + action.delay + action.lasting;
+  switch (action.kind) {
+    // These take effect through on_down().
+    case ActionKind::power_loss:
+    case ActionKind::process_kill:
+    case ActionKind::process_stop:
+    // Timeouts must use the monotonic clock.
+    case ActionKind::wall_jump: return;
+    case ActionKind::pause:
+    case ActionKind::disk_full:
+    case ActionKind::no_descriptors:
+    case ActionKind::clock_drift: return hinder_member(action.member, until);
+    case ActionKind::disk_hang: return hinder_member(action.member, until + kSlowCallsEndWithin);
+    // A member may run into the damage at any later time.
+    case ActionKind::bit_rot:
+    case ActionKind::misdirected_write:
+    case ActionKind::lost_disk: return hinder_member(action.member, kForever);
+    case ActionKind::cut_link: clients_until_ = std::max(clients_until_, until); return;
+    case ActionKind::partition:
+      for (const auto& [from, to] : cut_by(action, kMembersMax)) hinder_link(from, to, until);
+      return;
+    case ActionKind::slow_links:
+    case ActionKind::reset_links:
+    case ActionKind::one_way_dial:
+      for (const std::uint32_t other : action.others) hinder_link(action.member, other, until);
+      return;
+    case ActionKind::cut_leader: break;
+  }
+  ASSERT(false && "the engine turns cut_leader into a partition");
+}
+
+void Hindrances::hinder_member(std::uint32_t member, base::Duration until) {
+  member_until_[member] = std::max(member_until_[member], until);
+}
+
+void Hindrances::hinder_cluster(base::Duration until) { cluster_until_ = std::max(cluster_until_, until); }
+
+void Hindrances::hinder_link(std::uint32_t one, std::uint32_t other, base::Duration until) {
+  link_until_[one][other] = link_until_[other][one] = std::max(link_until_[one][other], until);
+}
+
+void Hindrances::prolong_links(base::Duration since, base::Duration until) {
+  for (auto& links : link_until_) {
+    for (base::Duration& link : links) {
+      if (link >= since) link = std::max(link, until);
+    }
+  }
+}
+
+base::Duration Hindrances::member_free_from(std::uint32_t member) const {
+  return std::max({cluster_until_, member_until_[member], up_since_[member].value_or(kForever)});
+}
+
+base::Duration Hindrances::pair_free_from(std::uint32_t one, std::uint32_t other) const {
+  return std::max({member_free_from(one), member_free_from(other), link_until_[one][other]});
+}
+
+base::Duration Hindrances::quorum_free_from(std::uint32_t leader) const {
+  if (std::ranges::count(voters_, leader) == 0) return kForever;
+  std::vector<base::Duration> pairs;
+  for (const std::uint32_t voter : voters_) pairs.push_back(pair_free_from(leader, voter));
+  std::sort(pairs.begin(), pairs.end());
+  return pairs[voters_.size() / 2];
+}
+
+base::Duration Hindrances::free_from(const std::vector<std::uint32_t>& members) const {
+  base::Duration from = members.empty() ? kForever : base::Duration();
+  for (const std::uint32_t one : members) {
+    for (const std::uint32_t other : members) from = std::max(from, pair_free_from(one, other));
+  }
+  return from;
+}
+
+base::Duration Hindrances::clients_free_from() const { return std::max(free_from(members_), clients_until_); }
+
+std::vector<std::uint32_t> Hindrances::freest_quorum() const {
+  std::vector<std::uint32_t> best;
+  for (unsigned subset = 1; subset < 1U << voters_.size(); ++subset) {
+    if (static_cast<std::size_t>(std::popcount(subset)) != voters_.size() / 2 + 1) continue;
+    std::vector<std::uint32_t> quorum;
+    for (std::size_t i = 0; i < voters_.size(); ++i) {
+      if ((subset >> i & 1U) != 0) quorum.push_back(voters_[i]);
+    }
+    if (best.empty() || free_from(quorum) < free_from(best)) best = std::move(quorum);
+  }
+  return best;
+}
+
+}  // namespace sim

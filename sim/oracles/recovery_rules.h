@@ -1,0 +1,19 @@
+// sim/oracles/recovery_rules.h: the settings of a run's members from which the limits of needless recovery and steady progress follow.
+#pragma once
+
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace sim {
+
+struct RecoveryRules {
+  base::Duration heartbeat_interval{};
+  base::Duration election_timeout{};
+  // A leader retains at least this much of its log for a follower that lags.
+  std::uint64_t retained_entries = 0;
+  std::uint64_t retained_bytes = 0;
+  bool judges_clients = true;  // false if a client may rightly wait for other clients
+};
+
+}  // namespace sim

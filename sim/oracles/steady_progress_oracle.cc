@@ -1,0 +1,97 @@
+#include "sim/oracles/steady_progress_oracle.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "sim/report/words.h"
+
+namespace sim {
+
+namespace {
+
+// A member campaigns within two election timeouts. The others may reject that pre-vote because their timers run a little behind, but not
+// the next one.
+constexpr int kTimeoutsUntilElection = 4;
+// A split vote is repeated by chance. Ten in a row are not chance.
+constexpr int kTimeoutsUntilLeader = 20;
+// A simulated store has a few hundred kilobytes.
+constexpr base::Duration kSnapshotInstalledWithin = std::chrono::seconds(5);
+
+}  // namespace
+
+void SteadyProgressOracle::look(base::Duration now) {
+  const std::optional<std::uint32_t> leader = view_.leader();
+  if (!leader) return check_election(now);
+  leaderless_since_ = now;
+  const base::Duration free_from = std::max(hindrances_.quorum_free_from(*leader) + kReconnectedWithin, view_[*leader].role_since);
+  check_commit(*leader, free_from, now);
+  for (const std::uint32_t member : hindrances_.members()) check_member(member, *leader, free_from, now);
+}
+
+void SteadyProgressOracle::check_election(base::Duration now) {
+  const base::Duration election_limit = kTimeoutsUntilElection * rules_.election_timeout + 2 * rules_.heartbeat_interval;
+  if (now - leaderless_since_ <= election_limit) return;
+  const std::vector<std::uint32_t> quorum = hindrances_.freest_quorum();
+  base::Duration since = std::max(hindrances_.free_from(quorum) + kReconnectedWithin, leaderless_since_);
+  for (const std::uint32_t member : quorum) {
+    // A hindered member may have reached a higher term that the quorum knows nothing of.
+    const std::optional<std::uint32_t> followed = view_.number_of(view_[member].leader);
+    if (followed && view_[*followed].is_leader) return;
+    if (view_[member].leader == base::MemberId::none) since = std::max(since, view_[member].role_since);
+  }
+  if (now - since > kTimeoutsUntilLeader * rules_.election_timeout)
+    return report(quorum.front(), "and its quorum elected no leader", now - since);
+  since = std::max(since, view_.highest_term_since());
+  if (now - since > election_limit) report(quorum.front(), "and its quorum had no leader and started no election", now - since);
+}
+
+void SteadyProgressOracle::check_commit(std::uint32_t leader, base::Duration free_from, base::Duration now) {
+  const ClusterView::Member& state = view_[leader];
+  if (state.committed >= state.last) return;
+  // The quorum may include a member that needs a snapshot first.
+  const auto needs_snapshot = [&](std::uint32_t voter) { return hindrances_.is_up(voter) && view_[voter].last < state.dropped; };
+  if (std::ranges::any_of(hindrances_.voters(), needs_snapshot) && hindrances_.free_from(hindrances_.voters()) > free_from) return;
+  const base::Duration stall = now - std::max(free_from, state.commit_waits_since);
+  if (stall > kStallMax) report(leader, "is the leader, but committed none of its waiting entries", stall);
+}
+
+void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t leader, base::Duration free_from, base::Duration now) {
+  const ClusterView::Member& state = view_[member];
+  if (state.applied >= view_[leader].committed && state.is_ready && view_.follows(member, leader)) current_at_[member] = now;
+  base::Duration since = std::max({free_from, hindrances_.pair_free_from(leader, member) + kReconnectedWithin, current_at_[member]});
+  if (since >= now) return;
+  if (!view_.follows(member, leader)) {
+    if (now - since > kStallMax) report(member, "did not follow the leader", now - since);
+    return;
+  }
+  since = std::max(since, state.applied_at);
+  if (state.last < view_[leader].dropped || state.applied < state.dropped) {
+    // Transfers to hindered members may use all of the leader's places for snapshots.
+    since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
+    if (now - since > kSnapshotInstalledWithin) report(member, "needs a snapshot, but installed none", now - since);
+  } else if (now - since > kStallMax) {
+    report(member, state.applied < view_[leader].committed ? "applied none of the committed entries" : "did not become ready", now - since);
+  }
+}
+
+void SteadyProgressOracle::on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure,
+                                     base::Duration now) {
+  const std::optional<std::uint32_t> leader = view_.leader();
+  if (!rules_.judges_clients || !leader || (failure.empty() && waited <= kStallMax)) return;
+  // The members get time to catch up, which check_member() limits.
+  const base::Duration free_from = std::max(hindrances_.clients_free_from() + kReconnectedWithin, view_[*leader].role_since) + kStallMax;
+  if (now - waited < free_from) return;
+  const std::string who = "nothing hindered the cluster, but client " + std::to_string(client);
+  findings_.report(VerdictKind::liveness, kName,
+                   failure.empty() ? who + " waited " + seconds_text(waited) + " for " + std::string(what)
+                                   : who + " did not get " + std::string(what) + ": " + std::string(failure));
+}
+
+void SteadyProgressOracle::report(std::uint32_t member, const std::string& what, base::Duration lasting) {
+  findings_.report(VerdictKind::liveness, kName,
+                   "member " + member_name(member) + " " + what + " for " + seconds_text(lasting) + ", although nothing hindered it",
+                   Subject{{}, member_name(member), {}});
+}
+
+}  // namespace sim

@@ -1,0 +1,53 @@
+// sim/oracles/steady_progress_oracle.h: whatever is free of hindrances makes progress, also in the middle of a run.
+//
+// `progress` looks only after all faults have ended, so it misses a stall from which the cluster recovers by itself. This oracle demands,
+// of members that have been free for kReconnectedWithin:
+//
+//   - a quorum without a leader starts an election, and soon has a leader;
+//   - a leader with such a quorum commits;
+//   - a member that reaches such a leader follows it, applies what is committed, and becomes ready;
+//   - if all members are free, a client gets its response or its watch event.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "sim/oracles/cluster_view.h"
+#include "sim/oracles/hindrances.h"
+#include "sim/oracles/recovery_rules.h"
+#include "sim/verdict.h"
+
+namespace sim {
+
+class SteadyProgressOracle {
+ public:
+  static constexpr std::string_view kName = "steady progress";
+  // The longest stall that is allowed. Without faults a sync takes at most 20 ms, and a store waits at most 100 ms for its batch.
+  static constexpr base::Duration kStallMax = std::chrono::milliseconds(800);
+
+  // All references outlive it.
+  SteadyProgressOracle(const RecoveryRules& rules, const Hindrances& hindrances, const ClusterView& view, Findings& findings)
+      : rules_(rules), hindrances_(hindrances), view_(view), findings_(findings) {}
+
+  // Call it between turns, many times per kStallMax.
+  void look(base::Duration now);
+  // See Machines::on_waited().
+  void on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure, base::Duration now);
+
+ private:
+  void check_election(base::Duration now);
+  void check_commit(std::uint32_t leader, base::Duration free_from, base::Duration now);
+  void check_member(std::uint32_t member, std::uint32_t leader, base::Duration free_from, base::Duration now);
+  void report(std::uint32_t member, const std::string& what, base::Duration lasting);
+
+  const RecoveryRules& rules_;
+  const Hindrances& hindrances_;
+  const ClusterView& view_;
+  Findings& findings_;
+  base::Duration leaderless_since_{};                     // the last look at which the highest term had a leader
+  std::array<base::Duration, kMembersMax> current_at_{};  // the last look at which the member had applied all that was committed
+};
+
+}  // namespace sim
