@@ -136,13 +136,15 @@ constexpr runs::Flag kWorkFlag{"work", "DIR", "directory for a copy of the sourc
 
 runs::Command bugs_command() {
   return {"bugs", "[NAME...] --work DIR", "check that the simulator finds the planted bugs",
-          "Builds a copy of the source tree with the named patches of sim/bugs (or all of them), each behind a switch. It measures how "
-          "long the search strategies take to find each bug, and checks that the bugs' regression traces fail.",
+          "Builds a copy of the source tree with the named patches of sim/bugs (or all of them), each behind a switch. It checks that "
+          "the bugs' regression traces fail. Then it searches with all bugs switched on, and repeats each failing run with fewer of them "
+          "to find the guilty one. It prints the bugs found against CPU time, and the failures per CPU-hour of the hard ones.\n"
+          "With --until-oracle or --without-fault it searches for one bug after the other.",
           {kSourceFlag,
            kWorkFlag,
-           {"seeds", "A..B", "seeds to search; a single number selects 200 seeds, starting there", "1..200"},
+           {"seeds", "A..B", "seeds to search, or only the first of them; a search for one bug after the other then uses 200", "1"},
            {"bases", "N", "search N times for each bug, with disjoint seed ranges instead of --seeds; an interrupted run resumes"},
-           {"cpu-limit", "SECONDS", "CPU time limit of one search", "300"},
+           {"cpu-limit", "SECONDS", "CPU time limit of the runs in which a bug is switched on", "300"},
            {"jobs", "N", "number of simulations to run in parallel", "1"},
            {"without-fault", "", "disable the kind of fault that each bug needs, and expect that the bug is not found"},
            {"until-oracle", "", "use only the simulator, and search until the oracle that the patch names fails"},

@@ -39,7 +39,7 @@ test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_includ
 # The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc', 'promote_command.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
-  'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', new_sources,
+  'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
   dependencies: [runs_dep, drive_dep, sim_import_dep, snapshot_dep, doctor_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
@@ -50,7 +50,7 @@ test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'muta
   include_directories: root_inc, dependencies: [json_dep, test_dep]))
 
 test('mutants', executable('mutants_test', 'mutation/mutants.cc', 'mutation/mutants_test.cc', 'mutation/mutations.cc', 'mutation/mutations_test.cc', 'mutation/planted_bugs.cc',
-  'mutation/patch_switches.cc', 'mutation/patch_switches_test.cc',
+  'mutation/patch_switches.cc', 'mutation/patch_switches_test.cc', 'mutation/isolation.cc', 'mutation/isolation_test.cc',
   implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]))
 
 # The fault catalogue: kinds, words and patches are those of the table in the document.
@@ -84,6 +84,8 @@ test('membership', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'membership', '--seeds', '1..20', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('membership_long', lockstep_exe, suite: 'long', timeout: 3600, is_parallel: false,
   args: ['sim', '--scenario', 'membership', '--seeds', '401..640', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('sim_sparse', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
+  args: ['sim', '--scenario', 'sparse', '--seeds', '1..16', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_discovery', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,
   args: ['sim', '--scenario', 'discovery', '--seeds', '1..8', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 test('sim_import', lockstep_exe, suite: 'sim', timeout: 600, is_parallel: false,

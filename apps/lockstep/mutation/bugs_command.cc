@@ -1,7 +1,8 @@
 // lockstep bugs: measures what it takes to find each planted bug.
 //
-// One build of a copy of the tree has all patches, each behind a switch (patch_switches.h); production code has no switches. With
-// `--bases N` each bug is searched for N times, with disjoint seeds, and the results are saved so that an interrupted run can resume.
+// One build of a copy of the tree has all patches, each behind a switch (patch_switches.h); production code has no switches. All
+// bugs are searched for at once (joint_search.h), unless the question is about each bug's own oracle or fault. With `--bases N` the search
+// is made N times, with disjoint seeds, and the results are saved so that an interrupted run can resume.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "apps/lockstep/commands.h"
+#include "apps/lockstep/mutation/joint_search.h"
 #include "apps/lockstep/mutation/mutations.h"
 #include "apps/lockstep/mutation/patch_switches.h"
 #include "apps/lockstep/mutation/planted_bugs.h"
@@ -91,7 +93,7 @@ Search search_for(const Bug& bug, std::uint64_t base) {
 }
 
 // The switch of each bug is its position, counted from 1.
-base::Status build_with(const std::vector<Bug>& bugs, const Arguments& arguments, const SourceCopy& copy) {
+base::Result<JointSearch::Rivals> build_with(const std::vector<Bug>& bugs, const Arguments& arguments, const SourceCopy& copy) {
   if (!copy.refresh()) return base::fail(base::Code::io, "the tree cannot be copied or configured; see " + copy.log().string());
   std::map<std::string, SwitchedFile> files;
   std::set<std::string> scenarios;
@@ -105,10 +107,14 @@ base::Status build_with(const std::vector<Bug>& bugs, const Arguments& arguments
     }
   }
   if (!errors.empty()) return base::fail(base::Code::invalid, "some bugs cannot be planted:" + errors);
-  for (const auto& [path, file] : files) copy.write(path, file.text());
+  JointSearch::Rivals rivals;
+  for (const auto& [path, file] : files) {
+    copy.write(path, file.text());
+    rivals.merge(file.rivals());
+  }
   copy.write("mutant.h", mutant_header());
   const fs::path log = fs::absolute(arguments.work) / "build.log";
-  if (copy.compile(arguments.only_traces ? std::set{std::string(kSimulatorProgram)} : programs_for(scenarios), log)) return {};
+  if (copy.compile(arguments.only_traces ? std::set{std::string(kSimulatorProgram)} : programs_for(scenarios), log)) return rivals;
   return base::fail(base::Code::invalid, "the copy does not build; see " + log.string());
 }
 
@@ -126,8 +132,8 @@ bool check_traces(const std::vector<Bug>& bugs, const SourceCopy& copy) {
   return is_good;
 }
 
-base::Status search_all(const std::vector<Bug>& bugs, std::uint64_t base, const Arguments& arguments, const SourceCopy& copy,
-                        Results& results) {
+base::Status search_one_by_one(const std::vector<Bug>& bugs, std::uint64_t base, const Arguments& arguments, const SourceCopy& copy,
+                               Results& results) {
   std::map<std::string, std::vector<Suspect>> by_fault;
   for (std::size_t i = 0; i < bugs.size(); ++i) {
     const Search search = search_for(bugs[i], base);
@@ -136,10 +142,8 @@ base::Status search_all(const std::vector<Bug>& bugs, std::uint64_t base, const 
   for (const auto& [fault, suspects] : by_fault) {
     SearchOptions options{seeds_of(base, arguments.seeds), static_cast<double>(arguments.cpu_seconds_max), arguments.jobs};
     if (!fault.empty()) options.simulator_flags = "--without " + fault;
-    options.waits_for_oracle = arguments.until_oracle || arguments.without_fault;
-    options.uses = [&arguments, only_simulator = options.waits_for_oracle](const Strategy& one) {
-      return arguments.guided ? one.name == "sweep" : !only_simulator || !one.scenario.empty();
-    };
+    options.waits_for_oracle = true;
+    options.uses = [&arguments](const Strategy& one) { return !one.scenario.empty() && (one.name == "sweep") == arguments.guided; };
     SwitchSearch search(copy.build(), fs::absolute(arguments.work), options);
     const base::Status searched = search.run(suspects, [&](const Suspect& suspect) {
       results.add(suspect.search);
@@ -156,11 +160,56 @@ int cannot_search(const base::Error& error) {
   return 2;
 }
 
+// What the searches of all bases came to.
+struct Searched {
+  std::vector<Search> searches;
+  std::string tables;
+  base::Status status;
+};
+
+std::uint64_t first_base(const Arguments& arguments) { return arguments.bases == 0 ? 0 : 1; }
+
+fs::path results_file(const Arguments& arguments, const std::string& name) {
+  return fs::path(arguments.work) / ((arguments.guided ? "guided-" : "") + name + ".jsonl");
+}
+
+Searched search_each(const std::vector<Bug>& bugs, Arguments arguments, const SourceCopy& copy) {
+  if (arguments.seeds.last == arguments.seeds.first) arguments.seeds.last = arguments.seeds.first + 199;
+  Results results(arguments.bases > 0 && !arguments.without_fault ? results_file(arguments, "searches") : fs::path("/dev/null"));
+  Searched searched;
+  std::vector<Search> wanted;
+  for (std::uint64_t base = first_base(arguments); base <= arguments.bases && searched.status; ++base) {
+    searched.status = search_one_by_one(bugs, base, arguments, copy, results);
+    for (const Bug& bug : bugs) wanted.push_back(search_for(bug, base));
+  }
+  searched.searches = results.of(wanted);
+  searched.tables = table(searched.searches) + "\n";
+  return searched;
+}
+
+Searched search_jointly(const std::vector<Bug>& bugs, const JointSearch::Rivals& rivals, Arguments arguments, const SourceCopy& copy) {
+  constexpr std::uint64_t kEnoughSeeds = 1'000'000'000;
+  if (arguments.seeds.last == arguments.seeds.first) arguments.seeds.last = arguments.seeds.first + kEnoughSeeds;
+  Searched searched;
+  for (std::uint64_t base = first_base(arguments); base <= arguments.bases; ++base) {
+    JointOptions options{seeds_of(base, arguments.seeds), static_cast<double>(arguments.cpu_seconds_max), arguments.jobs, arguments.guided};
+    if (base > 0) options.state_file = results_file(arguments, "joint-" + std::to_string(base));
+    std::vector<Search> searches;
+    for (const Bug& bug : bugs) searches.push_back(search_for(bug, base));
+    JointSearch search(copy.build(), fs::absolute(arguments.work), options, searches, rivals);
+    const base::Status status = search.run([&arguments](const Search& found) {
+      if (!arguments.json) tell(found);
+    });
+    if (!status) searched.status = status;
+    searched.searches.insert(searched.searches.end(), search.searches().begin(), search.searches().end());
+    searched.tables.append(curve(search.searches(), search.cpu_seconds())).append("\n");
+  }
+  return searched;
+}
+
 }  // namespace
 
-int run_bugs(const Arguments& given) {
-  Arguments arguments = given;
-  if (arguments.seeds.last == arguments.seeds.first) arguments.seeds.last = arguments.seeds.first + 199;
+int run_bugs(const Arguments& arguments) {
   std::vector<Bug> bugs = find_bugs(arguments.source, arguments.files);
   std::erase_if(
       bugs, [&](const Bug& bug) { return (arguments.without_fault && bug.fault.empty()) || (arguments.only_traces && bug.trace.empty()); });
@@ -170,20 +219,14 @@ int run_bugs(const Arguments& given) {
     return 2;
   }
   const SourceCopy copy(arguments.source, arguments.work);
-  if (const base::Status built = build_with(bugs, arguments, copy); !built) return cannot_search(built.error());
+  const base::Result<JointSearch::Rivals> rivals = build_with(bugs, arguments, copy);
+  if (!rivals) return cannot_search(rivals.error());
   const bool has_good_traces = check_traces(bugs, copy);
   if (arguments.only_traces) return has_good_traces ? 0 : 1;
 
-  const std::string kept_in =
-      std::string(arguments.guided ? "guided-" : "") + (arguments.until_oracle ? "searches.jsonl" : "first-failures.jsonl");
-  Results results(arguments.bases > 0 && !arguments.without_fault ? fs::path(arguments.work) / kept_in : fs::path("/dev/null"));
-  std::vector<Search> wanted;
-  for (std::uint64_t base = arguments.bases == 0 ? 0 : 1; base <= arguments.bases; ++base) {
-    if (const base::Status searched = search_all(bugs, base, arguments, copy, results); !searched) return cannot_search(searched.error());
-    for (const Bug& bug : bugs) wanted.push_back(search_for(bug, base));
-  }
-  const std::vector<Search> done = results.of(wanted);
   const bool needs_oracle = arguments.without_fault || arguments.until_oracle;
+  const Searched searched = needs_oracle ? search_each(bugs, arguments, copy) : search_jointly(bugs, *rivals, arguments, copy);
+  const std::vector<Search>& done = searched.searches;
   const auto found =
       std::count_if(done.begin(), done.end(), [&](const Search& one) { return (needs_oracle ? one.found : one.first).has_value(); });
   if (arguments.json) {
@@ -191,9 +234,10 @@ int run_bugs(const Arguments& given) {
     for (const Search& search : done) rows.push_back(Json::parse(to_line(search)));
     std::printf("%s\n", rows.dump(1).c_str());
   } else {
-    std::printf("%s\n%lld of %zu searches found their bug\n", table(done).c_str(), static_cast<long long>(found), wanted.size());
+    std::printf("%s%lld of %zu searches found their bug\n", searched.tables.c_str(), static_cast<long long>(found), done.size());
   }
-  return has_good_traces && static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : wanted.size()) ? 0 : 1;
+  if (!searched.status) return cannot_search(searched.status.error());
+  return has_good_traces && static_cast<std::size_t>(found) == (arguments.without_fault ? 0 : done.size()) ? 0 : 1;
 }
 
 }  // namespace lockstep

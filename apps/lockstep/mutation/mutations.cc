@@ -256,7 +256,7 @@ std::string plant(std::string_view source, std::vector<Planted> mutations) {
 }
 
 std::string_view mutant_header() {
-  return R"(// The mutant that this process enables: the number in LOCKSTEP_MUTANT, or none.
+  return R"(// The mutants that this process enables: the numbers in LOCKSTEP_MUTANT, separated by commas.
 // With LOCKSTEP_SURVEY, each simulated run and the process's exit append a line to that file: the mutants that would have changed it.
 #pragma once
 #pragma GCC system_header
@@ -268,12 +268,17 @@ std::string_view mutant_header() {
 
 namespace mutant {
 
-inline const long chosen = [] {
-  const char* const text = std::getenv("LOCKSTEP_MUTANT");
-  return text == nullptr ? 0L : std::atol(text);
-}();
-
 inline constexpr int kNumbersMax = 1 << 14;
+struct Chosen {
+  bool is_on[kNumbersMax] = {};
+  Chosen() {
+    for (char* text = std::getenv("LOCKSTEP_MUTANT"); text != nullptr && *text >= '0' && *text <= '9'; text += *text == ',') {
+      is_on[std::strtol(text, &text, 10) % kNumbersMax] = true;
+    }
+  }
+};
+inline const Chosen chosen;
+
 struct Survey {
   bool has_differed[kNumbersMax] = {};
   void write() {
@@ -297,7 +302,7 @@ extern "C" [[gnu::used]] inline void lockstep_preload_end() { survey.write(); }
 
 template <int N>
 bool is_chosen() {
-  return chosen == N;
+  return chosen.is_on[N];
 }
 template <int N>
 bool differs() {

@@ -141,6 +141,16 @@ std::string SwitchedFile::edited(std::size_t begin, std::size_t end, std::vector
   return out.append(source_, begin, end - begin);
 }
 
+std::set<std::pair<unsigned, unsigned>> SwitchedFile::rivals() const {
+  std::set<std::pair<unsigned, unsigned>> pairs;
+  for (const auto& [begin, body] : bodies_) {
+    for (auto lower = body.edits.begin(); lower != body.edits.end(); ++lower) {
+      for (auto higher = std::next(lower); higher != body.edits.end(); ++higher) pairs.emplace(lower->first, higher->first);
+    }
+  }
+  return pairs;
+}
+
 std::string SwitchedFile::text() const {
   std::vector<Edit> all = declarations_;
   for (const auto& [begin, body] : bodies_) {

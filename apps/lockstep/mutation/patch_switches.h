@@ -6,8 +6,10 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -29,6 +31,8 @@ class SwitchedFile {
   // An error says why the patch cannot be switched, and leaves the file as it was.
   base::Status add(unsigned number, const std::vector<Hunk>& hunks);
   std::string text() const;
+  // The pairs of switches that change the same function, the lower one first. If both are on, only that one has an effect there.
+  std::set<std::pair<unsigned, unsigned>> rivals() const;
 
  private:
   struct Edit {

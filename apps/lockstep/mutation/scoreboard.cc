@@ -23,13 +23,19 @@ Json to_json(const std::optional<Sighting>& sighting) {
           {"cpu_seconds", sighting->cpu_seconds},
           {"simulated_seconds", sighting->simulated_seconds},
           {"runs", sighting->runs},
-          {"strategy", sighting->strategy}};
+          {"strategy", sighting->strategy},
+          {"joint_cpu_seconds", sighting->joint_cpu_seconds}};
 }
 
 std::optional<Sighting> sighting_of(const Json& json) {
   if (!json.is_object()) return std::nullopt;
-  return Sighting{json.value("oracle", ""), json.value("seed", std::uint64_t{0}), json.value("cpu_seconds", 0.0),
-                  json.value("simulated_seconds", 0.0), json.value("runs", std::uint64_t{0}), json.value("strategy", "")};
+  return Sighting{json.value("oracle", ""),
+                  json.value("seed", std::uint64_t{0}),
+                  json.value("cpu_seconds", 0.0),
+                  json.value("simulated_seconds", 0.0),
+                  json.value("runs", std::uint64_t{0}),
+                  json.value("strategy", ""),
+                  json.value("joint_cpu_seconds", 0.0)};
 }
 
 // With so many digits behind the point.
@@ -37,7 +43,8 @@ std::string number_text(double number, int digits) {
   if (number == kInVain) return "-";
   const double least = std::pow(10.0, -digits);
   char text[32];
-  std::snprintf(text, sizeof text, "%s%.*f", number < least / 2 ? "< " : "", number < least / 2 ? digits + 1 : digits, number < least / 2 ? least / 2 : number);
+  std::snprintf(text, sizeof text, "%s%.*f", number < least / 2 ? "< " : "", number < least / 2 ? digits + 1 : digits,
+                number < least / 2 ? least / 2 : number);
   return text;
 }
 
@@ -70,9 +77,18 @@ std::string row_of(const std::vector<const Search*>& searches) {
 }  // namespace
 
 std::string to_line(const Search& search) {
-  const Json json{{"bug", search.bug},     {"patch", search.patch},     {"scenario", search.scenario}, {"oracle", search.oracle},
-                  {"base", search.base},   {"trouble", search.trouble}, {"runs", search.runs},         {"cpu_seconds", search.cpu_seconds},
-                  {"found", to_json(search.found)}, {"first", to_json(search.first)}};
+  const Json json{{"bug", search.bug},
+                  {"patch", search.patch},
+                  {"scenario", search.scenario},
+                  {"oracle", search.oracle},
+                  {"base", search.base},
+                  {"trouble", search.trouble},
+                  {"runs", search.runs},
+                  {"cpu_seconds", search.cpu_seconds},
+                  {"found", to_json(search.found)},
+                  {"first", to_json(search.first)},
+                  {"simulated_seconds", search.simulated_seconds},
+                  {"failures", search.failures}};
   return json.dump();
 }
 
@@ -88,6 +104,8 @@ std::optional<Search> from_line(std::string_view line) {
   search.trouble = json.value("trouble", "");
   search.runs = json.value("runs", std::uint64_t{0});
   search.cpu_seconds = json.value("cpu_seconds", 0.0);
+  search.simulated_seconds = json.value("simulated_seconds", 0.0);
+  search.failures = json.value("failures", std::uint64_t{0});
   if (json.contains("found")) search.found = sighting_of(json["found"]);
   if (json.contains("first")) search.first = sighting_of(json["first"]);
   return search;
@@ -103,8 +121,9 @@ const Search* find(const std::vector<Search>& searches, std::string_view bug, st
 std::string table(const std::vector<Search>& searches) {
   std::map<std::string, std::vector<const Search*>> by_bug;
   for (const Search& search : searches) by_bug[search.bug].push_back(&search);
-  std::string out = "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | first found by |\n"
-                    "| --- | --- | --- | --- | --- | --- | --- | --- |\n";
+  std::string out =
+      "| planted bug | from | scenario | oracle | found | median CPU-s | max CPU-s | first found by |\n"
+      "| --- | --- | --- | --- | --- | --- | --- | --- |\n";
   for (const auto& one : by_bug) out += row_of(one.second);
   std::map<std::string, std::pair<std::size_t, double>> totals;
   for (const Search& search : searches) {
@@ -113,7 +132,52 @@ std::string table(const std::vector<Search>& searches) {
     cpu_seconds += search.cpu_seconds;
   }
   out += "\n| first found by | searches | their CPU-s |\n| --- | --- | --- |\n";
-  for (const auto& [name, total] : totals) out += "| " + name + " | " + std::to_string(total.first) + " | " + number_text(total.second, 0) + " |\n";
+  for (const auto& [name, total] : totals)
+    out += "| " + name + " | " + std::to_string(total.first) + " | " + number_text(total.second, 0) + " |\n";
+  return out;
+}
+
+bool is_hard(const Search& search) {
+  constexpr double kHardCpuSeconds = 120;
+  return !search.first || search.cpu_seconds > kHardCpuSeconds * static_cast<double>(search.failures);
+}
+
+std::string curve(const std::vector<Search>& searches, double cpu_seconds) {
+  std::string out = "| CPU-minutes | bugs found, of " + std::to_string(searches.size()) + " |\n| --- | --- |\n";
+  for (double limit = 60;; limit *= 2) {
+    const auto is_found = [limit](const Search& one) { return one.first && one.first->joint_cpu_seconds <= limit; };
+    out.append("| ").append(number_text(std::min(limit, cpu_seconds) / 60, 0));
+    out.append(" | ").append(std::to_string(std::count_if(searches.begin(), searches.end(), is_found))).append(" |\n");
+    if (limit >= cpu_seconds) break;
+  }
+
+  std::map<std::string, std::pair<std::size_t, std::size_t>> by_strategy;  // all bugs, and the hard ones
+  std::multimap<double, const Search*> hard;                               // by failures per CPU-hour
+  for (const Search& search : searches) {
+    if (is_hard(search)) hard.emplace(static_cast<double>(search.failures) * 3600 / std::max(search.cpu_seconds, 1.0), &search);
+    if (!search.first) continue;
+    ++by_strategy[search.first->strategy].first;
+    by_strategy[search.first->strategy].second += is_hard(search) ? 1U : 0U;
+  }
+  out += "\n| first found by | bugs | hard ones |\n| --- | --- | --- |\n";
+  for (const auto& [name, counts] : by_strategy) {
+    out.append("| ")
+        .append(name)
+        .append(" | ")
+        .append(std::to_string(counts.first))
+        .append(" | ")
+        .append(std::to_string(counts.second))
+        .append(" |\n");
+  }
+  if (!hard.empty()) out += "\n| hard bug | failures | CPU-minutes switched on | failures per CPU-hour |\n| --- | --- | --- | --- |\n";
+  for (const auto& [rate, search] : hard) {
+    out.append("| ").append(search->bug).append(" | ").append(std::to_string(search->failures));
+    out.append(" | ")
+        .append(number_text(search->cpu_seconds / 60, 0))
+        .append(" | ")
+        .append(rate == 0 ? "0" : number_text(rate, 1))
+        .append(" |\n");
+  }
   return out;
 }
 

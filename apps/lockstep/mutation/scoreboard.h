@@ -20,6 +20,7 @@ struct Sighting {
   double simulated_seconds = 0;
   std::uint64_t runs = 0;
   std::string strategy = {};
+  double joint_cpu_seconds = 0;  // that the search for all bugs at once had spent in total
 };
 
 struct Search {
@@ -34,7 +35,13 @@ struct Search {
   double cpu_seconds = 0;            // of all of it
   std::optional<Sighting> found;     // by the oracle that is meant to
   std::optional<Sighting> first;     // by whichever was first
+  // Only of a search for all bugs at once, in which `runs` and `cpu_seconds` are those with this bug switched on:
+  double simulated_seconds = 0;
+  std::uint64_t failures = 0;
 };
+
+// Whether the bug has failed less than once in two CPU-minutes.
+bool is_hard(const Search& search);
 
 std::string to_line(const Search& search);
 std::optional<Search> from_line(std::string_view line);  // nothing: it is no such line
@@ -45,5 +52,9 @@ const Search* find(const std::vector<Search>& searches, std::string_view bug, st
 // Markdown: a row for each bug, with the median and the highest CPU time until the first failure, and then the totals of each strategy. A
 // search that found nothing is worse than any other.
 std::string table(const std::vector<Search>& searches);
+
+// Markdown, for one search for all bugs at once that took `cpu_seconds`: the bugs found against CPU time, the strategies that found them,
+// and the failures per CPU-hour of the hard bugs.
+std::string curve(const std::vector<Search>& searches, double cpu_seconds);
 
 }  // namespace lockstep

@@ -66,4 +66,20 @@ TEST_CASE("a row has the median and the most, and a search in vain is worse than
   CHECK(table(searches).find("| a | an issue | cluster | votes | does not build | | | |\n") != std::string::npos);
 }
 
+TEST_CASE("the curve counts the bugs found by each time, and gives the rate of the hard ones") {
+  const auto search = [](const std::string& bug, std::uint64_t failures, double switched_on, double found_at) {
+    Search out;
+    out.bug = bug;
+    out.failures = failures;
+    out.cpu_seconds = switched_on;
+    if (failures > 0) out.first = Sighting{.oracle = "raft", .strategy = "seeds", .joint_cpu_seconds = found_at};
+    return from_line(to_line(out)).value_or(Search());
+  };
+  CHECK_EQ(curve({search("easy", 1, 5, 50), search("hard", 2, 900, 200), search("missed", 0, 900, 0)}, 1000),
+           "| CPU-minutes | bugs found, of 3 |\n| --- | --- |\n| 1 | 1 |\n| 2 | 1 |\n| 4 | 2 |\n| 8 | 2 |\n| 16 | 2 |\n| 17 | 2 |\n"
+           "\n| first found by | bugs | hard ones |\n| --- | --- | --- |\n| seeds | 2 | 1 |\n"
+           "\n| hard bug | failures | CPU-minutes switched on | failures per CPU-hour |\n| --- | --- | --- | --- |\n"
+           "| missed | 0 | 15 | 0 |\n| hard | 2 | 15 | 8.0 |\n");
+}
+
 }  // namespace lockstep

@@ -12,21 +12,22 @@ struct Strategy {
   std::string_view program;   // in the build directory
   // A simulator's flags. Or a test program's command, in which $program, $seed and $seconds are set.
   std::string_view command;
-  unsigned weight;  // follows docs/scoreboard.md; 0: it always does the same, and runs once
+  unsigned weight;  // follows docs/scoreboard.md
 };
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 23> kStrategies = {{
+inline constexpr std::array<Strategy, 24> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
-    {"exhaustive", "", "core/raft/raft_search_test", "$program", 0},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
     {"sweep", "cluster", kSimulatorProgram, "--scenario cluster --sweep", 2},
     {"seeds", "cluster", kSimulatorProgram, "--scenario cluster", 8},
+    {"sparse", "cluster", kSimulatorProgram, "--scenario sparse", 4},
     {"focused", "single", kSimulatorProgram, "--scenario single --focused", 3},
     {"sweep", "single", kSimulatorProgram, "--scenario single --sweep", 1},
     {"seeds", "single", kSimulatorProgram, "--scenario single", 6},
+    {"sparse", "single", kSimulatorProgram, "--scenario sparse", 1},
     {"focused", "membership", kSimulatorProgram, "--scenario membership --focused", 3},
     {"sweep", "membership", kSimulatorProgram, "--scenario membership --sweep", 1},
     {"seeds", "membership", kSimulatorProgram, "--scenario membership", 3},

@@ -102,7 +102,6 @@ void SwitchSearch::survey(const std::vector<const Strategy*>& strategies, double
 
 void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t seconds) {
   const std::uint64_t round = used_seeds_[&strategy]++;
-  if (strategy.weight == 0 && round > 0) return;  // it has no seed
   const std::uint64_t seed = options_.seeds.first + 100 * round;
   const std::string command = "program=" + word_of(build_ / strategy.program) + " seed=" + std::to_string(seed) +
                               " seconds=" + std::to_string(seconds) + "; " + std::string(strategy.command);
@@ -111,8 +110,7 @@ void SwitchSearch::survey_program(const Strategy& strategy, std::uint64_t second
             [this, &strategy, command, seed, log](const ProcessPool::Result& result) {
               survey_cpu_seconds_ += result.cpu_seconds;
               if (!result.has_succeeded) return on_survey_failed(log);
-              const double place = strategy.weight == 0 ? result.cpu_seconds : 0;
-              candidates_.push_back({&strategy, command, seed, {}, place, switches_in(read_file(file_of(strategy, ".survey")))});
+              candidates_.push_back({&strategy, command, seed, {}, 0, switches_in(read_file(file_of(strategy, ".survey")))});
             });
 }
 
@@ -183,12 +181,12 @@ void SwitchSearch::judge(Suspect& suspect, const Candidate& candidate, const Pro
   if (!report.is_object()) report = nlohmann::json::object();  // a test program, or a crash before the run
   ++search.runs;
   search.cpu_seconds += result.cpu_seconds;
-  suspect.simulated_seconds += report.value("simulated_seconds", 0.0);
+  search.simulated_seconds += report.value("simulated_seconds", 0.0);
   suspect.has_changed_a_run = suspect.has_changed_a_run || report.value("digest", "") != candidate.digest;
   if (result.has_succeeded) return;
   const std::string name(candidate.strategy->name);
   const std::string oracle = report.value("oracle", candidate.digest.empty() ? name : "process");
-  const Sighting sighting{oracle, candidate.seed, search.cpu_seconds, suspect.simulated_seconds, search.runs, name};
+  const Sighting sighting{oracle, candidate.seed, search.cpu_seconds, search.simulated_seconds, search.runs, name};
   if (!search.first) search.first = sighting;
   if (oracle == search.oracle) search.found = sighting;
   std::error_code ignored;

@@ -1,4 +1,4 @@
-// apps/lockstep/mutation/switch_search.h: searches for the bugs of a build in which each lies behind a switch (mutations.h).
+// apps/lockstep/mutation/switch_search.h: searches for one bug after the other, in a build in which each lies behind a switch (mutations.h).
 //
 // A round first makes a survey: it runs each strategy with all switches off, and records which switches would have changed each run. A
 // bug is then tried only on those runs. Each round takes twice as long as the one before.
@@ -23,7 +23,6 @@ namespace lockstep {
 struct Suspect {
   unsigned number = 0;  // of its switch
   Search search;        // an empty scenario stands for all
-  double simulated_seconds = 0;
   bool has_changed_a_run = false;
 };
 
@@ -33,7 +32,8 @@ struct SearchOptions {
   unsigned jobs = 1;
   std::string simulator_flags = {};
   bool waits_for_oracle = false;  // a failure of another oracle than the suspect's does not end its search
-  std::function<bool(const Strategy&)> uses = [](const Strategy&) { return true; };
+  // A sweep does not pay in a short search, because its first runs only learn.
+  std::function<bool(const Strategy&)> uses = [](const Strategy& strategy) { return strategy.name != "sweep"; };
 };
 
 // The programs that a search in these scenarios needs. An empty name stands for all scenarios.
