@@ -37,6 +37,7 @@ std::string_view to_text(FaultKind kind) {
     case FaultKind::power_loss: return "power_loss";
     case FaultKind::pause: return "pause";
     case FaultKind::suspension: return "suspension";
+    case FaultKind::late_work: return "late_work";
     case FaultKind::clock_drift: return "clock_drift";
     case FaultKind::clock_jump: return "clock_jump";
   }

@@ -83,6 +83,9 @@ struct DiskFaults {
 // Of a whole machine.
 struct NodeFaults {
   std::uint32_t half_open_per_million = 0;  // at a power loss, per stream: its peer is not told
+  // Per start of a job, completion of a job, and deferred turn, in the queues that the seed picks (late_work.h).
+  std::uint32_t late_work_per_million = 0;
+  Latency late_work{std::chrono::milliseconds(1), std::chrono::milliseconds(20), 150'000, std::chrono::milliseconds(400)};
   base::Duration turn_cost = std::chrono::microseconds(1);  // what every turn takes at least
   base::Duration job_cost = std::chrono::microseconds(5);   // what every job takes besides its disk calls
   // Until then the process gets no file descriptor: opens fail, and connections wait to be accepted. An instant and no switch, since a job
@@ -125,6 +128,7 @@ enum class FaultKind : std::uint8_t {
   power_loss,
   pause,
   suspension,          // as a pause, and the clocks stood still, too
+  late_work,           // a job or a deferred turn waited while the loop went on; counted when the delay begins
   clock_drift,
   clock_jump,
 };

@@ -19,7 +19,9 @@ void Loop::at_end_of_turn(io::EndOfTurn& hook) {
   ASSERT(!life_.host.is_in_job());
   if (std::find(ending_.begin(), ending_.end(), &hook) != ending_.end()) return;
   ending_.push_back(&hook);
-  if (!life_.host.is_in_turn()) want_turn();
+  if (life_.host.is_in_turn()) return;
+  if (late_.is_waiting()) life_.host.cancel(event_);  // this hook does not wait for the deferred ones
+  want_turn();
 }
 
 void Loop::on_next_turn(io::EndOfTurn& hook) {
@@ -36,6 +38,7 @@ void Loop::forget(io::EndOfTurn& hook) {
 
 void Loop::run_one_later() {
   if (later_.empty()) return;  // only hooks at the end of this turn, or all forgotten
+  if (const std::optional<VirtualTime> later = late_.postpone()) return life_.host.schedule(event_, *later);
   io::EndOfTurn* const hook = later_.front();
   later_.erase(later_.begin());
   if (!later_.empty()) want_turn();

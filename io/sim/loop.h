@@ -6,6 +6,7 @@
 
 #include "io/loop.h"
 #include "io/sim/host.h"
+#include "io/sim/late_work.h"
 
 namespace io::sim {
 
@@ -34,6 +35,7 @@ class Loop final : public io::Loop, public TurnEnd {
   void want_turn();
 
   Life& life_;
+  LateWork late_{life_, "deferred turns", "start"};  // delays all of them, so that they keep their order
   NextTurn event_{*this};
   std::vector<io::EndOfTurn*> ending_;  // null where forgotten
   std::vector<io::EndOfTurn*> later_;   // in the order of asking

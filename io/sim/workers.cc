@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "core/base/assert.h"
+#include "io/sim/late_work.h"
 
 namespace io::sim {
 
@@ -56,6 +57,7 @@ class Workers::Queue final : public io::WorkQueue {
 
   void run_first() {
     ASSERT(!waiting_.empty());
+    if (const std::optional<VirtualTime> later = late_start_.postpone()) return life_.host.schedule(start_, *later);
     io::Job* const job = waiting_.front();
     waiting_.pop_front();
     began_at_ = life_.host.instant();
@@ -69,6 +71,7 @@ class Workers::Queue final : public io::WorkQueue {
 
   void finish_first() {
     ASSERT(!done_.empty());
+    if (const std::optional<VirtualTime> later = late_finish_.postpone()) return life_.host.schedule(finish_, *later);
     io::Job* const job = done_.front().job;
     done_.pop_front();
     if (!done_.empty()) life_.host.schedule(finish_, std::max(done_.front().at, life_.host.now()));
@@ -83,6 +86,8 @@ class Workers::Queue final : public io::WorkQueue {
   std::deque<Done> done_;  // run, and not told yet
   VirtualTime began_at_;
   VirtualTime free_at_;    // the end of the job that ran last
+  LateWork late_start_{life_, owner_, "start"};
+  LateWork late_finish_{life_, owner_, "finish"};
   Start start_{*this};
   Finish finish_{*this};
 };

@@ -70,6 +70,7 @@ void leave_out_one(FaultKind kind, Plan& plan) {
     case FaultKind::process_stop: drop_rate(plan, "member.stopped"); return drop_actions(plan, {ActionKind::process_stop});
     case FaultKind::pause: return drop_pauses(plan, false);
     case FaultKind::suspension: return drop_pauses(plan, true);
+    case FaultKind::late_work: return drop_rate(plan, "node.late_work");
     case FaultKind::clock_drift: return drop_actions(plan, {ActionKind::clock_drift});
     case FaultKind::clock_jump: return drop_actions(plan, {ActionKind::wall_jump});
   }
@@ -115,6 +116,7 @@ std::string_view describe(FaultKind kind) {
     case FaultKind::process_stop: return "a process shuts down gracefully, and first transfers leadership if it leads";
     case FaultKind::pause: return "a process is paused while its clock keeps running";
     case FaultKind::suspension: return "a machine is suspended, and its clocks stop with it";
+    case FaultKind::late_work: return "a background job or a slice of long work is up to 400 ms late, while the member goes on";
     case FaultKind::clock_drift: return "a machine's clocks run fast or slow";
     case FaultKind::clock_jump: return "the wall clock jumps forward or back";
   }

@@ -40,6 +40,7 @@ constexpr LinkRate kLinkRates[] = {
 };
 constexpr NodeRate kNodeRates[] = {
     {"node.half_open", &NodeFaults::half_open_per_million, 500'000},
+    {"node.late_work", &NodeFaults::late_work_per_million, 300'000},
 };
 constexpr std::string_view kDiskCold = "disk.cold";
 constexpr std::uint32_t kDiskColdMax = 500'000;

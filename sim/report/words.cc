@@ -104,6 +104,7 @@ constexpr RateWords kRates[] = {
     {"link.stall", "network writes", "arrive up to two seconds late"},
     {"link.split", "network writes", "arrive in two parts"},
     {"node.half_open", "connections of a machine that loses power", "stay half-open at the other end"},
+    {"node.late_work", "background jobs and slices in some queues", "are up to 400 ms late"},
     {"peer.corrupt", "network writes between members", "have one byte corrupted"},
     {"member.stopped", "removed members", "are shut down gracefully instead of killed"},
 };
@@ -138,6 +139,7 @@ constexpr ChanceWords kChances[] = {
     {"net.read_in_parts", "a network read returns only part of the available bytes"},
     {"net.corrupt", "a byte is corrupted in transit between members"},
     {"net.half_open", "a connection stays half-open because the other end does not notice the power loss"},
+    {"node.late_work", "a background job or a slice of long work is up to 400 ms late"},
     {"dial-silent", "a connection attempt gets no response instead of being refused"},
     {"removed-is-asked", "a removed member is shut down gracefully instead of killed"},
 };
