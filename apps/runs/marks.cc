@@ -10,9 +10,18 @@ namespace runs {
 
 namespace {
 
-base::MarkNeeds what_it_has(const sim::Plan& plan) {
-  if (plan.spares > 0) return base::MarkNeeds::change;
-  return plan.members > 1 ? base::MarkNeeds::group : base::MarkNeeds::member;
+bool meets(const sim::Plan& plan, bool runs_etcd, base::MarkNeeds needs) {
+  switch (needs) {
+    case base::MarkNeeds::member: return true;
+    case base::MarkNeeds::group: return sim::machines_of(plan) > 1;
+    case base::MarkNeeds::change: return plan.spares > 0;
+    case base::MarkNeeds::repair: return sim::self_repair_of(plan) > 0;
+    case base::MarkNeeds::renewal: return plan.scenario == "renewal";
+    case base::MarkNeeds::service: return !runs_etcd && sim::machines_of(plan) > 1;
+    case base::MarkNeeds::standby: return plan.scenario == "standby";
+    case base::MarkNeeds::migration: return plan.scenario == "import";
+  }
+  return false;
 }
 
 std::string listed(const std::vector<base::Mark>& marks) {
@@ -24,11 +33,11 @@ std::string listed(const std::vector<base::Mark>& marks) {
 }  // namespace
 
 void MarkTotals::add(const sim::Plan& plan, const base::MarkCounts& reached) {
-  has_ = std::max(has_, what_it_has(plan));
   times_.add(reached);
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
     if (reached[mark] > 0) runs_.add(mark);
+    if (meets(plan, runs_etcd_, base::needs(mark))) met_.insert(base::needs(mark));
   }
 }
 
@@ -36,7 +45,7 @@ std::vector<base::Mark> MarkTotals::wanted() const {
   std::vector<base::Mark> out;
   for (std::size_t i = 0; i < base::kMarkCount; ++i) {
     const auto mark = static_cast<base::Mark>(i);
-    if ((base::needs(mark) <= has_ && (runs_etcd_ || !is_etcd_probe(mark))) || runs_[mark] > 0) out.push_back(mark);
+    if ((met_.contains(base::needs(mark)) && (runs_etcd_ || !is_etcd_probe(mark))) || runs_[mark] > 0) out.push_back(mark);
   }
   return out;
 }

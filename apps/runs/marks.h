@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,7 @@ class MarkTotals {
 
  private:
   const bool runs_etcd_;
-  base::MarkNeeds has_ = base::MarkNeeds::member;  // the most that a plan had
+  std::set<base::MarkNeeds> met_ = {base::MarkNeeds::member};  // by at least one plan
   base::MarkCounts times_;
   base::MarkCounts runs_;
 };

@@ -172,6 +172,51 @@ enum class Mark : std::uint8_t {
   added_id_was_removed,    // a new member's ID equals a removed one's, because the same URLs were added within a second
   join_list_refused,       // a joining member rejected all member lists that it received
 
+  // --- core/node, storage/sqlite: the state changed while work was in flight ---
+  store_close_waits_for_reads,   // the store was closed while a worker was reading rows
+  store_cleaning_without_space,  // the disk became full while a volume was being cleaned
+  store_closed_during_install,   // the member stopped while a snapshot was replacing its store
+  store_reading_cancelled,       // a backup or hash was cancelled while its job was running
+  store_reading_interrupted,     // a backup or hash was refused or aborted because a snapshot replaces the store
+  quota_alarm_timed_out,         // the proposal of a NOSPACE alarm timed out
+  transfer_won_by_other,         // a member other than the target of MoveLeader became leader
+  change_sent_to_old_leader,     // a forwarded membership change reached a member that was no longer the leader
+  lineage_record_outdated,       // the lineage record changed while it was being written
+  lineage_write_failed,          // the lineage record could not be written
+  lineage_proposed_again,        // a leader proposed a lineage again, because its proposal of an earlier term was lost
+
+  // --- core/node: planned restarts and self-repair ---
+  restart_requests_collided,     // a member refused another one's restart because it is about to restart itself
+  restart_permission_expired,    // a permission to restart expired before the member could use it
+  read_survived_leader_change,   // a linearizable read requested another read index after a leader change
+  repair_fence_overtaken,        // an ordinary snapshot replaced a store that had just been fenced
+  repair_snapshot_declined,      // a fenced member declined a snapshot that it has not requested from that member
+  repair_survey_during_install,  // a survey ended while the repaired store was being installed
+  repair_replacement_outdated,   // the leadership or the membership changed while a damaged member confirmed its new ID
+  repair_promotion_outdated,     // the leadership or the membership changed while a successor reported its state
+
+  // --- core/service ---
+  service_call_proposed_again,  // a call in a session was proposed again after a leader change
+  service_wait_after_trial,     // a call passed its trial, but had to wait when it was applied
+  service_tick_abandoned,       // the leader changed while a tick was proposed
+
+  // --- core/etcd: the state changed while work was in flight ---
+  unary_range_lost_store,   // a snapshot replaced the store between two slices of a Range that is not streamed
+  txn_lost_store,           // a snapshot replaced the store between two slices of a read-only transaction
+  hash_lost_store,          // a snapshot replaced the store while its keys were being hashed
+  watch_scan_lost_store,    // a snapshot replaced the store while watchers were reading its history
+  txn_overtaken,            // a read-only transaction was restarted because a compaction removed its revision
+  renewal_lost_leadership,  // the leader stepped down while lease renewals were waiting for its quorum round
+  lease_expiry_outdated,    // an expired lease was revoked or granted again before the leader proposed its revocation
+  lease_keys_changed,       // a lease's keys changed while TimeToLive was listing them
+  lock_watch_cancelled,     // the watch of a waiting lock or campaign was cancelled, usually by a compaction
+
+  // --- core/etcd: standby and import ---
+  standby_hash_overtaken,     // the standby's store was compacted while it was being hashed
+  standby_fence_outdated,     // a promotion was aborted and begun again while a round prepared its fence
+  standby_error_during_load,  // the connection to the source failed while its snapshot was being loaded
+  import_response_outdated,   // a peer's response was ignored because its own, newer request arrived during the round
+
   // --- core/etcd: users and roles ---
   call_held_for_token,      // a call waits until this member has applied the login that issued its token
   held_call_refused,        // a call was refused because too many bytes of requests wait for logins to be applied
@@ -187,6 +232,13 @@ enum class MarkNeeds : std::uint8_t {
   member,  // one is enough
   group,   // several of them
   change,  // a group that changes
+
+  // None of the following implies another.
+  repair,     // members that repair themselves
+  renewal,    // planned restarts
+  service,    // a cluster that runs a user's service
+  standby,    // the scenario `standby`
+  migration,  // the scenario `import`
 };
 
 std::string_view to_text(Mark mark);  // its name

@@ -35,6 +35,7 @@ struct Tuning : node::Tuning {
   base::Duration lease_checkpoint_interval = std::chrono::minutes(5);  // behaviour reference §5.1
   std::uint64_t renewals_per_connection = std::uint64_t{1} << 30U;  // that members pass on to their leader: HTTP/2 has ids for no more
   base::Duration auto_compaction_interval = std::chrono::minutes(5);  // of the mode `revision`; behaviour reference §8.4
+  base::Duration watch_gather_delay = std::chrono::milliseconds(10);  // watchers that fall behind within this time share one scan
   Limits limits;
 };
 

@@ -56,6 +56,23 @@ struct Tuning {
   std::uint64_t recent_rows = 1U << 14U;              // sqlite::BackendOptions
   std::uint64_t parked_calls = 1000;                  // rpc::ServerOptions
   std::uint64_t overdue_per_turn = 500;               // rpc::ServerOptions
+  std::uint64_t append_bytes_max = 1U << 20U;         // raft::FlowLimits
+  std::uint64_t in_flight_appends_max = 256;          // raft::FlowLimits
+  std::uint64_t in_flight_bytes_max = 16U << 20U;     // raft::FlowLimits
+  std::uint64_t read_retry_ticks = 5;                 // replica::Options
+  std::uint64_t forward_bytes_max = 1U << 20U;        // replica::Options
+  std::uint64_t apply_slice_bytes = 1U << 20U;        // replica::Options
+  std::uint64_t write_batch_bytes = 4U << 20U;        // replica::Options
+  std::uint64_t store_batch_bytes = 4U << 20U;        // sqlite::BackendOptions
+  std::uint64_t cold_row_threads = 4;                 // sqlite::BackendOptions
+  std::uint64_t restart_lag_entries = 1000;           // a voter that lags further prevents planned restarts
+
+  base::Duration log_proof_delay = std::chrono::milliseconds(100);    // wal::Options::idle_proof_delay
+  base::Duration log_retry_delay = std::chrono::milliseconds(200);    // wal::Options::room_retry_delay
+  base::Duration store_retry_delay = std::chrono::milliseconds(200);  // sqlite::BackendOptions::retry_delay
+  base::Duration store_space_delay = std::chrono::seconds(1);         // sqlite::BackendOptions::room_delay
+  base::Duration unread_output_timeout = std::chrono::seconds(30);    // rpc::ServerOptions::take_timeout
+  base::Duration partial_request_timeout = std::chrono::seconds(30);  // rpc::ServerOptions::request_timeout
   peer::Options peer;
 
   // The application's wording, in the error of a member that has no memory for a request and in the log line about the quota.

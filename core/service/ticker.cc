@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mark.h"
+
 namespace service {
 
 namespace {
@@ -13,6 +15,7 @@ constexpr std::uint64_t kTimersPerTick = 4;
 }  // namespace
 
 void Ticker::on_leader(base::MemberId leader) {
+  if (is_proposed_ && !is_stopped_) context_.world.observer.reached(base::Mark::service_tick_abandoned);
   if (std::exchange(is_proposed_, false)) context_.replica.abandon(*this);
   for (ExtraTick& extra : extra_ticks_) {
     if (std::exchange(extra.is_proposed, false)) context_.replica.abandon(extra);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/node/answer.h"
 #include "core/node/request/quota.h"
@@ -67,6 +68,7 @@ void WriteCall::on_woken() { context_.slices.add(*this); }
 
 // The old leader may have lost the proposal. In a session it is safe to propose it again, which is faster than the request's timeout.
 void WriteCall::on_new_leader(base::MemberId /*leader*/) {
+  context_.world.observer.reached(base::Mark::service_call_proposed_again);
   was_withdrawn_ = true;
   withdraw().on_cancel(holder_);
   context_.slices.add(*this);
@@ -76,7 +78,10 @@ rpc::Status WriteCall::status_of(node::ErrorId id) const { return service::statu
 
 void WriteCall::applied(rpc::UnaryCall& call, std::string answer) {
   LeaderWait::unlink();
-  if (answer.front() == kWaitAnswer) return park(answer.substr(1));
+  if (answer.front() == kWaitAnswer) {
+    context_.world.observer.reached(base::Mark::service_wait_after_trial);
+    return park(answer.substr(1));
+  }
   // The client would conclude that this attempt had no effect.
   if (was_withdrawn_ && answer == answer_of(session_expired())) return fail(node::ErrorId::timeout);
   if (large_.is_large(answer)) return large_.begin(stop(), std::move(answer));

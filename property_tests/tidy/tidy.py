@@ -7,13 +7,14 @@ Include arrows (arrows.py), banned names (names.py), the shape of files (shape.p
 that each header compiles alone (headers.py); that every mark stands somewhere (marks.py), and
 that files can be compiled together (unity.py). Prints one line per finding; the exit code says whether there were any.
 Each section of etcd's contract that is cited exists (citations.py). Text uses the standard terms (words.py).
-Recordings keep the query parameters that endpoints read (parameters.py).
+Recordings keep the query parameters that endpoints read (parameters.py). Seeds vary every tuning limit (limits.py).
 """
 import sys
 
 import arrows
 import citations
 import headers
+import limits
 import marks
 import names
 import parameters
@@ -30,6 +31,7 @@ def findings_of(sources, new=()):
         yield from names.check(source)
         yield from shape.check(source, paths)
         yield from words.check(source, new)
+    yield from limits.check(sources)
     yield from marks.check(sources)
     yield from parameters.check(sources)
     yield from citations.check(sources)

@@ -208,6 +208,16 @@ class Marks(unittest.TestCase):
         self.assertIn('gone', found[0])
 
 
+class Limits(unittest.TestCase):
+    def test_a_limit_that_no_seed_draws_is_found(self):
+        limits = Source('core/etcd/limits.h', '// core/etcd/limits.h: x\n#pragma once\nstruct Limits {\n'
+                        '  std::uint64_t drawn = 1;\n  base::Duration forgotten{};\n};\n')
+        sizes = Source('sim/etcd/sizes/a.cc', 'constexpr auto kField = &Limits::drawn;\n')
+        found = [str(f) for f in findings_of([limits, sizes])]
+        self.assertEqual(len(found), 1, found)
+        self.assertIn('Limits::forgotten', found[0])
+
+
 class Parameters(unittest.TestCase):
     def test_an_unlisted_and_an_unread_parameter_are_found(self):
         listed = Source('core/etcd/redaction/query.cc', 'constexpr std::array kReadParameters = {"read", "unread"};\n')

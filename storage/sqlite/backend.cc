@@ -190,7 +190,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::unique_ptr<Reader> reader_;
   RecentRows recent_{options_.recent_rows, recent_bytes_max(options_)};
   Sources sources_{options_, *this};
-  ColdRows cold_rows_{world_.workers, *this};
+  ColdRows cold_rows_{world_.workers, options_.cold_row_threads, *this};
 
   std::unique_ptr<Tail> tail_;
   std::vector<std::unique_ptr<Batch>> retired_;  // written; views into them live until the turn ends
@@ -304,7 +304,8 @@ void Backend::Impl::finish_close() {
   stage_ = Stage::closed;
   if (opened_ != nullptr) std::exchange(opened_, nullptr)->complete(base::fail(open_job_.status().error()));
   waits_for_rows_ = sources_.is_working() || cold_rows_.is_working();
-  if (!waits_for_rows_) closed_->complete({});
+  if (waits_for_rows_) return world_.observer.reached(base::Mark::store_close_waits_for_reads);
+  closed_->complete({});
 }
 
 void Backend::Impl::disarm_timers() {
@@ -495,6 +496,7 @@ void Backend::Impl::on_cleaned() {
     bulk_bytes_ += writer_->last_bulk_bytes();
     if (!needs_space() || tail_->has_sealed()) arm(clean_timer_, options_.batch_delay / kCleaningsPerBatchDelay);
   } else {
+    world_.observer.reached(base::Mark::store_cleaning_without_space);
     thorough_below_ = 0;
     arm(clean_timer_, options_.room_delay);
   }

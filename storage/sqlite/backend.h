@@ -124,6 +124,7 @@ struct BackendOptions {
   std::uint64_t snapshot_wal_bytes_max = std::uint64_t{4} << 30U;
   std::uint64_t page_cache_bytes = 64U << 20U;  // of the reading connection; a quarter is for rows that were read lately (recent_rows.h),
   std::uint64_t recent_rows = 1U << 14U;        // which are so many at most
+  std::uint64_t cold_row_threads = 4;           // that fetch rows which are not in memory (cold_rows.h); not 0
   std::uint64_t freed_changes = 10'000;         // of a batch that is written: more are freed over several turns
   // The bulk of a `key` row is the part of its value that a start does not need. A large one is stored in a volume (volumes.h).
   using BulkOf = std::string_view (*)(std::string_view value);

@@ -11,7 +11,6 @@
 namespace sqlite {
 
 namespace {
-constexpr std::size_t kThreadsMax = 4;
 constexpr std::uint64_t kPageCacheBytes = 256U << 10U;  // for the inner pages; the kernel has the rest
 }  // namespace
 
@@ -56,7 +55,10 @@ class ColdRows::Reading final : private io::Job {
   const std::unique_ptr<io::WorkQueue> queue_;  // destroyed first
 };
 
-ColdRows::ColdRows(io::Workers& workers, Listener& listener) : workers_(workers), listener_(listener) {}
+ColdRows::ColdRows(io::Workers& workers, std::uint64_t threads_max, Listener& listener)
+    : workers_(workers), threads_max_(threads_max), listener_(listener) {
+  ASSERT(threads_max > 0);
+}
 ColdRows::~ColdRows() = default;
 
 void ColdRows::bring(Store& store, std::uint64_t id, RowWait& wait) {
@@ -70,7 +72,7 @@ void ColdRows::go_on(Store& store) {
   while (!waiting_.is_empty()) {
     auto idle = std::find_if(readings_.begin(), readings_.end(), [](const auto& one) { return !one->is_under_way(); });
     if (idle == readings_.end()) {
-      if (readings_.size() == kThreadsMax) return;
+      if (readings_.size() == threads_max_) return;
       idle = readings_.insert(idle, std::make_unique<Reading>(*this, readings_.size() + 1));
     }
     (*idle)->begin(store, waiting_.pop_front());

@@ -24,7 +24,7 @@ class ColdRows {
    protected:
     ~Listener() = default;
   };
-  ColdRows(io::Workers& workers, Listener& listener);
+  ColdRows(io::Workers& workers, std::uint64_t threads_max, Listener& listener);
   ~ColdRows();
 
   // Notifies `wait` on a later turn, once row `id` of the bucket `key` is cached or its read has failed. The waiter's own read then reports
@@ -40,6 +40,7 @@ class ColdRows {
   void go_on(Store& store);
 
   io::Workers& workers_;
+  const std::uint64_t threads_max_;
   Listener& listener_;
   base::IntrusiveList<RowWait> waiting_;  // for a thread
   unsigned working_count_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/etcd/import/conversion.h"
 #include "core/etcd/import/directory_switch.h"
 #include "core/etcd/peer_paths.h"
@@ -159,7 +160,7 @@ void Import::on_timer() {
 
 void Import::add_response(base::MemberId peer, ImportReport report) {
   if (const auto known = heard_.find(peer); known != heard_.end() && !report.has_source() && !report.has_seen_caller()) {
-    if (known->second.came_during_round) return;
+    if (known->second.came_during_round) return world_.observer.reached(base::Mark::import_response_outdated);
     // Another server may have taken over the outdated URL of a peer that calls this member.
     if (!report.has_cluster_id() && known->second.report.has_cluster_id()) return;
   }

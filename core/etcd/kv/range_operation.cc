@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/release.h"
 #include "core/etcd/measures.h"
 #include "core/etcd/request/timed_reads.h"
@@ -110,7 +111,10 @@ bool RangeReading::read() {
   if (begun_count_ == 0) {
     if (const Refusal refused = begin()) return refuse(*refused);
   }
-  if (generation_ != context_.machine.generation()) return refuse(kStoreReplaced);
+  if (generation_ != context_.machine.generation()) {
+    context_.world.observer.reached(base::Mark::unary_range_lost_store);
+    return refuse(kStoreReplaced);
+  }
   make_room();
   const base::Result<Refusal> refused =
       scan_.run(context_.machine.store(), request_, slice_budget(context_.config.tuning, begun_count_), last_, this);

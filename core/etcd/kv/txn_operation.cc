@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/request/timed_reads.h"
 #include "storage/mvcc/overtaken.h"
@@ -30,6 +31,7 @@ void TxnRead::begin() {
   pinned_ = machine.store().current();
   compacted_ = machine.store().compacted();
   if (rpc::CallSteps* const steps = call_->steps(); steps != nullptr && begun_count_ == 0) steps->read_began = context_.world.clock.now();
+  if (begun_count_ > 0) context_.world.observer.reached(base::Mark::txn_overtaken);
   ++begun_count_;
   response_ = ResponseParts();
   run_.emplace(machine.store(), machine.leases(), request_, machine.header(), &response_, pinned_,
@@ -59,6 +61,7 @@ bool TxnRead::is_allowed(const io::Slice& slice) {
 // False: the call has been answered.
 bool TxnRead::go_on(const io::Slice& slice) {
   if (generation_ != context_.machine.generation()) {
+    context_.world.observer.reached(base::Mark::txn_lost_store);
     call_->fail(to_status(kStoreReplaced));
     return false;
   }

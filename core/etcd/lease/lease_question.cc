@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/varint.h"
 #include "core/etcd/peer_paths.h"
 #include "core/node/parse.h"
@@ -165,6 +166,7 @@ void LeaseQuestion::run_slice() {
   if (context_.machine.leases().is_changing()) return look_again();
   if (keys_.size() >= kKeySliceBytes && !may_build(keys_.size(), *this)) return;
   if (!next_key_ || key_changes_ != lease->key_changes) {
+    if (next_key_) world_.observer.reached(base::Mark::lease_keys_changed);
     ++begun_count_;
     key_changes_ = lease->key_changes;
     next_key_.emplace();

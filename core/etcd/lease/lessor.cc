@@ -117,6 +117,7 @@ Lessor::Timing& Lessor::timing_of(LeaseId id, const Lease& lease) {
 
 void Lessor::demote() {
   if (!is_primary()) return;
+  if (!asked_.is_empty() && !is_stopped_) world_.observer.reached(base::Mark::renewal_lost_leadership);
   term_.reset();
   world_.clock.disarm(*this);
   replica::ReadWait::unlink();
@@ -183,6 +184,7 @@ void Lessor::on_readable() {
 }
 
 void Lessor::on_refused(const base::Error& /*error*/) {
+  if (!asked_.is_empty()) world_.observer.reached(base::Mark::renewal_lost_leadership);
   refused_.take_all(asked_);
   refused_.take_all(waiting_);
   go_on();
@@ -345,6 +347,8 @@ void Lessor::revoke_expired() {
       request.set_id(static_cast<std::int64_t>(id));
       if (!propose(Command::Kind::revoke, id, encode_command(CommandKind::lease_revoke, request))) return;  // until the next scan
       --free;
+    } else {
+      world_.observer.reached(base::Mark::lease_expiry_outdated);
     }
     expired_.pop_front();
   }

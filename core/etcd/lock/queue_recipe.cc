@@ -5,6 +5,7 @@
 #include "core/api/lease.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/text.h"
 #include "core/node/parse.h"
 
@@ -195,6 +196,7 @@ void QueueRecipe::on_local_messages(std::vector<std::string> messages) {
     if (!node::parse(response, message)) return give_up(broken_answer());
     // Compacted meanwhile, say; but who is before may well have changed, and that can be asked again.
     if (response.canceled()) {
+      observer_.reached(base::Mark::lock_watch_cancelled);
       stream_.stop();
       return look();
     }

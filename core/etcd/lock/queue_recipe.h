@@ -56,7 +56,8 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
   enum class Kind : std::uint8_t { lock, election };
 
   QueueRecipe(const io::World& world, const LocalServices& services, Kind kind, QueueRecipeListener& listener)
-      : replay_hook_(world.random.replay_hook()), services_(services), kind_(kind), listener_(listener), call_(world, *this), stream_(world, *this) {}
+      : observer_(world.observer), replay_hook_(world.random.replay_hook()), services_(services), kind_(kind), listener_(listener),
+        call_(world, *this), stream_(world, *this) {}
 
   // `caller` outlives this. Once.
   void start(const rpc::CallContext& caller, std::string_view name, std::int64_t lease, std::string_view value);
@@ -93,6 +94,7 @@ class QueueRecipe final : private LocalCallListener, private LocalStreamListener
     call_.ask(*caller_, handler, request.SerializeAsString());
   }
 
+  io::Observer& observer_;
   io::ReplayHook& replay_hook_;
   const LocalServices& services_;
   const Kind kind_;

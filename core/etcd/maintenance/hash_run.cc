@@ -1,5 +1,6 @@
 #include "core/etcd/maintenance/hash_run.h"
 
+#include "core/base/mark.h"
 #include "core/etcd/measures.h"
 
 namespace etcd {
@@ -25,7 +26,10 @@ void HashRun::stop() {
 
 void HashRun::run_slice() {
   if (context_.is_stopped) return end(tl::unexpected(ErrorId::stopped));
-  if (generation_ != context_.machine.generation()) return end(tl::unexpected(kStoreReplaced));
+  if (generation_ != context_.machine.generation()) {
+    context_.world.observer.reached(base::Mark::hash_lost_store);
+    return end(tl::unexpected(kStoreReplaced));
+  }
   if (quick_ && !quick_->is_overtaken()) {
     const std::optional<mvcc::KvHash> hash = quick_->run_slice(io::Slice::beside_others(context_.loop.budget()));
     return hash ? end(*hash) : slices_.add(*this);

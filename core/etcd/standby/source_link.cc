@@ -7,6 +7,7 @@
 #include "core/api/kv.pb.h"
 #include "core/api/watch.pb.h"
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/text.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/maintenance/hash_run.h"
@@ -74,7 +75,10 @@ void SourceLink::on_call_error(const rpc::Status& status) {
 }
 
 void SourceLink::on_error(const rpc::Status& status) {
-  if (is_loading()) return source_.close();
+  if (is_loading()) {
+    session_.context.world.observer.reached(base::Mark::standby_error_during_load);
+    return source_.close();
+  }
   if (status.message.starts_with("grpc: received message larger")) memory_.needs_fragments = true;
   std::string problem = url_ + ": " + status.message;
   if (is_error(status, ErrorId::user_empty) || is_error(status, ErrorId::permission_denied) || is_error(status, ErrorId::auth_failed)) {
@@ -303,7 +307,10 @@ void SourceLink::fence() {
   ASSERT(phase_ == standby::FENCING);
   if (!session_.context.machine.alarms().all().empty()) return abort_promotion("the standby has an alarm; see `etcdctl alarm list`");
   if (!session_.context.quota->has_room_for(1)) return abort_promotion("the standby's data exceeds its quota; raise --quota-backend-bytes");
-  if (session_.state().fence() != fence_) return check_identity();
+  if (session_.state().fence() != fence_) {
+    session_.context.world.observer.reached(base::Mark::standby_fence_outdated);
+    return check_identity();
+  }
   // The source's members are compared first, so that their hashes do not lengthen the pause.
   if (confirmed_fence_ != fence_) {
     const Then trust_member = [this] {
@@ -376,7 +383,10 @@ void SourceLink::request_hash() {
 }
 
 void SourceLink::compare_hash(const SourceHash& wanted) {
-  if (hash_->is_overtaken()) return request_hash();
+  if (hash_->is_overtaken()) {
+    session_.context.world.observer.reached(base::Mark::standby_hash_overtaken);
+    return request_hash();
+  }
   const std::optional<mvcc::KvHash> own =
       hash_->run_slice(io::Slice::beside_others(session_.context.loop.budget(), session_.context.config.tuning.walk_step_items));
   if (!own) return session_.after({}, [this, wanted] { compare_hash(wanted); });

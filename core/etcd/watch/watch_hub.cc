@@ -10,12 +10,6 @@
 
 namespace etcd {
 
-namespace {
-// Clients reconnect together after a failure, and the delay lets one scan serve them all. It also helps users of standard clients who start
-// listening only after the watcher is created. etcd does not send past events any sooner.
-constexpr base::Duration kGatherDelay = std::chrono::milliseconds(10);
-}  // namespace
-
 WatchHub::WatchHub(ServiceContext& context) : context_(context), slices_(context.loop) { context_.machine.set_follower(this); }
 
 WatchHub::~WatchHub() {
@@ -42,7 +36,10 @@ void WatchHub::place(Watcher& watcher) {
 }
 
 void WatchHub::gather_waiting() {
-  if (!waiting_.is_empty() && !is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + kGatherDelay);
+  // Clients reconnect together after a failure, and the delay lets one scan serve them all. It also helps users of standard clients who
+  // start listening only after the watcher is created. etcd does not send past events any sooner.
+  const base::Duration delay = context_.config.tuning.watch_gather_delay;
+  if (!waiting_.is_empty() && !is_armed()) context_.world.clock.arm(*this, context_.world.clock.now() + delay);
 }
 
 void WatchHub::remove(std::unique_ptr<Watcher> watcher) {
@@ -253,6 +250,12 @@ void WatchHub::on_too_large(Watcher& watcher, mvcc::Revision revision) {
                               "cancelled a watcher as compacted: one revision with prev_kv is too large; see --memory-limit",
                               {{"revision", to_signed(revision)}});
   on_overtaken(watcher, revision.next());
+}
+
+void WatchHub::on_store_replaced(mvcc::Revision old_current) {
+  const auto is_running = [](const std::unique_ptr<CatchUp>& catch_up) { return catch_up != nullptr; };
+  if (std::any_of(catch_ups_.begin(), catch_ups_.end(), is_running)) context_.world.observer.reached(base::Mark::watch_scan_lost_store);
+  leave_to_history(old_current.next(), context_.machine.store().current().next());
 }
 
 // A watcher that is catching up continues where it is, because row IDs are equal on all members. So does one with notes of an unsent entry.

@@ -94,9 +94,7 @@ class WatchHub final : public StoreFollower, private CatchUpListener, private io
   // StoreFollower
   void on_changes(mvcc::Revision revision, const std::vector<mvcc::KeyChange>& changes) override;
   void on_many_changes(mvcc::Revision revision) override { leave_to_history(context_.machine.store().current().next(), revision.next()); }
-  void on_store_replaced(mvcc::Revision old_current) override {
-    leave_to_history(old_current.next(), context_.machine.store().current().next());
-  }
+  void on_store_replaced(mvcc::Revision old_current) override;
   // CatchUpListener
   void on_caught_up(Watcher& watcher) override { set_synced(watcher); }
   void on_over(CatchUp& catch_up) override;

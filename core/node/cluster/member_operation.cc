@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/node/cluster/member_list.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
@@ -98,7 +99,10 @@ void MemberOperation::on_leader_answer(const rpc::Status& status, std::string an
   etcdserverpb::MemberAddResponse response;
   const std::optional<std::string_view> bytes = peer::unseal(answer, kPeerChangeMemberPath);
   if (status.code == rpc::StatusCode::ok && bytes && parse(response, *bytes)) return respond(response);
-  if (status == to_status(ErrorId::not_leader)) return look_again();
+  if (status == to_status(ErrorId::not_leader)) {
+    world_.observer.reached(base::Mark::change_sent_to_old_leader);
+    return look_again();
+  }
   // Transport errors have no words of etcd's: it was asked, and nobody knows what came of it.
   const bool is_etcds = status.message.starts_with("etcdserver: ");
   fail(is_etcds ? status : to_status(ErrorId::timeout_due_to_connection_lost));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/base/text.h"
 #include "core/node/command.h"
 #include "core/node/forwarding/paths.h"
@@ -170,6 +171,7 @@ void Lineage::draw_if_leader() {
   const replica::Status status = replica.status();
   // Until a leader has applied an entry of its own term, its state may lack a lineage that is committed.
   if (status.role != raft::Role::leader || status.applied_term != status.term || proposed_in_ == status.term) return;
+  if (proposed_in_ != base::Term()) world_.observer.reached(base::Mark::lineage_proposed_again);
   lockstep::FeatureLevel request;
   request.set_level(to_number(members()->level()));
   lockstep::Lineage& lineage = *request.mutable_lineage();

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 
 namespace node {
 
@@ -46,11 +47,13 @@ void LineageWriter::finished() {
   if (is_stopped_) return;
   const bool had_failed = std::exchange(has_failed_, !status_);
   if (has_failed_ && !had_failed) {
+    world_.observer.reached(base::Mark::lineage_write_failed);
     world_.observer.log(io::Level::warn, "failed to record the lineage in the data directory; retrying",
                         {{"error", std::string_view(status_.error().detail)}});
   }
   if (!has_failed_) durable_ = written_;
   if (written_ != wanted_) {
+    world_.observer.reached(base::Mark::lineage_record_outdated);
     on_timer();
   } else if (has_failed_) {
     world_.clock.arm(*this, world_.clock.now() + kLineageRetryInterval);

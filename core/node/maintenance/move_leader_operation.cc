@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 
 namespace node {
 
@@ -26,7 +27,10 @@ void MoveLeaderOperation::start(rpc::UnaryCall& call, base::MemberId target) {
 
 // Somebody else may have won meanwhile, and may hand over in turn.
 void MoveLeaderOperation::on_new_leader(base::MemberId leader) {
-  if (leader != target_) return context_.leadership.wait(*this);
+  if (leader != target_) {
+    context_.world.observer.reached(base::Mark::transfer_won_by_other);
+    return context_.leadership.wait(*this);
+  }
   const std::string self = to_text(context_.replica.identity().member);
   context_.world.observer.log(io::Level::info, "leadership transfer finished",
                               {{"local-member-id", self}, {"old-leader-member-id", self}, {"new-leader-member-id", to_text(leader)}});

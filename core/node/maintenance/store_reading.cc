@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 
 namespace node {
 
@@ -54,6 +55,7 @@ void StoreReading::refuse(const base::Error& error) {
   switch (error.code) {
     case base::Code::unavailable:  // the store is closing, or a snapshot is about to replace it
       if (context_.is_stopped) return on_unreadable(to_status(ErrorId::stopped));
+      context_.world.observer.reached(base::Mark::store_reading_interrupted);
       return on_unreadable({rpc::StatusCode::unavailable, "etcdserver: this member is installing a snapshot from the leader; try again"});
     case base::Code::overloaded: return on_unreadable({rpc::StatusCode::unavailable, text("cannot continue reading the store")});
     case base::Code::invalid: return on_unreadable({rpc::StatusCode::failed_precondition, text("cannot back up the store")});
@@ -72,6 +74,7 @@ void StoreReading::refuse(const base::Error& error) {
 void StoreReading::end_reading() {
   if (stage_ == Stage::leaving) return;
   if (stage_ == Stage::working) {
+    context_.world.observer.reached(base::Mark::store_reading_cancelled);
     stage_ = Stage::leaving;
     return;
   }

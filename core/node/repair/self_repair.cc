@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/node/repair/files.h"
@@ -254,7 +255,8 @@ std::unique_ptr<replica::SnapshotSink> SelfRepair::receive_store(base::MemberId 
 
 void SelfRepair::on_store_replaced() {
   ASSERT(member_.replica().is_fenced());
-  if (store_repair_ == nullptr) return;  // an ordinary snapshot has overtaken the fence, and the restart is due anyway
+  // An ordinary snapshot has overtaken the fence, and the restart is due anyway.
+  if (store_repair_ == nullptr) return context_.world.observer.reached(base::Mark::repair_fence_overtaken);
   context_.world.observer.log(io::Level::warn, "replaced the store with a snapshot from the leader");
   on_step(RepairStep::store_replaced);
   context_.host.restart();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/node/repair/files.h"
 #include "core/node/state/machine.h"
 #include "storage/sqlite/directory.h"
@@ -31,7 +32,8 @@ void StoreRepair::on_survey(const SurveyResult& result) {
   if (result.removed.contains(self)) return context_.host.on_removed_elsewhere();
   peers_->hear(result.members);
   survey_->set_acknowledges_entries(!is_log_full());
-  if (replica_.is_installing()) return;  // the new store is complete, and the restart follows
+  // The new store is complete, and the restart follows.
+  if (replica_.is_installing()) return context_.world.observer.reached(base::Mark::repair_survey_during_install);
   if (!result.refusal.empty()) return context_.refuse(damage_, result.refusal);
   if (result.leader != base::MemberId::none && result.listed_id == base::MemberId::none) {
     sources_.clear();
@@ -80,7 +82,10 @@ void StoreRepair::quarantine() {
 }
 
 std::unique_ptr<replica::SnapshotSink> StoreRepair::receive(base::MemberId from, const base::StoreMark& mark) {
-  if (stage_ != Stage::requesting || !sources_.contains(from)) return nullptr;
+  if (stage_ != Stage::requesting || !sources_.contains(from)) {
+    context_.world.observer.reached(base::Mark::repair_snapshot_declined);
+    return nullptr;
+  }
   // If the member crashes before the WAL names the new store, the record must keep it from opening the emptied one.
   ASSERT(find_fence(context_.records, replica_.identity().member, replica_.store_generation()) != nullptr);
   ASSERT(mark.generation > replica_.store_generation());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/checks.pb.h"
+#include "core/base/mark.h"
 #include "core/node/cluster/member_change.h"
 #include "core/node/cluster/published_members.h"
 #include "core/node/forwarding/paths.h"
@@ -57,7 +58,9 @@ void Successors::on_peer_answer(peer::PeerQuestion& /*question*/, std::optional<
   lockstep::records::RepairReport report;
   if (!response || !parse(report, *response) || report.new_id() != new_id_.value() || report.state().member_id() != old_id_.value()) return;
   const raft::Configuration& now = context_.replica.configuration();
-  if (!may_change() || !is_silent(old_id_) || now.find(new_id_) != nullptr || context_.machine.members().is_removed(new_id_)) return;
+  if (!may_change() || !is_silent(old_id_) || now.find(new_id_) != nullptr || context_.machine.members().is_removed(new_id_)) {
+    return context_.world.observer.reached(base::Mark::repair_replacement_outdated);
+  }
   const raft::Member old = *now.find(old_id_);
   const base::Result<membershippb::Member> listed = context_of(old);
   if (!listed) return;
@@ -98,7 +101,10 @@ void Successors::on_round_over(std::vector<PeerResponse> responses) {
   for (const PeerResponse& response : responses) {
     lockstep::records::StateMarks message;
     if (!response.answer || !parse(message, *response.answer) || message.member_id() != response.member.value()) continue;
-    if (!may_change() || !to_promote().contains(response.member)) continue;
+    if (!may_change() || !to_promote().contains(response.member)) {
+      context_.world.observer.reached(base::Mark::repair_promotion_outdated);
+      continue;
+    }
     if (!PublishedMembers(context_.machine).has_run(response.member)) continue;
     const MemberStates states = {{response.member, hashes_of(message)}, {context_.machine.member(), context_.machine.state_marks().all()}};
     const bool agrees = last_equal_index(states, {}) != base::LogIndex() && !find_difference(states, 2, {});

@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/log_text.h"
+#include "core/base/mark.h"
 #include "io/measure_list.h"
 
 namespace node {
@@ -31,8 +32,10 @@ void ReadIndexWait::on_readable() {
 
 void ReadIndexWait::on_refused(const base::Error& error) {
   // Clients must not notice the leader changes of planned restarts, and etcd's client does not retry a read-only transaction.
-  if (error.code == base::Code::not_leader && context_.config.planned_restarts != PlannedRestarts::off && !context_.is_stopped)
+  if (error.code == base::Code::not_leader && context_.config.planned_restarts != PlannedRestarts::off && !context_.is_stopped) {
+    context_.world.observer.reached(base::Mark::read_survived_leader_change);
     return context_.replica.read_index(*this);
+  }
   context_.world.observer.measures().add(io::Count::failed_read_indexes);
   stop_waiting();
   on_read_refused(refusal_of(error));

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/api/maintenance.pb.h"
+#include "core/base/mark.h"
 #include "core/node/command.h"
 #include "core/node/level_list.h"
 #include "core/node/state/store_size.h"
@@ -96,6 +97,7 @@ void Quota::on_refused(const base::Error& /*error*/) { settle(); }
 
 // The proposal was lost in a leader change. The next refused write tries again.
 void Quota::on_expired() {
+  context_.world.observer.reached(base::Mark::quota_alarm_timed_out);
   context_.replica.abandon(*this);
   settle();
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mark.h"
 #include "core/node/forwarding/paths.h"
 #include "core/node/group.h"
 #include "core/node/level_list.h"
@@ -14,10 +15,11 @@ namespace node {
 
 namespace {
 
-constexpr std::uint64_t kHealthyLagEntries = 1000;
 constexpr base::Duration kRestartWarningInterval = std::chrono::seconds(30);
 
-bool lags_behind(base::LogIndex reached, base::LogIndex committed) { return reached.value() + kHealthyLagEntries < committed.value(); }
+bool lags_behind(base::LogIndex reached, base::LogIndex committed, const Tuning& tuning) {
+  return reached.value() + tuning.restart_lag_entries < committed.value();
+}
 
 }  // namespace
 
@@ -53,7 +55,10 @@ void PlannedRestart::on_timer() {
   if (const std::string_view obstacle = listener_.restart_obstacle(); !obstacle.empty()) return retry(std::string(obstacle));
   if (stage_ == Stage::waiting) return ask();
   // The voters' health may have changed since they responded.
-  if (context_.world.clock.now() - asked_at_ > 2 * context_.config.election_timeout) return retry("the permission has expired");
+  if (context_.world.clock.now() - asked_at_ > 2 * context_.config.election_timeout) {
+    context_.world.observer.reached(base::Mark::restart_permission_expired);
+    return retry("the permission has expired");
+  }
   if (stage_ == Stage::handing_over) return check_handover();
   listener_.on_restart_permitted();
   ASSERT(stage_ == Stage::stopped);  // a permission is used once
@@ -134,13 +139,16 @@ std::optional<std::string> PlannedRestart::respond(std::string_view message) con
 }
 
 std::string PlannedRestart::voter_refusal(const Request& request) const {
-  if (stage_ != Stage::idle && stage_ != Stage::waiting) return "it is about to restart";
+  if (stage_ != Stage::idle && stage_ != Stage::waiting) {
+    context_.world.observer.reached(base::Mark::restart_requests_collided);
+    return "it is about to restart";
+  }
   // Its clients need time to reconnect before they lose another member.
   if (context_.world.clock.now() - serves_since_ < context_.config.election_timeout) return "it has just started";
   if (request.configuration() != raft::encode(context_.replica.configuration())) return "the membership is changing";
   const replica::Status status = context_.replica.status();
   if (!status.is_led) return "it has no leader";
-  if (lags_behind(status.applied, status.committed)) return "it is behind in applying the log";
+  if (lags_behind(status.applied, status.committed, context_.tuning)) return "it is behind in applying the log";
   return {};
 }
 
@@ -157,7 +165,7 @@ std::string PlannedRestart::leader_refusal(const Request& request) const {
     if (voter == member || voter == replica.identity().member) continue;
     const raft::Progress* const progress = replica.progress(voter);
     const bool is_replicating = progress != nullptr && progress->answers() && progress->state() == raft::Progress::State::pipelining;
-    if (!is_replicating || lags_behind(progress->matched(), replica.status().committed))
+    if (!is_replicating || lags_behind(progress->matched(), replica.status().committed, context_.tuning))
       return "member " + to_text(voter) + " is not keeping up with the log";
   }
   return {};

@@ -25,6 +25,8 @@ rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io
   options.keepalive_timeout = config.grpc_keepalive_timeout;
   options.parked_calls_max = tuning.parked_calls;
   options.overdue_per_turn = tuning.overdue_per_turn;
+  options.take_timeout = tuning.unread_output_timeout;
+  options.request_timeout = tuning.partial_request_timeout;
   options.http_access = &access;
   // The largest request in JSON: base64 makes four bytes of three.
   if (config.has_json_gateway) options.http.body_bytes_max += options.receive_bytes_max / 2 * 3;
@@ -33,6 +35,7 @@ rpc::ServerOptions client_options(const Config& config, const Tuning& tuning, io
 
 sqlite::BackendOptions store_options(const Tuning& tuning) {
   sqlite::BackendOptions options;
+  options.batch_bytes = tuning.store_batch_bytes;
   options.batch_rows = tuning.store_batch_rows;
   options.batch_delay = tuning.store_batch_delay;
   options.wal_bytes_max = tuning.store_wal_bytes_max;
@@ -41,6 +44,9 @@ sqlite::BackendOptions store_options(const Tuning& tuning) {
   options.checkpoint_delay = tuning.store_checkpoint_delay;
   options.vacuum_pages = tuning.store_vacuum_pages;
   options.vacuum_delay = tuning.store_vacuum_delay;
+  options.retry_delay = tuning.store_retry_delay;
+  options.room_delay = tuning.store_space_delay;
+  options.cold_row_threads = tuning.cold_row_threads;
   options.page_cache_bytes = tuning.store_page_cache_bytes;
   options.bulk_bytes_min = tuning.store_bulk_bytes_min;
   options.volume_bytes = tuning.store_volume_bytes;
@@ -65,6 +71,8 @@ wal::Options log_options(const Tuning& tuning) {
   options.segment_bytes = tuning.log_segment_bytes;
   options.kept_bytes_max = tuning.kept_on_disk_bytes_max;
   options.scrub_delay = tuning.log_scrub_delay;
+  options.idle_proof_delay = tuning.log_proof_delay;
+  options.room_retry_delay = tuning.log_retry_delay;
   return options;
 }
 
@@ -74,6 +82,13 @@ replica::Options replica_options(const Config& config, const Tuning& tuning) {
   options.wal = log_options(tuning);
   options.tick_interval = config.heartbeat_interval;
   options.election_ticks = static_cast<std::uint32_t>(config.election_timeout / config.heartbeat_interval);
+  options.flow.append_bytes_max = tuning.append_bytes_max;
+  options.flow.in_flight_appends_max = tuning.in_flight_appends_max;
+  options.flow.in_flight_bytes_max = tuning.in_flight_bytes_max;
+  options.read_retry_ticks = static_cast<std::uint32_t>(tuning.read_retry_ticks);
+  options.forward_bytes_max = tuning.forward_bytes_max;
+  options.write_batch_bytes = tuning.write_batch_bytes;
+  options.apply_slice_bytes = tuning.apply_slice_bytes;
   options.apply_slice_entries = tuning.apply_slice_entries;
   options.unmaterialised_bytes_max = tuning.unmaterialised_bytes_max;
   options.unapplied_entries_max = tuning.unapplied_entries_max;

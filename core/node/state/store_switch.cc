@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/mark.h"
+
 namespace node {
 
 void StoreSwitch::open(const base::StoreMark& mark, base::LogIndex first_kept, io::Completion& done) {
@@ -21,6 +23,7 @@ void StoreSwitch::close(io::Completion& done) {
     ++open_part_count_;
     off_loop_.wait(part_closed_);
   }
+  if (is_switching()) observer_.reached(base::Mark::store_closed_during_install);
   switch (change_) {
     case Change::none: return current().close(part_closed_);
     case Change::closing_old: return;  // on_old_at_rest() continues

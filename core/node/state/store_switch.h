@@ -37,7 +37,11 @@ class StoreSwitch {
   // All references outlive it.
   StoreSwitch(const io::World& world, const sqlite::BackendOptions& options, sqlite::BackendListener& backend_listener,
               StoreSwitchListener& listener)
-      : receiver_(world, options), off_loop_(world.workers), backend_listener_(backend_listener), listener_(listener) {}
+      : observer_(world.observer),
+        receiver_(world, options),
+        off_loop_(world.workers),
+        backend_listener_(backend_listener),
+        listener_(listener) {}
 
   // Call it once, before any other method.
   void open(const base::StoreMark& mark, base::LogIndex first_kept, io::Completion& done);
@@ -89,6 +93,7 @@ class StoreSwitch {
   base::Status take_over();
   void on_part_closed(const base::Status& status);
 
+  io::Observer& observer_;
   sqlite::Receiver receiver_;
   OffLoop off_loop_;
   sqlite::BackendListener& backend_listener_;

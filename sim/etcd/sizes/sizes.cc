@@ -6,6 +6,7 @@
 #include "sim/etcd/sizes/check_sizes.h"
 #include "sim/etcd/sizes/limit_sizes.h"
 #include "sim/etcd/sizes/quota_sizes.h"
+#include "sim/node/sizes/tuning_sizes.h"
 
 namespace sim::etcd {
 
@@ -42,6 +43,7 @@ constexpr std::array kWatchSizes = {
 constexpr std::string_view kQueuedBytes = "stream_queued_bytes_max";  // of other streams as well
 constexpr std::uint64_t kQueuedBytesMin = 256;
 constexpr std::uint64_t kQueuedBytesMax = 32 << 10;
+constexpr std::string_view kGatherDelay = "watch_gather_delay_ns";
 constexpr std::string_view kNotifyInterval = "watch_progress_notify_interval_ns";
 // A client that reads needs a round trip for each window of events.
 constexpr std::string_view kWatchWindow = "watch_window_bytes";
@@ -91,6 +93,10 @@ bool use(std::string_view name, std::uint64_t value, ::etcd::ServerConfig& confi
   }
   if (name == kNotifyInterval) {
     config.watch_progress_notify_interval = duration_of(value);
+    return true;
+  }
+  if (name == kGatherDelay) {
+    config.tuning.watch_gather_delay = duration_of(value);
     return true;
   }
   if (name == kCheckpoint) {
@@ -158,6 +164,7 @@ void draw_watch_sizes(Decisions& decisions, Plan& plan) {
   const base::Duration notify =
       decisions.between("plan-watch-notify-interval", {}, std::chrono::milliseconds(100), std::chrono::seconds(4));
   plan.sizes[std::string(kNotifyInterval)] = static_cast<std::uint64_t>(notify.count());
+  draw_tuning_size(decisions, kGatherDelay, 100'000, 100'000'000, plan);
   if (!decisions.happens("plan-watch-is-narrow", {}, kNarrowPerMillion)) return;
   plan.sizes[std::string(kWatchWindow)] = draw(kWatchWindow, kWatchWindowMin, kWatchWindowMax);
   plan.sizes.emplace(kQueuedBytes, draw(kQueuedBytes, kQueuedBytesMin, kQueuedBytesMax));  // unless it is extreme

@@ -20,6 +20,7 @@
 #include "sim/etcd/standby/twin_network.h"
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/sizes/sizes.h"
+#include "sim/node/sizes/tuning_sizes.h"
 #include "sim/plan/swarm.h"
 
 namespace sim::etcd {
@@ -29,6 +30,9 @@ namespace {
 constexpr const char* kSourcesSize = "standby_sources";
 constexpr const char* kCutoverSize = "standby_cutover";  // a CutoverKind
 constexpr const char* kStepItemsSize = "standby_step_items";
+constexpr const char* kStepBytesSize = "standby_step_bytes";
+constexpr const char* kResponseSize = "standby_response_bytes";
+constexpr const char* kCheckIntervalSize = "standby_check_interval_ms";
 constexpr const char* kBufferedSize = "standby_buffered_bytes";
 constexpr const char* kDivergenceSize = "standby_divergence";  // a Divergence
 // These are switches.
@@ -319,6 +323,10 @@ class StandbyScenario final : public Scenario {
     plan.sizes[kCutoverSize] = static_cast<std::uint64_t>(kKinds.at(decisions.below("standby-cutover", {}, kKinds.size())));
     plan.sizes[kStepItemsSize] = std::uint64_t{1} << (2 * decisions.below("standby-step-items", {}, 4));
     plan.sizes[kBufferedSize] = std::uint64_t{1} << decisions.below("standby-buffered", {}, 22);
+    draw_tuning_size(decisions, kStepBytesSize, 16, 4 << 10, plan);
+    // A response must still hold one chunk of a snapshot.
+    draw_tuning_size(decisions, kResponseSize, 40 << 10, 160 << 10, plan);
+    draw_tuning_size(decisions, kCheckIntervalSize, 100, 4000, plan);
     draw_source_traits(decisions, sources, plan);
     draw_cutover_faults(decisions, sources, plan);
     base::Duration at = decisions.between("standby-first-run", {}, std::chrono::seconds(3), plan.faults_until);
@@ -346,14 +354,16 @@ class StandbyScenario final : public Scenario {
     prepare_members(plan, config, config.tuning);
     Plan shared = plan;
     for (const char* const own : {kSourcesSize, kCutoverSize, kStepItemsSize, kBufferedSize, kDivergenceSize, kBalancerSize, kTokensSize,
-                                  kOldReleaseSize, kSameIdsSize, kSecondFaultsSize}) {
+                                  kOldReleaseSize, kSameIdsSize, kSecondFaultsSize, kStepBytesSize, kResponseSize, kCheckIntervalSize}) {
       shared.sizes.erase(own);
     }
     if (base::Status known = use_sizes(shared, config); !known) return base::fail(known.error());
     ::etcd::StandbyLimits& limits = config.standby.limits;
     limits.step_items = std::clamp<std::uint64_t>(size_or(plan, kStepItemsSize, limits.step_items), 1, ::etcd::kStepItemsMax);
     limits.buffered_bytes = size_or(plan, kBufferedSize, limits.buffered_bytes);
-    config.standby.check_interval = std::chrono::seconds(2);
+    limits.step_bytes = std::max<std::uint64_t>(size_or(plan, kStepBytesSize, limits.step_bytes), 1);
+    limits.response_bytes = size_or(plan, kResponseSize, limits.response_bytes);
+    config.standby.check_interval = std::chrono::milliseconds(std::min<std::uint64_t>(size_or(plan, kCheckIntervalSize, 2000), UINT32_MAX));
     if (traits.has_tokens) config.standby.user = config.standby.password = "root";
     config.auth.bcrypt_cost = 4;
     return std::make_unique<StandbyRun>(plan, findings, std::move(config));

@@ -3,11 +3,14 @@
 #include <array>
 #include <string>
 
+#include "sim/node/sizes/tuning_sizes.h"
+
 namespace sim {
 
 namespace {
 
 constexpr std::string_view kScrubBytes = "store_scrub_bytes";
+constexpr std::string_view kLogScrubDelay = "wal_scrub_delay_ms";
 constexpr std::string_view kRenewalPeriod = "renewal_period_ms";
 constexpr std::string_view kRenewalWithoutQuorum = "renewal_without_quorum";
 constexpr std::uint64_t kScrubBytesMin = 64 << 10;
@@ -29,6 +32,7 @@ constexpr std::array kCheckDelays = {
 
 void draw_check_sizes(io::sim::Decisions& decisions, Plan& plan) {
   plan.sizes[std::string(kScrubBytes)] = kScrubBytesMin + decisions.below("plan-scrub-bytes", {}, kScrubBytesMax - kScrubBytesMin);
+  draw_tuning_size(decisions, kLogScrubDelay, 100, 700, plan);
   for (const CheckDelay& delay : kCheckDelays) {
     const io::sim::Identity who{io::sim::key(delay.name)};
     plan.sizes[std::string(delay.name)] =
@@ -47,6 +51,11 @@ bool use_check_size(std::string_view name, std::uint64_t value, node::Config& co
     using node::PlannedRestarts;
     config.planned_restarts =
         std::max(config.planned_restarts, name == kRenewalPeriod ? PlannedRestarts::with_quorum : PlannedRestarts::even_without_quorum);
+    return true;
+  }
+  // Sizes are used in the order of their names, so this one overrides the delay that `self_repair` sets.
+  if (name == kLogScrubDelay) {
+    tuning.log_scrub_delay = std::chrono::milliseconds(std::clamp<std::uint64_t>(value, 1, UINT32_MAX));
     return true;
   }
   if (name == kScrubBytes) {

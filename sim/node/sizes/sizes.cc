@@ -7,6 +7,7 @@
 #include "sim/node/sizes/check_sizes.h"
 #include "sim/node/sizes/extreme_sizes.h"
 #include "sim/node/sizes/limit_sizes.h"
+#include "sim/node/sizes/tuning_sizes.h"
 
 #include "sim/node/client/stock_library.h"
 
@@ -114,7 +115,8 @@ bool use(std::string_view name, std::uint64_t value, node::Config& config, Tunin
     tuning.*delay.field = duration_of(value);
     return true;
   }
-  return use_check_size(name, value, config, tuning) || use_extreme_size(name, value, tuning) || use_limit_size(name, value, tuning);
+  return use_check_size(name, value, config, tuning) || use_extreme_size(name, value, tuning) || use_limit_size(name, value, tuning) ||
+         use_tuning_size(name, value, tuning);
 }
 
 // Empty when a member takes them together: it may assert so.
@@ -149,6 +151,7 @@ void draw_node_sizes(Decisions& decisions, Plan& plan) {
         static_cast<std::uint64_t>(decisions.between("plan-delay", who, delay.first, delay.last).count());
   }
   if (decisions.happens("plan-memory-limit", {}, kMemoryLimitPerMillion)) draw(kMemoryLimit, kMemoryLimitMin, kMemoryLimitMax);
+  draw_tuning_sizes(decisions, plan);
 }
 
 void draw_group_sizes(Decisions& decisions, Plan& plan) {
@@ -220,6 +223,9 @@ base::Status use_node_sizes(const Plan& plan, node::Config& config, Tuning& tuni
     if (!use(size.first, size.second, config, tuning) && !use_own(size.first, size.second)) {
       return base::fail(base::Code::invalid, "unknown size `" + size.first + "`");
     }
+  }
+  if (const std::string_view zero = zero_tuning_size(plan); !zero.empty()) {
+    return base::fail(base::Code::invalid, "`" + std::string(zero) + "` must not be zero");
   }
   if (const std::string wrong = contradiction_in(tuning); !wrong.empty()) return base::fail(base::Code::invalid, wrong);
   return {};
