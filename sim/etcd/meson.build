@@ -29,6 +29,7 @@ sim_etcd_sources = files(
   'disaster/disaster_scenario.cc', 'disaster/lineage_scenario.cc',
   'standby/cutover_clients.cc', 'standby/promoter.cc', 'standby/standby_oracle.cc', 'standby/standby_scenario.cc',
   'standby/second_faults.cc', 'standby/source_front.cc',
+  'kv/slow_reads.cc',
 )
 # Meson 1.0 names one object too many in apps/packages for such a library.
 assert(sim_etcd_sources.length() % 24 != 0, 'the number of sources must not be a multiple of the unity size')

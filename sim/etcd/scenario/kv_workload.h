@@ -2,6 +2,7 @@
 #pragma once
 
 #include "io/sim/decisions.h"
+#include "sim/etcd/kv/slow_reads.h"
 #include "sim/etcd/kv/workload.h"
 #include "sim/etcd/sizes/limit_sizes.h"
 #include "sim/etcd/sizes/sizes.h"
@@ -17,13 +18,14 @@ inline DrawWorkload kv_workload(io::sim::Decisions& decisions) {
   };
 }
 
-// The same with small limits in some seeds, and with some clients that use JSON or gzip.
+// The same with small limits or slow reads in some seeds, and with some clients that use JSON or gzip.
 inline DrawWorkload varied_kv_workload(io::sim::Decisions& decisions) {
   return [&decisions](std::uint32_t operations, const WorkloadTimes& times, Plan& plan) {
     draw_etcd_limits(decisions, plan);
     kv_workload(decisions)(operations, times, plan);
     draw_json_clients(decisions, plan);
     draw_gzip_clients(decisions, plan);
+    draw_slow_reads(decisions, times, plan);
   };
 }
 
