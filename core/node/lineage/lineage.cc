@@ -146,6 +146,8 @@ void Lineage::advance() {
     return;
   }
   if (is_drawing_due()) return draw_if_leader();
+  // If another leader's lineage was committed instead, this member's proposal would stay pending for ever.
+  member_->replica().abandon(*this);
 
   LineageRecord record = writer_->wanted();
   if (members() != nullptr && members()->lineage().id() != 0 && members()->lineage().id() != record.id) {
