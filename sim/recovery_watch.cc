@@ -57,6 +57,7 @@ RecoveryWatch::RecoveryWatch(Course& course, const RecoveryRules& rules)
 base::Duration RecoveryWatch::now() const { return course_.sim.now().since_start(); }
 
 void RecoveryWatch::on_action(const Action& action) {
+  needless_.on_fault();
   hindrances_.on_action(action, now());
   const base::Duration until = now() + action.delay + action.lasting;
   if (action.kind == ActionKind::disk_hang) slow_disk_until_[action.member] = std::max(slow_disk_until_[action.member], until);

@@ -13,6 +13,10 @@ namespace {
 
 // The longest time that one call takes on a slow disk (io/sim/faults.h), for a write and the sync after it.
 constexpr base::Duration kSlowCallsEndWithin = std::chrono::seconds(2);
+// A member declines snapshots for this long after one has filled its disk (core/replica/incoming_snapshot.cc).
+constexpr base::Duration kFullDiskPause = std::chrono::seconds(10);
+// How long a crash waits for its moment (sim/member.cc).
+constexpr base::Duration kCrashStrikesWithin = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -32,14 +36,15 @@ void Hindrances::set_members(std::vector<std::uint32_t> voters, std::vector<std:
 void Hindrances::on_action(const Action& action, base::Duration now) {
   const base::Duration until = now + action.delay + action.lasting;
   switch (action.kind) {
-    // These take effect through on_down().
     case ActionKind::power_loss:
     case ActionKind::process_kill:
-    case ActionKind::process_stop:
-    // Timeouts must use the monotonic clock.
-    case ActionKind::wall_jump: return;
+      if (action.moment != Moment::any) hinder_member(action.member, now + kCrashStrikesWithin);
+      return;
+    case ActionKind::process_stop:  // like a crash, it takes effect through on_down()
+    case ActionKind::wall_jump:     // timeouts must use the monotonic clock
+      return;
+    case ActionKind::disk_full: return hinder_member(action.member, until + kFullDiskPause);
     case ActionKind::pause:
-    case ActionKind::disk_full:
     case ActionKind::no_descriptors:
     case ActionKind::clock_drift: return hinder_member(action.member, until);
     case ActionKind::disk_hang: return hinder_member(action.member, until + kSlowCallsEndWithin);

@@ -58,12 +58,6 @@ bool NeedlessRecoveryOracle::is_quiet(base::Duration now) const {
 }
 
 void NeedlessRecoveryOracle::look(base::Duration now) {
-  if (handover_ && now - handover_->begun_at >= rules_.election_timeout - rules_.heartbeat_interval) {
-    if (hindrances_.free_from(handover_->others) < handover_->begun_at) {
-      report(handover_->leader, "was the leader and was shut down gracefully, but did not hand over to a follower that was up to date");
-    }
-    handover_.reset();
-  }
   const std::optional<std::uint32_t> leader = view_.leader();
   if (!leader) return;
   for (const std::uint32_t member : hindrances_.members()) {
@@ -103,7 +97,11 @@ void NeedlessRecoveryOracle::on_event(std::uint32_t member, const io::Event& eve
 }
 
 void NeedlessRecoveryOracle::on_role(std::uint32_t member, const io::PartTaken& taken, base::Duration now) {
-  if (taken.is_asked) handover_.reset();
+  if (handover_ && taken.term > view_.highest_term()) {
+    const Handover handover = *std::exchange(handover_, std::nullopt);
+    if (!taken.is_asked && hindrances_.free_from(handover.others) < handover.begun_at)
+      report(handover.leader, "was the leader and was shut down gracefully, but did not hand over to a follower that was up to date");
+  }
   const std::optional<std::uint32_t> leader = stable_leader(now);
   if (!leader || taken.is_asked) return;
   if (taken.term > view_[*leader].term) {
@@ -157,6 +155,7 @@ void NeedlessRecoveryOracle::on_io_failure(std::uint32_t member, std::string_vie
 }
 
 void NeedlessRecoveryOracle::on_probe(std::uint32_t member, base::Mark probe, base::Duration now) {
+  if (probe == base::Mark::read_asked_again && rules_.retries_reads_early) return;
   if (is_recovery_probe(probe) && is_quiet(now))
     report(member, "took the recovery path " + std::string(base::to_text(probe)) + ", although nothing hindered the cluster");
 }

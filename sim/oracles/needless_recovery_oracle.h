@@ -37,6 +37,8 @@ class NeedlessRecoveryOracle {
   // Call each of these before `view` and `hindrances` learn of the same thing.
   void on_event(std::uint32_t member, const io::Event& event, base::Duration now);
   void on_shutdown(std::uint32_t member, base::Duration now);
+  // Any fault may keep a leader that is shutting down from handing over.
+  void on_fault() { handover_.reset(); }
   void on_io_failure(std::uint32_t member, std::string_view error, base::Duration now);
   void on_probe(std::uint32_t member, base::Mark probe, base::Duration now);
 
