@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "io/confirmed_read.h"
 #include "storage/sqlite/schema.h"
 
 namespace node {
@@ -84,7 +85,7 @@ base::Status copy_file(io::Disk& disk, const std::string& from, const std::strin
   if (!target) return base::fail(target.error());
   std::vector<std::byte> buffer(1U << 20U);
   for (std::uint64_t offset = 0;;) {
-    const base::Result<std::size_t> count = (*source)->read(offset, buffer);
+    const base::Result<std::size_t> count = io::read_confirmed(**source, offset, buffer);
     // A bad sector may be the reason for the repair, so it only ends the copy.
     if (!count && count.error().code != base::Code::damaged) return base::fail(count.error());
     if (!count || *count == 0) return (*target)->sync();
@@ -145,7 +146,7 @@ base::Result<std::string> read_reason(io::Disk& disk, const std::string& path) {
   const auto file = disk.open_page_file(path, io::Open::existing);
   if (!file) return base::fail(file.error());
   std::string reason(kReasonBytesMax, '\0');
-  const base::Result<std::size_t> count = (*file)->read(0, base::as_writable_bytes(reason));
+  const base::Result<std::size_t> count = io::read_confirmed(**file, 0, base::as_writable_bytes(reason));
   if (!count) return base::fail(count.error());
   return reason.substr(0, *count);
 }

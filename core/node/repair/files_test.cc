@@ -49,6 +49,19 @@ TEST_CASE_FIXTURE(DamagedDisk, "deleting the quarantine spares the operator's fi
   CHECK_FALSE(delete_quarantine(disk));
 }
 
+TEST_CASE_FIXTURE(DamagedDisk, "one wrong read neither fails nor changes a pending record") {
+  RepairRecord pending = record;
+  pending.is_pending = true;
+  REQUIRE(write_repair(disk, pending));
+  machine.disk_faults().misread_per_million = 200'000;
+  while (sim.counters()[io::sim::FaultKind::disk_misread] < 20) {
+    const base::Result<std::vector<RepairRecord>> records = read_repairs(disk);
+    REQUIRE(records);
+    REQUIRE_EQ(records->front().reason, record.reason);
+    sim.run_for(std::chrono::milliseconds(1));
+  }
+}
+
 TEST_CASE_FIXTURE(DamagedDisk, "a fence needs neither space for its reason nor a readable one") {
   SUBCASE("no space") { machine.disk_faults().capacity_bytes = 3001; }
   SUBCASE("a bad sector") { machine.disk_faults().read_error_per_million = 1'000'000; }
