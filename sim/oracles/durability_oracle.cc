@@ -52,6 +52,7 @@ void DurabilityOracle::on_forgotten(std::string_view name, base::EntryId last) {
   member.durable_end = last;
   member.read_end = last;
   member.acknowledged = {};
+  if (member.named.applied > last.index) member.named = {};  // the corrupted batch was the one that named a snapshot's store
 }
 
 void DurabilityOracle::begin_write(std::string_view name, Member& member, std::string_view file, std::uint64_t offset, std::string_view bytes) {

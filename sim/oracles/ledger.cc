@@ -48,9 +48,11 @@ void Ledger::on_event(std::string_view name, const io::Event& event) {
     one.vote = begin_write(one, vote->file, vote->offset, vote->bytes);
   } else if (const auto* started = std::get_if<io::WroteStart>(&event)) {
     Member& one = member(name);
-    begin_write(one, started->file, started->offset, started->bytes);
+    const std::shared_ptr<Write> write = begin_write(one, started->file, started->offset, started->bytes);
     one.dropped = std::max(one.dropped, started->last.index);
     one.copies.erase(one.copies.begin(), started->is_reset ? one.copies.end() : one.copies.upper_bound(started->last.index));
+    // The member acknowledges a snapshot's last entry, and forgets it if this batch is the last one and rots.
+    if (started->is_reset) one.copies.emplace(started->last.index, Copy{started->last.term, write});
     one.generation = started->store.generation;
   } else if (std::holds_alternative<io::LogSynced>(event)) {
     Member& one = member(name);
