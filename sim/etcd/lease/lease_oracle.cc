@@ -73,7 +73,19 @@ void LeaseOracle::on_committed(const base::Entry& entry, base::Duration now) {
   if (entry.kind != base::EntryKind::command) return;
   for (const auto& [lease, lives] : log_.leases().all()) {
     if (lives.back().end && lives.back().end->at == last()) on_ended(lease, lives.back());
+    if (lives.back().checkpoints.size() > 1 && lives.back().checkpoints.back().first == last()) on_checkpoint(lease, lives.back());
   }
+}
+
+// due() goes by the newest checkpoint, so a leader that ignored the one before and wrote a longer time would never be late. Only a renewal
+// may prolong a lease, and that first writes a checkpoint of zero.
+void LeaseOracle::on_checkpoint(std::int64_t lease, const LeaseLife& life) {
+  const std::int64_t before = life.checkpoints[life.checkpoints.size() - 2].second;
+  const std::int64_t after = life.checkpoints.back().second;
+  const base::Duration rounding = std::chrono::seconds(1);
+  if (before == 0 || time_of(after) <= time_of(before) + rules_.election_timeout + rules_.spread + rounding) return;
+  accuse_log(LeaseGuarantee::ending, lease,
+             "a checkpoint raised the remaining TTL from " + std::to_string(before) + " s to " + std::to_string(after) + " s without a renewal");
 }
 
 void LeaseOracle::on_ended(std::int64_t lease, const LeaseLife& life) {

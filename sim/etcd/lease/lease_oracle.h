@@ -126,6 +126,7 @@ class LeaseOracle {
   std::string not_handed_on(const LeaseLife& life, base::Duration now) const;  // empty: it was
 
   void on_ended(std::int64_t lease, const LeaseLife& life);
+  void on_checkpoint(std::int64_t lease, const LeaseLife& life);
   bool ends_with_the_one_before(std::int64_t lease, const LeaseLife& life) const;
   void reveal_end(const LeaseQuestion& question);
   bool may_be_renewed(const LeaseLife& life, const LeaseQuestion& question) const;
