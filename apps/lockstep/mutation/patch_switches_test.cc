@@ -2,9 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "apps/lockstep/mutation/mutations.h"
+#include "apps/lockstep/mutation/planted_bugs.h"
 
 namespace lockstep {
 
@@ -51,6 +54,21 @@ TEST_CASE("a patch that cannot be switched is rejected, and changes nothing") {
   CHECK_FALSE(add_hunk(file, 1, "-  return b;\n"));
   CHECK_FALSE(add_hunk(file, 1, "   return a;\n+}\n+void more() {\n"));
   CHECK_EQ(file.text(), std::string(kMutantInclude) + std::string(kPatchedSource));
+}
+
+// A patch can apply and still not fit behind a switch, which would stop `lockstep bugs` for all of them.
+TEST_CASE("every planted bug of the tree can be switched") {
+  const std::vector<Bug> bugs = find_bugs(".", {});
+  REQUIRE_FALSE(bugs.empty());
+  std::map<std::string, SwitchedFile> files;
+  unsigned number = 0;
+  for (const Bug& bug : bugs) {
+    CAPTURE(bug.name);
+    ++number;
+    for (const auto& [path, hunks] : hunks_of(read_file(bug.patch))) {
+      CHECK(files.try_emplace(path, read_file(path)).first->second.add(number, hunks));
+    }
+  }
 }
 
 }  // namespace lockstep
