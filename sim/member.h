@@ -94,6 +94,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool is_let_in() const { return has_come_back_empty_ && !is_turned_away_; }
 
   bool is_ready() const { return is_ready_; }
+  bool is_stopping() const { return is_stopping_; }
   bool has_served() const { return has_served_; }
   // It has durably recorded that the other one has run.
   bool has_recorded(const Member& other) const;

@@ -10,4 +10,5 @@ sim_dep = declare_dependency(link_with: sim_lib, include_directories: root_inc, 
 test('sim', executable('sim_test', 'oracles/stability_oracle_test.cc', 'plan/catalogue_test.cc', 'oracles/configurations_test.cc', 'plan/draft_test.cc', 'plan/leader_faults_test.cc', 'oracles/durability_oracle_test.cc', 'oracles/forwarding_oracle_test.cc', 'plan/sweep_test.cc', 'oracles/ledger_test.cc', 'links_test.cc', 'oracles/oracles_test.cc', 'plain_test.cc', 'oracles/progress_test.cc', 'oracles/raft_oracle_test.cc',
   'run_test.cc', 'plan/shrink_test.cc', 'report/standing_test.cc', 'plan/swarm_test.cc', 'oracles/timer_oracle_test.cc', 'plan/trace_test.cc', 'verdict_test.cc',
   'oracles/vote_oracle_test.cc', 'report/words_test.cc', 'oracles/idle_stats_test.cc', 'oracles/repair_oracles_test.cc',
+  'oracles/needless_recovery_oracle_test.cc', 'oracles/steady_progress_oracle_test.cc',
   implicit_include_directories: false, dependencies: [sim_dep, test_dep]))

@@ -65,6 +65,8 @@ void RecoveryWatch::on_action(const Action& action) {
 }
 
 void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
+  // The engine delivers probes after their turn, which is too late for an event in the same turn.
+  if (std::ranges::any_of(course_.members[member]->node().observation().new_marks, is_overload)) hindrances_.hinder_cluster(now());
   needless_.on_event(member, event, now());
   view_.on_event(member, event, now());
   if (std::holds_alternative<io::Recovered>(event)) {
@@ -79,7 +81,10 @@ void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
 
 void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   if (is_overload(probe)) hindrances_.hinder_cluster(now());
+  // A client may have asked for a transfer to a hindered member, which holds writes back for an election timeout.
+  if (probe == base::Mark::proposal_while_handing_over) hindrances_.hinder_clients(now());
   needless_.on_probe(member, probe, now());
+  if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }
 
 void RecoveryWatch::on_shutdown(std::uint32_t member) {
@@ -100,8 +105,8 @@ void RecoveryWatch::on_down(std::uint32_t member) {
 }
 
 // A client notices a dead connection, or a machine without a member, only when it next uses that.
-void RecoveryWatch::on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure) {
-  if (course_.faults.node.half_open_per_million == 0 && course_.plan.spares == 0) steady_.on_waited(client, what, waited, failure, now());
+void RecoveryWatch::on_waited(const ClientWait& wait) {
+  if (course_.faults.node.half_open_per_million == 0 && course_.plan.spares == 0) steady_.on_waited(wait, now());
 }
 
 void RecoveryWatch::after_turn() {

@@ -5,7 +5,6 @@
 
 #include <array>
 #include <cstdint>
-#include <string_view>
 
 #include "core/base/result.h"
 #include "sim/oracles/cluster_view.h"
@@ -34,7 +33,7 @@ class RecoveryWatch {
   void on_down(std::uint32_t member);
   // From now on, for the rest of the run.
   void on_broken(std::uint32_t member) { hindrances_.hinder_member(member, Hindrances::kForever); }
-  void on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure);
+  void on_waited(const ClientWait& wait);
   void after_turn();
   // Nothing is judged any more.
   void end() { hindrances_.hinder_cluster(Hindrances::kForever); }

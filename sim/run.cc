@@ -198,8 +198,8 @@ class Engine final : private Truth, private Machines {
     });
   }
 
-  void on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure) override {
-    if (recovery_) recovery_->on_waited(client, what, waited, failure);
+  void on_waited(const ClientWait& wait) override {
+    if (recovery_) recovery_->on_waited(wait);
   }
 
   void begin(const Action& action) {
@@ -329,7 +329,9 @@ class Engine final : private Truth, private Machines {
       if (course_->is_inspecting) return;
       excuse();
       if (findings_.is_progress_excused()) return;
-      bool is_over = !repairs_ || repairs_->obstacle().empty();
+      // A shutdown that began during the faults may wait for its clients' requests until well after them.
+      const auto is_stopping = [](const Member* member) { return member->is_stopping(); };
+      bool is_over = (!repairs_ || repairs_->obstacle().empty()) && std::ranges::none_of(core(), is_stopping);
       for_each_milestone([&](Milestone milestone) {
         if (progress_.is_to_look(milestone)) {
           Tenant::Waiting obstacle = obstacle_to(milestone);

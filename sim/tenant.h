@@ -12,6 +12,7 @@
 #include "core/base/ids.h"
 #include "core/base/result.h"
 #include "io/sim/node.h"
+#include "sim/oracles/client_wait.h"
 #include "sim/oracles/committed_log.h"
 #include "sim/oracles/member_stats.h"
 #include "sim/oracles/recovery_rules.h"
@@ -66,8 +67,8 @@ class Machines {
   virtual void kill_client(std::uint32_t client, base::Duration down) = 0;
   // It executes nothing for a while.
   virtual void pause_client(std::uint32_t client, base::Duration time) = 0;
-  // A client has waited this long for `what`, which depends on nothing but a working cluster. `failure` is empty if it then got that.
-  virtual void on_waited(std::uint32_t /*client*/, std::string_view /*what*/, base::Duration /*waited*/, std::string_view /*failure*/) {}
+  // For the oracle of steady progress. Clients call it when a wait ends.
+  virtual void on_waited(const ClientWait& /*wait*/) {}
 
  protected:
   ~Machines() = default;

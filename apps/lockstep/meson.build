@@ -51,7 +51,8 @@ test('scoreboard', executable('scoreboard_test', 'mutation/scoreboard.cc', 'muta
 
 test('mutants', executable('mutants_test', 'mutation/mutants.cc', 'mutation/mutants_test.cc', 'mutation/mutations.cc', 'mutation/mutations_test.cc', 'mutation/planted_bugs.cc',
   'mutation/patch_switches.cc', 'mutation/patch_switches_test.cc', 'mutation/isolation.cc', 'mutation/isolation_test.cc',
-  implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]))
+  implicit_include_directories: false, include_directories: root_inc, dependencies: [base_dep, json_dep, test_dep]),
+  workdir: meson.project_source_root())
 
 # The fault catalogue: kinds, words and patches are those of the table in the document.
 test('fault_table', executable('fault_table_test', 'mutation/fault_table.cc', 'mutation/fault_table_test.cc', 'mutation/planted_bugs.cc', implicit_include_directories: false,
@@ -117,6 +118,9 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'single/seed-7101484-probe-right-after-a-failure',
     'repair/seed-55500020-damage-found-by-the-replay',
     'repair/seed-9000056-empty-member-among-replaced-peers',
+    'repair/seed-3083801485400-pending-record-misread',
+    'repair/seed-70700166-snapshot-named-in-a-rotten-batch',
+    'sparse/seed-8796749115039-shutdown-outlasts-the-faults',
     'cluster/seed-150182-calls-lost-at-a-goaway',
     'cluster/suspended-leader-renews-for-a-lock',
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',

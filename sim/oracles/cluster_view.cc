@@ -1,6 +1,7 @@
 #include "sim/oracles/cluster_view.h"
 
 #include <algorithm>
+#include <utility>
 #include <variant>
 
 namespace sim {
@@ -18,7 +19,8 @@ void ClusterView::on_event(std::uint32_t number, const io::Event& event, base::D
     member.applied_at = now;
   } else if (const auto* const taken = std::get_if<io::PartTaken>(&event)) {
     // A member that stays without a leader through several terms has had none since the first.
-    if (taken->leader != base::MemberId::none || member.leader != base::MemberId::none) member.role_since = now;
+    if (taken->leader != base::MemberId::none || member.leader != base::MemberId::none)
+      member.previous_role_since = std::exchange(member.role_since, now);
     member.term = taken->term;
     member.is_leader = taken->part == io::Part::leader;
     member.leader = taken->leader;
@@ -26,6 +28,7 @@ void ClusterView::on_event(std::uint32_t number, const io::Event& event, base::D
     highest_term_ = std::max(highest_term_, taken->term);
   } else if (const auto* const truncated = std::get_if<io::LogTruncated>(&event)) {
     member.dropped = truncated->through;
+    member.truncated_at = now;
   } else if (const auto* const replaced = std::get_if<io::LogReplaced>(&event)) {
     member.dropped = member.last = member.committed = replaced->last.index;
   } else if (const auto* const installed = std::get_if<io::Installed>(&event)) {
@@ -36,7 +39,8 @@ void ClusterView::on_event(std::uint32_t number, const io::Event& event, base::D
     member.dropped = recovered->first_kept.previous();
     member.last = recovered->last.index;
     member.committed = member.applied = recovered->store.applied;
-    member.role_since = member.commit_waits_since = member.applied_at = now;
+    member.role_since = member.previous_role_since = now;
+    member.commit_waits_since = member.applied_at = member.truncated_at = now;
   }
 }
 

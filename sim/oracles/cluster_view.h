@@ -20,6 +20,7 @@ class ClusterView {
     bool is_leader = false;
     base::MemberId leader;  // none: it knows no leader
     base::Duration role_since{};
+    base::Duration previous_role_since{};
 
     base::LogIndex dropped;  // its log begins after this index
     base::LogIndex last;
@@ -27,6 +28,7 @@ class ClusterView {
     base::LogIndex applied;
     base::Duration commit_waits_since{};  // its last commit, or the append of an entry when all others were committed
     base::Duration applied_at{};
+    base::Duration truncated_at{};
     bool is_ready = false;
   };
 

@@ -52,7 +52,7 @@ void Hindrances::on_action(const Action& action, base::Duration now) {
     case ActionKind::bit_rot:
     case ActionKind::misdirected_write:
     case ActionKind::lost_disk: return hinder_member(action.member, kForever);
-    case ActionKind::cut_link: clients_until_ = std::max(clients_until_, until); return;
+    case ActionKind::cut_link: return hinder_clients(until);
     case ActionKind::partition:
       for (const auto& [from, to] : cut_by(action, kMembersMax)) hinder_link(from, to, until);
       return;
@@ -69,6 +69,8 @@ void Hindrances::on_action(const Action& action, base::Duration now) {
 void Hindrances::hinder_member(std::uint32_t member, base::Duration until) {
   member_until_[member] = std::max(member_until_[member], until);
 }
+
+void Hindrances::hinder_clients(base::Duration until) { clients_until_ = std::max(clients_until_, until); }
 
 void Hindrances::hinder_cluster(base::Duration until) { cluster_until_ = std::max(cluster_until_, until); }
 
@@ -107,8 +109,6 @@ base::Duration Hindrances::free_from(const std::vector<std::uint32_t>& members) 
   }
   return from;
 }
-
-base::Duration Hindrances::clients_free_from() const { return std::max(free_from(members_), clients_until_); }
 
 std::vector<std::uint32_t> Hindrances::freest_quorum() const {
   std::vector<std::uint32_t> best;

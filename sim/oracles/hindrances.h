@@ -34,6 +34,7 @@ class Hindrances {
 
   void on_action(const Action& action, base::Duration now);
   void hinder_member(std::uint32_t member, base::Duration until);
+  void hinder_clients(base::Duration until);
   void hinder_cluster(base::Duration until);
   // A member is hindered from on_down() until on_up(), and also before its first on_up().
   void on_down(std::uint32_t member) { up_since_[member].reset(); }
@@ -50,8 +51,8 @@ class Hindrances {
   base::Duration quorum_free_from(std::uint32_t leader) const;
   // These members, and all links among them.
   base::Duration free_from(const std::vector<std::uint32_t>& members) const;
-  // All members, their links, and the links to the clients.
-  base::Duration clients_free_from() const;
+  // The links between clients and members.
+  base::Duration clients_free_from() const { return clients_until_; }
 
   // The quorum that has been free for longest; empty without a configuration.
   std::vector<std::uint32_t> freest_quorum() const;

@@ -17,9 +17,8 @@ constexpr std::uint64_t kEntryOverheadBytes = 200;
 // The paths that no load can make a cluster take. Those of elections and snapshots have rules of their own.
 bool is_recovery_probe(base::Mark probe) {
   using enum base::Mark;
-  constexpr base::Mark kProbes[] = {peer_silent,        lane_opened_anew,        read_asked_again,    passed_on_forgotten,
-                                    disk_hands_over,    transfer_given_up,       written_and_lost,    conflict_truncated,
-                                    promise_never_sent, pre_vote_refused_as_led, watch_without_leader};
+  constexpr base::Mark kProbes[] = {peer_silent,       lane_opened_anew, read_asked_again,   passed_on_forgotten, disk_hands_over,
+                                    transfer_given_up, written_and_lost, conflict_truncated, promise_never_sent,  pre_vote_refused_as_led};
   return std::ranges::count(kProbes, probe) > 0;
 }
 
@@ -27,7 +26,7 @@ bool is_recovery_probe(base::Mark probe) {
 bool is_recovery_counter(std::string_view name) {
   constexpr std::string_view kCounters[] = {"etcd_network_disconnected_peers_total", "etcd_network_peer_received_failures_total",
                                             "etcd_network_peer_sent_failures_total", "etcd_server_heartbeat_send_failures_total",
-                                            "etcd_server_slow_read_indexes_total",   "etcd_server_read_indexes_failed_total"};
+                                            "etcd_server_read_indexes_failed_total"};
   return std::ranges::count(kCounters, name.substr(0, name.find('{'))) > 0;
 }
 
@@ -139,14 +138,15 @@ bool NeedlessRecoveryOracle::should_retain_after(base::LogIndex index, base::Log
 
 void NeedlessRecoveryOracle::on_shutdown(std::uint32_t member, base::Duration now) {
   if (stable_leader(now) != member) return;
-  // The leader should choose one of these, and they must be enough to elect it.
+  // The leader should choose one of these, and with its own vote they must be a quorum.
   std::vector<std::uint32_t> others;
   std::ranges::copy_if(hindrances_.voters(), std::back_inserter(others),
                        [&](std::uint32_t voter) { return voter != member && is_current(voter, member, now); });
   // It cannot know of a hindrance that has only just begun.
   const auto was_current_lately = [&](std::uint32_t voter) { return now - followers_[voter].current_at < 2 * rules_.election_timeout; };
   const auto current_lately = static_cast<std::size_t>(std::ranges::count_if(hindrances_.voters(), was_current_lately));
-  if (others.size() > hindrances_.voters().size() / 2 && current_lately == others.size() + 1) handover_ = {member, now, std::move(others)};
+  if (!others.empty() && others.size() >= hindrances_.voters().size() / 2 && current_lately == others.size() + 1)
+    handover_ = {member, now, std::move(others)};
 }
 
 void NeedlessRecoveryOracle::on_io_failure(std::uint32_t member, std::string_view error, base::Duration now) {
@@ -155,9 +155,18 @@ void NeedlessRecoveryOracle::on_io_failure(std::uint32_t member, std::string_vie
 }
 
 void NeedlessRecoveryOracle::on_probe(std::uint32_t member, base::Mark probe, base::Duration now) {
-  if (probe == base::Mark::read_asked_again && rules_.retries_reads_early) return;
+  if (probe == base::Mark::watch_without_leader) return on_stream_ended(member, now);
   if (is_recovery_probe(probe) && is_quiet(now))
     report(member, "took the recovery path " + std::string(base::to_text(probe)) + ", although nothing hindered the cluster");
+}
+
+// A member ends the streams that require a leader when it has had none at three checks in a row, an election timeout apart.
+void NeedlessRecoveryOracle::on_stream_ended(std::uint32_t member, base::Duration now) {
+  const ClusterView::Member& state = view_[member];
+  const bool had_stable_leader = state.role_since - state.previous_role_since > 2 * rules_.election_timeout;
+  const bool has_just_lost_it = state.leader == base::MemberId::none && now - state.role_since < rules_.election_timeout;
+  if (had_stable_leader && has_just_lost_it && hindrances_.member_free_from(member) <= state.previous_role_since)
+    report(member, "ended a watch stream for lack of a leader, although it had lost its leader only just before");
 }
 
 void NeedlessRecoveryOracle::on_counters(std::uint32_t member, MemberStats stats, base::Duration now) {

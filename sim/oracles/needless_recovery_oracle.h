@@ -6,6 +6,7 @@
 //   - an election timeout after a graceful shutdown of the leader, which should have handed over;
 //   - a follower that is free and up to date, but loses its leader, rejects entries or gets a snapshot;
 //   - a snapshot for a follower whose missing entries the leader has, or should have retained; and one that fails or is repeated;
+//   - a watch stream that is ended during a short election;
 //   - a process that ends with an I/O error on a sound disk;
 //   - a reconnection, a retry or a timeout while all members are free.
 #pragma once
@@ -71,6 +72,7 @@ class NeedlessRecoveryOracle {
   bool is_current(std::uint32_t member, std::uint32_t leader, base::Duration now) const;
   void on_role(std::uint32_t member, const io::PartTaken& taken, base::Duration now);
   void on_snapshot(std::uint32_t leader, std::uint32_t member, base::Duration now);
+  void on_stream_ended(std::uint32_t member, base::Duration now);
   bool should_retain_after(base::LogIndex index, base::LogIndex last) const;
   void report(std::uint32_t member, const std::string& what);
 

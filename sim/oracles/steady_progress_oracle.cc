@@ -15,6 +15,8 @@ namespace {
 constexpr int kTimeoutsUntilElection = 4;
 // A split vote is repeated by chance. Ten in a row are not chance.
 constexpr int kTimeoutsUntilLeader = 20;
+// Under load a member is seldom exactly up to date at a look.
+constexpr base::Duration kBehindAfter = std::chrono::milliseconds(300);
 // A simulated store has a few hundred kilobytes.
 constexpr base::Duration kSnapshotInstalledWithin = std::chrono::seconds(5);
 
@@ -59,7 +61,9 @@ void SteadyProgressOracle::check_commit(std::uint32_t leader, base::Duration fre
 void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t leader, base::Duration free_from, base::Duration now) {
   const ClusterView::Member& state = view_[member];
   if (state.applied >= view_[leader].committed && state.is_ready && view_.follows(member, leader)) current_at_[member] = now;
-  base::Duration since = std::max({free_from, hindrances_.pair_free_from(leader, member) + kReconnectedWithin, current_at_[member]});
+  const base::Duration connected_at = hindrances_.pair_free_from(leader, member) + kReconnectedWithin;
+  base::Duration since = std::max({free_from, connected_at, current_at_[member]});
+  if (connected_at >= now || now - current_at_[member] > kBehindAfter) behind_at_[member] = now;
   if (since >= now) return;
   if (!view_.follows(member, leader)) {
     if (now - since > kStallMax) report(member, "did not follow the leader", now - since);
@@ -75,17 +79,32 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
   }
 }
 
-void SteadyProgressOracle::on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure,
-                                     base::Duration now) {
+void SteadyProgressOracle::on_waited(const ClientWait& wait, base::Duration now) {
   const std::optional<std::uint32_t> leader = view_.leader();
-  if (!rules_.judges_clients || !leader || (failure.empty() && waited <= kStallMax)) return;
-  // The members get time to catch up, which check_member() limits.
-  const base::Duration free_from = std::max(hindrances_.clients_free_from() + kReconnectedWithin, view_[*leader].role_since) + kStallMax;
-  if (now - waited < free_from) return;
-  const std::string who = "nothing hindered the cluster, but client " + std::to_string(client);
-  findings_.report(VerdictKind::liveness, kName,
-                   failure.empty() ? who + " waited " + seconds_text(waited) + " for " + std::string(what)
-                                   : who + " did not get " + std::string(what) + ": " + std::string(failure));
+  if (!rules_.judges_clients || !leader || (wait.failure.empty() && wait.waited <= kStallMax)) return;
+  const base::Duration free_from =
+      std::max({hindrances_.quorum_free_from(*leader), hindrances_.pair_free_from(*leader, wait.member), hindrances_.clients_free_from()});
+  // The member gets time to catch up, which check_member() limits.
+  const base::Duration served_from = std::max({free_from + kReconnectedWithin, view_[*leader].role_since, behind_at_[wait.member]});
+  // A refusal may have been on its way while the member learned of the leader.
+  const bool began_later = now - wait.waited >= served_from + kBehindAfter;
+  const base::Duration stall = std::min(wait.waited, now - served_from);
+  const std::string client = "client " + std::to_string(wait.client);
+  if (began_later && !wait.failure.empty()) {
+    findings_.report(VerdictKind::liveness, kName,
+                     client + " did not get " + std::string(wait.what) + " from " + member_name(wait.member) +
+                         ", although nothing hindered that: " + std::string(wait.failure));
+  } else if ((began_later || wait.survives_election) && stall > kStallMax) {
+    report(wait.member, "let " + client + " wait for " + std::string(wait.what), stall);
+  }
+}
+
+void SteadyProgressOracle::on_log_full(std::uint32_t member, base::Duration now) {
+  base::Duration& since = log_full_since_[member];
+  if (since <= view_[member].truncated_at) since = now;
+  if (view_.leader() != member) return;
+  const base::Duration stall = now - std::max({since, hindrances_.quorum_free_from(member) + kReconnectedWithin, view_[member].role_since});
+  if (stall > kStallMax) report(member, "refused writes without truncating its full log", stall);
 }
 
 void SteadyProgressOracle::report(std::uint32_t member, const std::string& what, base::Duration lasting) {

@@ -4,9 +4,9 @@
 // of members that have been free for kReconnectedWithin:
 //
 //   - a quorum without a leader starts an election, and soon has a leader;
-//   - a leader with such a quorum commits;
+//   - a leader with such a quorum commits, and makes space in a full log;
 //   - a member that reaches such a leader follows it, applies what is committed, and becomes ready;
-//   - if all members are free, a client gets its response or its watch event.
+//   - a client of such a member gets its response, its lease renewal or its watch event.
 #pragma once
 
 #include <array>
@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "sim/oracles/client_wait.h"
 #include "sim/oracles/cluster_view.h"
 #include "sim/oracles/hindrances.h"
 #include "sim/oracles/recovery_rules.h"
@@ -33,8 +34,9 @@ class SteadyProgressOracle {
 
   // Call it between turns, many times per kStallMax.
   void look(base::Duration now);
-  // See Machines::on_waited().
-  void on_waited(std::uint32_t client, std::string_view what, base::Duration waited, std::string_view failure, base::Duration now);
+  void on_waited(const ClientWait& wait, base::Duration now);
+  // The member has refused a write because its log is full.
+  void on_log_full(std::uint32_t member, base::Duration now);
 
  private:
   void check_election(base::Duration now);
@@ -48,6 +50,8 @@ class SteadyProgressOracle {
   Findings& findings_;
   base::Duration leaderless_since_{};                     // the last look at which the highest term had a leader
   std::array<base::Duration, kMembersMax> current_at_{};  // the last look at which the member had applied all that was committed
+  std::array<base::Duration, kMembersMax> behind_at_{};   // the last look at which it was hindered, or had lagged for a while
+  std::array<base::Duration, kMembersMax> log_full_since_{};
 };
 
 }  // namespace sim

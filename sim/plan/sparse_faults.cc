@@ -22,11 +22,12 @@ Action draw_sparse_fault(io::sim::Decisions& decisions, std::uint32_t id, base::
   const auto below = [&](std::string_view purpose, std::uint64_t bound) { return decisions.below(purpose, {id}, bound); };
   Action action{.id = id, .kind = kSparseKinds[below("sparse-kind", machines_of(plan) == 1 ? kSparseKindsOfSingle : kSparseKinds.size())]};
   action.member = static_cast<std::uint32_t>(below("sparse-member", plan.members));
-  // Half of the faults are too short to justify an election or a snapshot.
-  const bool is_short = below("sparse-short", 2) == 0;
-  action.lasting = decisions.between("sparse-lasting", {id}, std::chrono::milliseconds(1),
-                                     is_short ? election_timeout : base::Duration(std::chrono::seconds(7)));
-  if (action.kind == ActionKind::process_stop) action.hits_leader = machines_of(plan) > 1 && below("sparse-leader", 2) == 0;
+  // Some faults are too short to justify an election or a snapshot, and some outlast the timeouts of connections and dials.
+  const std::array<base::Duration, 5> longest = {election_timeout, election_timeout, std::chrono::seconds(7), std::chrono::seconds(7),
+                                                 std::chrono::seconds(16)};
+  action.lasting = decisions.between("sparse-lasting", {id}, std::chrono::milliseconds(1), longest[below("sparse-length", longest.size())]);
+  const bool ends_process = action.kind == ActionKind::process_stop || action.kind == ActionKind::process_kill;
+  if (ends_process) action.hits_leader = machines_of(plan) > 1 && below("sparse-leader", 2) == 0;
   if (action.kind == ActionKind::wall_jump) {
     action.is_back = below("sparse-back", 2) == 0;
     action.lasting *= 1000;
@@ -54,7 +55,9 @@ void draw_sparse_faults(io::sim::Decisions& decisions, base::Duration election_t
     Action action = draw_sparse_fault(decisions, id, election_timeout, plan);
     action.at = healed_at + kReconnectedWithin + decisions.between("sparse-rest", {id}, std::chrono::seconds(2), std::chrono::seconds(7));
     if (action.at >= plan.faults_until) return;
-    healed_at = action.at + (action.kind == ActionKind::wall_jump ? base::Duration() : action.delay + action.lasting);
+    // Sometimes the next fault meets a cluster that has settled without the member.
+    const bool is_awaited = action.kind != ActionKind::wall_jump && decisions.below("sparse-overlaps", {id}, 4) != 0;
+    healed_at = action.at + (is_awaited ? action.delay + action.lasting : base::Duration());
     plan.actions.push_back(action);
   }
 }

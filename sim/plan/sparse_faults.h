@@ -1,4 +1,4 @@
-// sim/plan/sparse_faults.h: a few single faults, each after the cluster has fully recovered from the one before.
+// sim/plan/sparse_faults.h: a few single faults, each after the cluster has settled from the one before.
 //
 // In other runs almost every moment has a fault that could explain a stall or an election. Here most have none, and many faults hit only a
 // minority. So the oracles of needless recovery and of steady progress can judge most of the run.

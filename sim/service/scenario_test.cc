@@ -126,7 +126,7 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
   for (std::size_t index = 1; index < scenarios.size(); ++index) {
     CAPTURE(index);
     const std::string_view name = scenarios[index]->name();
-    CHECK_EQ(drawn[index] == 0, name == "repair" || name == "renewal" || name == "lineage");  // only by name
+    CHECK_EQ(drawn[index] == 0, name == "repair" || name == "renewal" || name == "sparse" || name == "lineage");  // only by name
   }
 }
 

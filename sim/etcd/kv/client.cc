@@ -123,8 +123,12 @@ void Client::report_wait(const rpc::Status& status) const {
   const OperationKind kind = asked_.operation.kind;
   const bool is_short = kind == OperationKind::put || kind == OperationKind::get || kind == OperationKind::erase || kind == OperationKind::txn;
   if (options_.machines == nullptr || !is_short) return;
-  const bool has_failed = status.code == rpc::StatusCode::unavailable || status.code == rpc::StatusCode::deadline_exceeded;
-  options_.machines->on_waited(options_.client, "a response", world_.clock.now() - asked_at_, has_failed ? status.message : std::string_view());
+  options_.machines->on_waited({.client = options_.client,
+                                .member = static_cast<std::uint32_t>(server_),
+                                .what = "a response",
+                                .waited = world_.clock.now() - asked_at_,
+                                .survives_election = kind == OperationKind::get,
+                                .failure = status.code == rpc::StatusCode::unavailable ? status.message : std::string_view()});
 }
 
 void Client::on_status(const rpc::Status& status) {

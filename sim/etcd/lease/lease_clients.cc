@@ -60,6 +60,7 @@ std::unique_ptr<io::sim::Program> LeaseClients::start(io::sim::Node& node, Clien
   options.faults_until = plan_.faults_until;
   options.patience = setting.request_timeout;
   options.library = setting.library;
+  options.machines = setting.machines;
   options.broken = std::move(setting.broken);
   const std::uint32_t client = setting.client;
   return std::make_unique<StockProgram<Lessee>>(node, setting.library, std::move(options), lines_.of(client), book_, answers_, oracle_,

@@ -34,7 +34,8 @@ Lessee::Lessee(const io::World& world, LesseeOptions options, const std::vector<
                LeaseOracle& oracle, bool& is_finished)
     : world_(world), options_(std::move(options)), book_(book), answers_(answers), oracle_(oracle), is_finished_(is_finished),
       caller_(world, servers_of(options_, "lessee-server", "lessee-next-server"), options_.patience),
-      renewer_(world, options_.client, options_.library, servers_of(options_, "renewer-server", "renewer-next-server"), oracle, *this) {
+      renewer_(world, options_.client, options_.library, servers_of(options_, "renewer-server", "renewer-next-server"), oracle, *this,
+               options_.machines) {
   std::vector<ScheduledLeaseLine> sorted = lines;
   std::stable_sort(sorted.begin(), sorted.end(), [](const ScheduledLeaseLine& a, const ScheduledLeaseLine& b) { return a.at < b.at; });
   lines_.assign(sorted.begin(), sorted.end());

@@ -38,6 +38,7 @@ struct LesseeOptions {
   base::Duration patience = std::chrono::seconds(8);
   std::set<std::uint32_t> broken;  // servers that nobody has to go by when the faults have ended
   Library library = Library::own;
+  Machines* machines = nullptr;  // may be null
 };
 
 // What each line was granted, as clients tell each other; nothing: it has not been answered yet. What failed is not there.

@@ -17,8 +17,8 @@ constexpr base::Duration kLookAgain = std::chrono::minutes(1);
 }  // namespace
 
 Renewer::Renewer(const io::World& world, std::uint32_t client, Library library, ServerChoiceOptions servers, LeaseOracle& oracle,
-                 RenewerListener& listener)
-    : world_(world), client_(client), library_(library), server_(world, std::move(servers)), oracle_(oracle), listener_(listener) {}
+                 RenewerListener& listener, Machines* machines)
+    : world_(world), client_(client), library_(library), server_(world, std::move(servers)), oracle_(oracle), listener_(listener), machines_(machines) {}
 
 Renewer::~Renewer() { world_.clock.disarm(*this); }
 
@@ -37,9 +37,19 @@ void Renewer::stall(base::Duration time) { stalls_until_ = std::max(stalls_until
 
 base::Instant Renewer::silent_until() const { return base::Instant(sent_.front().question.at + kUnansweredMax); }
 
+// Responses come in order, and the renewal of a lease that has expired waits for its revocation.
+void Renewer::report_wait(const Sent& sent) {
+  const base::Instant now = world_.clock.now();
+  if (machines_ == nullptr || good_until(sent.lease).value_or(now) <= now) return;
+  machines_->on_waited({client_, server_.number(), "a lease renewal", now - std::max(base::Instant(sent.question.at), answered_at_), true});
+}
+
 void Renewer::go_on() {
   const base::Instant now = world_.clock.now();
-  if (!sent_.empty() && now >= silent_until()) go_elsewhere();
+  if (!sent_.empty() && now >= silent_until()) {
+    report_wait(sent_.front());
+    go_elsewhere();
+  }
   if (kept_.empty()) return;
   base::Instant next = std::max(stalls_until_, open_again_at_);
   const bool closes_its_half = library_ == Library::python;
@@ -111,6 +121,8 @@ void Renewer::on_message(std::string_view message) {
   const Sent sent = sent_.front();
   sent_.pop_front();
   server_.on_heard();
+  report_wait(sent);
+  answered_at_ = world_.clock.now();
   etcdserverpb::LeaseKeepAliveResponse response;
   if (!node::parse(response, message)) return oracle_.accuse(sent.question, LeaseGuarantee::answered, "the response cannot be parsed");
   const auto kept = kept_.find(sent.lease);

@@ -16,6 +16,7 @@
 #include "sim/etcd/lease/lease_oracle.h"
 #include "sim/node/client/server_choice.h"
 #include "sim/node/client/stock_library.h"
+#include "sim/tenant.h"
 
 namespace sim::etcd {
 
@@ -33,7 +34,7 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
  public:
   // All references outlive it.
   Renewer(const io::World& world, std::uint32_t client, Library library, ServerChoiceOptions servers, LeaseOracle& oracle,
-          RenewerListener& listener);
+          RenewerListener& listener, Machines* machines = nullptr);
   ~Renewer();
 
   struct Habit {
@@ -66,6 +67,7 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
   void on_message(std::string_view message) override;
   void on_status(const rpc::Status& status) override;
   void go_on();
+  void report_wait(const Sent& sent);
   void open();
   void close();
   void renew(const OperationName& name, Kept& kept);
@@ -77,6 +79,8 @@ class Renewer final : private io::Timer, private rpc::ClientCall {
   ServerChoice server_;
   LeaseOracle& oracle_;
   RenewerListener& listener_;
+  Machines* const machines_;  // learns how long renewals take; may be null
+  base::Instant answered_at_;
   std::map<OperationName, Kept> kept_;
   std::unique_ptr<rpc::Channel> channel_;
   std::deque<Sent> sent_;  // on the stream, and not answered

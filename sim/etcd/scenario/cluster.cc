@@ -30,7 +30,7 @@ namespace sim::etcd {
 namespace {
 
 constexpr base::Duration kSteadyUntil = std::chrono::seconds(60);
-// Clients go on in the calm, so that a seed whose faults let nobody through for long has operations to judge as well.
+// Clients go on in the recovery phase, so that a seed whose faults block them for long has operations to judge as well.
 constexpr base::Duration kSteadyAsksUntil = std::chrono::seconds(90);
 constexpr base::Duration kSteadyLast = std::chrono::seconds(91);
 constexpr base::Duration kSteadyDuration = std::chrono::seconds(120);
@@ -125,7 +125,7 @@ class SteadyScenario final : public GroupScenario {
     plan.sizes.erase("compaction_sleep_interval_ns");
   }
 
-  // Ten seconds after the faults somebody writes, as everywhere (progress.h, the bound `leader`): in bursts that might come late.
+  // Ten seconds after the faults a client writes, as everywhere (progress.h, the bound `leader`): in bursts that might come late.
   static void add_first_in_calm(Plan& plan) {
     constexpr std::uint32_t kNumber = 900'000;  // that no other operation has
     const base::Duration at = kSteadyUntil + kLastRequestsAfter;

@@ -225,7 +225,7 @@ void Watcher::ask_whether_anybody_is_there() {
 void Watcher::on_status(const rpc::Status& status) {
   // A status that is read right after a pause may be as old as that pause.
   if (options_.machines != nullptr && status.code == rpc::StatusCode::unavailable && world_.clock.now() > reads_at_ + kAskEvery) {
-    options_.machines->on_waited(options_.client, "its watch events", {}, status.message);
+    options_.machines->on_waited({options_.client, server_.number(), "its watch events", {}, false, status.message});
   }
   go_elsewhere();
   go_on_soon();
@@ -260,7 +260,7 @@ void Watcher::report_wait(const Own& own, const mvccpb::Event& event) {
   const base::Instant now = world_.clock.now();
   const base::Instant committed_at{oracle_.committed_at(event.kv().mod_revision())};
   const base::Instant due = std::max({committed_at, own.created_at, reads_at_, std::exchange(events_arrived_at_, now)});
-  if (options_.machines != nullptr && due < now) options_.machines->on_waited(options_.client, "a watch event", now - due, {});
+  if (options_.machines != nullptr && due < now) options_.machines->on_waited({options_.client, server_.number(), "a watch event", now - due, true});
 }
 
 void Watcher::on_created(const etcdserverpb::WatchResponse& response) {

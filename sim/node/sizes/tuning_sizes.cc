@@ -46,7 +46,8 @@ constexpr std::array kTuningRanges = {
     TuningRange{"append_bytes_max", 64, 16 << 10, set_count<&Tuning::append_bytes_max>},
     TuningRange{"in_flight_appends_max", 1, 16, set_count<&Tuning::in_flight_appends_max>},
     TuningRange{"in_flight_bytes_max", 256, 64 << 10, set_count<&Tuning::in_flight_bytes_max>},
-    TuningRange{"read_retry_ticks", 1, 10, set_count<&Tuning::read_retry_ticks>},
+    // The first tick may come at once, so with fewer a request is repeated before a slow response can arrive.
+    TuningRange{"read_retry_ticks", 3, 12, set_count<&Tuning::read_retry_ticks>},
     TuningRange{"forward_bytes_max", 16, 4 << 10, set_count<&Tuning::forward_bytes_max>},
     TuningRange{"apply_slice_bytes", 16, 4 << 10, set_count<&Tuning::apply_slice_bytes>},
     TuningRange{"write_batch_bytes", 256, 16 << 10, set_count<&Tuning::write_batch_bytes>},

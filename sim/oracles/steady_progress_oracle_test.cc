@@ -1,0 +1,107 @@
+#include "sim/oracles/steady_progress_oracle.h"
+
+#include <doctest/doctest.h>
+
+#include "sim/oracles/test_recovery.h"
+
+namespace sim {
+
+using namespace std::chrono_literals;
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a leader with a free quorum must commit") {
+  std::string words = "committed none";
+  SUBCASE("without any fault") {}
+  SUBCASE("beside a follower that is down") { crash(2); }
+  SUBCASE("but not without a quorum") {
+    crash(2);
+    pause(1, 1ms);
+    words = "";
+  }
+  emit(0, appended(1, 2));
+  wait(700ms);
+  CHECK(findings.is_clean());
+  wait(300ms);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a follower must catch up once it has had time to reconnect") {
+  pause(2, 10s);
+  for (const std::uint32_t member : {0U, 1U}) replicate(member, 2);
+  wait(10s + kReconnectedWithin + 700ms);
+  CHECK(findings.is_clean());
+  std::string words = "m3 applied none";
+  SUBCASE("it does not") {}
+  SUBCASE("it does") {
+    replicate(2, 2);
+    words = "";
+  }
+  wait(1s);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a free quorum without a leader must campaign, and win in the end") {
+  crash(0);
+  std::string words;
+  SUBCASE("it does not campaign") {
+    wait(5s);
+    words = "started no election";
+  }
+  SUBCASE("its elections never end") {
+    for (std::uint64_t term = 2; term < 25; ++term) {
+      campaign(1, term);
+      wait(1s);
+    }
+    words = "elected no leader";
+  }
+  SUBCASE("it is not free") {
+    pause(1, 30s);
+    wait(30s);
+  }
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a client waits long, or in vain, only after a hindrance of its member, its link or the quorum") {
+  std::string words;
+  ClientWait seen{.client = 4, .member = 1, .what = "a response", .waited = 1s};
+  SUBCASE("a short wait") { seen.waited = 700ms; }
+  SUBCASE("a long wait") { words = "let client 4 wait"; }
+  SUBCASE("a failure") {
+    seen.failure = "no leader";
+    words = "did not get a response from m2";
+  }
+  SUBCASE("a long wait beside a member that is down") {
+    crash(2);
+    words = "let client 4 wait";
+  }
+  SUBCASE("its member was paused") { pause(1, 1ms); }
+  SUBCASE("its link was cut") { hindrances.on_action({.kind = ActionKind::cut_link, .lasting = 1ms}, now); }
+  wait(2s);
+  steady.on_waited(seen, now);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a read must not wait long after an election, but a write may") {
+  crash(0);
+  wait(1s);
+  for (const std::uint32_t member : {1U, 2U}) follow(member, 1, 2);
+  wait(2s);
+  steady.on_waited({.member = 2, .what = "a response", .waited = 3s, .failure = "timed out"}, now);
+  CHECK(findings.is_clean());
+  steady.on_waited({.member = 2, .what = "a response", .waited = 3s, .survives_election = true}, now);
+  CHECK(has_found(SteadyProgressOracle::kName, "let client 0 wait"));
+}
+
+TEST_CASE_FIXTURE(ScriptedCluster, "a leader must truncate a full log") {
+  steady.on_log_full(0, now);
+  std::string words = "without truncating";
+  SUBCASE("it does not") {}
+  SUBCASE("it does") {
+    emit(0, io::LogTruncated{base::LogIndex(1)});
+    words = "";
+  }
+  wait(1s);
+  steady.on_log_full(0, now);
+  CHECK(has_found(SteadyProgressOracle::kName, words));
+}
+
+}  // namespace sim
