@@ -50,6 +50,12 @@ class Case(unittest.TestCase):
     def ctl(self, *words: str) -> str:
         return etcdctl(self.cluster.endpoints, *self.login, *words)
 
+    def wait_until_committed(self, value: bytes) -> None:
+        """Until each etcd has the value in its database. It writes a page before it commits it, and a defragmentation waits for that."""
+        databases = [self.folder / name / 'member/snap/db' for name in self.cluster.names]
+        wait_until(lambda: all(value in path.read_bytes() for path in databases), 'the value in the databases')
+        self.ctl('defrag')
+
     def query(self, *words: str) -> Any:
         return json.loads(self.ctl(*words, '-w', 'json'))
 
@@ -190,7 +196,7 @@ class Swap(Case):
         # The lowest ID wins among equal logs.
         first, second, _ = (one['name'] for one in sorted(self.query('member', 'list')['members'], key=lambda one: int(one['ID'])))
         databases = {name: self.folder / name / 'member/snap/db' for name in self.cluster.names}
-        wait_until(lambda: all(b'balance=100' in path.read_bytes() for path in databases.values()), 'the commits of the databases')
+        self.wait_until_committed(b'balance=100')
         self.kill_all()
         databases[first].write_bytes(databases[first].read_bytes().replace(b'balance=100', b'balance=900'))
         self.cluster.peer_ports = {**self.cluster.peer_ports, second: free_port()}
@@ -202,7 +208,7 @@ class Swap(Case):
         self.create(2)
         self.ctl('put', 'account', 'balance=100')
         databases = [self.folder / name / 'member/snap/db' for name in self.cluster.names]
-        wait_until(lambda: all(b'balance=100' in path.read_bytes() for path in databases), 'the commits of the databases')
+        self.wait_until_committed(b'balance=100')
         self.kill_all()
         databases[1].write_bytes(databases[1].read_bytes().replace(b'balance=100', b'balance=900'))
         self.cluster.program = LOCKSTEPD
