@@ -28,6 +28,7 @@ namespace runs {
 struct ParentLink::Shared {
   std::uint64_t turn_begun = 0;
   std::atomic<bool> should_stop = false;
+  std::atomic<bool> is_watched = true;
   std::atomic<bool> has_returned = false;  // tells the end of the work from an exit() in the code under test
 };
 
@@ -57,6 +58,8 @@ std::string whole_seconds(double seconds) { return std::to_string(static_cast<st
 std::uint64_t* ParentLink::turn_begun() const { return &shared_.turn_begun; }
 
 bool ParentLink::should_stop() const { return shared_.should_stop; }
+
+void ParentLink::end_watch() const { shared_.is_watched = false; }
 
 void ParentLink::send(std::string_view line) const {
   ASSERT(line.ends_with('\n'));
@@ -148,7 +151,7 @@ void ChildProcess::watch() {
   if (now - watched_at_ < kWatchInterval) return;
   watched_at_ = now;
   cpu_seconds_ = cpu_seconds_of_process(pid_).value_or(cpu_seconds_);
-  if (hang_seconds_ == 0) return;
+  if (hang_seconds_ == 0 || !shared_->is_watched) return;
 
   const std::uint64_t turn = last_turn();
   if (has_sent_line_) cpu_at_run_ = cpu_seconds_;

@@ -31,6 +31,8 @@ class ParentLink {
   std::uint64_t* turn_begun() const;
   // Whether the parent has called ask_to_stop().
   bool should_stop() const;
+  // From now on the child may take its time, for example to write to a pager.
+  void end_watch() const;
   // `line` ends with a newline. It also marks the end of a run for the watchdog.
   void send(std::string_view line) const;
 

@@ -18,6 +18,7 @@ namespace {
 int write_page(const Program& program, const Arguments& arguments, const sim::Trace& trace, const Attempt& attempt) {
   sim::Recording recording;
   base::Result<sim::Outcome> outcome = sim::run(scenario_named(program, trace.plan.scenario), trace.plan, story_of(attempt), &recording);
+  attempt.on_run_end();
   if (!outcome) return refuse(program, outcome.error());
   if (attempt.died) {
     outcome->verdict = *attempt.died;

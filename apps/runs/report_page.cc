@@ -11,7 +11,7 @@ std::string as_html(std::string_view text) {
   for (const char c : text) {
     if (c == '<') out += "&lt;";
     else if (c == '&') out += "&amp;";
-    else if (c == '>') out += "&gt;";
+    else if (c == '>' && out.ends_with("]]")) out += "&gt;";  // XML forbids `]]>`
     else if (c == '"') out += "&quot;";
     else if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t') out += ' ';  // XML has no control characters
     else out += c;

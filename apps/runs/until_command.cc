@@ -14,6 +14,7 @@ namespace {
 int tell(const Program& program, const Arguments& arguments, const sim::Trace& trace, const Attempt& attempt) {
   sim::Recording recording;
   const base::Result<sim::Outcome> outcome = sim::run(scenario_named(program, trace.plan.scenario), trace.plan, story_of(attempt), &recording);
+  attempt.on_run_end();
   if (!outcome) return refuse(program, outcome.error());
   if (arguments.log) {
     for (const std::string& line : recording.log) std::printf("%s\n", line.c_str());

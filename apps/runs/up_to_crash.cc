@@ -16,7 +16,10 @@ sim::RunOptions story_of(const Attempt& attempt) {
 
 std::optional<int> run_up_to_crash(std::uint64_t turns_max, const std::function<int(const Attempt&)>& work, double hang_seconds) {
   // What the code under test did last is known even if it ended its own process.
-  ChildProcess first([&](const ParentLink& parent) { return work({turns_max, parent.turn_begun()}); }, hang_seconds, Stderr::forwarded);
+  const auto attempt = [&](const ParentLink& parent) {
+    return work({turns_max, parent.turn_begun(), std::nullopt, [&parent] { parent.end_watch(); }});
+  };
+  ChildProcess first(attempt, hang_seconds, Stderr::forwarded);
   first.wait_for_end();
   if (first.result() || first.last_turn() <= 1) return first.result();
   sim::Verdict died = first.failure();

@@ -15,6 +15,7 @@ struct Attempt {
   std::uint64_t turns_max = 0;
   std::uint64_t* turn_begun = nullptr;
   std::optional<sim::Verdict> died = {};
+  std::function<void()> on_run_end = [] {};  // call it before the output, which may block without being a hang
 };
 
 // The options of a run that is to be told.

@@ -71,7 +71,7 @@ void tell(const Search& search) {
   if (!sighting) std::printf("not found in %.1f CPU-s, %llu runs\n", search.cpu_seconds, static_cast<unsigned long long>(search.runs));
   else
     std::printf("found (%s, %s) with seed %llu after %.1f CPU-s\n", sighting->strategy.c_str(), sighting->oracle.c_str(),
-                static_cast<unsigned long long>(sighting->seed), sighting->cpu_seconds);
+                static_cast<unsigned long long>(sighting->seed), std::max(sighting->cpu_seconds, sighting->joint_cpu_seconds));
   std::fflush(stdout);
 }
 

@@ -20,6 +20,8 @@ constexpr std::uint64_t kJointBatchSeeds = 16;
 // A sweep learns for 16 runs, and pays only in a long search.
 constexpr std::uint64_t kSweepBatchSeeds = 256;
 constexpr double kSweepAfterCpuSeconds = 1800;
+// Charged in advance, so that parallel jobs take different strategies and do not isolate the same bugs.
+constexpr double kBatchStartSeconds = 0.1;
 // A hard bug stays switched on until it has failed this often.
 constexpr std::uint64_t kFailuresWanted = 5;
 // Many planted bugs loop. With this flag a turn may take 2 CPU seconds, and a run 60.
@@ -98,7 +100,8 @@ void JointSearch::execute(Job& job, const Isolation::Switches& on, const std::st
   pool_.add("export LOCKSTEP_MUTANT=" + switches + "; " + command + " >" + shell_word(output.string()) + " 2>/dev/null",
             [this, &job, output, next = std::move(then)](const ProcessPool::Result& result) {
               cpu_seconds_ += result.cpu_seconds;
-              progress_[job.strategy].place += result.cpu_seconds / job.weight;
+              // A scenario with many bugs must not be starved by their isolation. That of a test program costs more than its batch.
+              if (!job.isolation || job.strategy->scenario.empty()) progress_[job.strategy].place += result.cpu_seconds / job.weight;
               next(result, read_file(output));
             });
 }
@@ -121,6 +124,7 @@ void JointSearch::start_batch(Job& job) {
   }
   ++batches_;
   job.weight = weight_of(strategy);
+  progress.place += kBatchStartSeconds / job.weight;
   job.on = choose_switches();
   job.seed = options_.seeds.first + progress.used_seeds;
   const std::uint64_t count = std::min(strategy.name == "sweep" ? kSweepBatchSeeds : kJointBatchSeeds, all_seeds - progress.used_seeds);

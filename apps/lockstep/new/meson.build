@@ -3,6 +3,7 @@ templates = ''
 foreach template, path : {
   'CMakeLists.txt': 'CMakeLists.txt',
   'README.md': 'README.md',
+  'campaign.yml': '.github/workflows/campaign.yml',
   'gitignore': '.gitignore',
   'lockstep.wrap': 'subprojects/lockstep.wrap',
   'main.cc': 'main.cc',

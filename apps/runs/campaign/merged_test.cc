@@ -62,7 +62,7 @@ TEST_CASE("the message of a finding stays text in the page and in JUnit XML") {
   shard.results.findings["one"] = {.message = "<script>\"&\x01", .failures = {{"cluster", 1}}};
   const Merged merged = merge({shard}, 7, 1);
   for (const std::string& text : {campaign_page(merged), campaign_junit(merged)}) {
-    CHECK_NE(text.find("&lt;script&gt;&quot;&amp; "), std::string::npos);
+    CHECK_NE(text.find("&lt;script>&quot;&amp; "), std::string::npos);
     CHECK_EQ(text.find("<script>"), std::string::npos);
   }
 }

@@ -145,7 +145,7 @@ class Shard {
       results_.examining_cpu_seconds += report.cpu_seconds;
       const bool fails = report.outcome.verdict.is_failure() && !report.is_plan_invalid;
       results_.replays[earlier.file()] = fails ? kStillFails : report.is_plan_invalid ? kCannotRun : kPassesNow;
-      if (fails) on_failure(earlier.trace().plan, report.outcome, kEarlier);
+      if (fails) on_failure(earlier.trace().plan, report.outcome, earlier.trace().plan.scenario, kEarlier);
     };
     pool_.start(std::move(batch));
   }
@@ -159,7 +159,8 @@ class Shard {
       report.outcome.verdict = verdict_of_both_runs(report);
       search.on_report(report);
       count_probes(report.outcome, results_.probes);
-      if (report.outcome.verdict.is_failure()) on_failure(search.plan_of(report.seed), report.outcome, search.totals().strategy);
+      if (report.outcome.verdict.is_failure())
+        on_failure(search.plan_of(report.seed), report.outcome, search.totals().scenario, search.totals().strategy);
     };
     batch.on_end = [&search] { search.on_batch_end(); };
     pool_.start(std::move(batch));
@@ -167,11 +168,12 @@ class Shard {
 
   // --- findings ---
 
-  void on_failure(const sim::Plan& plan, const sim::Outcome& outcome, std::string_view strategy) {
+  // `scenario` differs from the plan's if it draws its plans from other scenarios.
+  void on_failure(const sim::Plan& plan, const sim::Outcome& outcome, const std::string& scenario, std::string_view strategy) {
     const sim::Verdict& verdict = outcome.verdict;
     const Cause cause = cause_of(verdict, results_.findings);
     if (const auto known = results_.findings.find(cause.id); known != results_.findings.end()) {
-      ++known->second.failures[plan.scenario];
+      ++known->second.failures[scenario];
       return;
     }
     const std::filesystem::path trace = finding_file(directory_, cause.id, kTraceSuffix);
@@ -180,10 +182,10 @@ class Shard {
                                                             .verdict = std::string(sim::to_text(verdict.kind)),
                                                             .oracle = verdict.oracle,
                                                             .message = verdict.message,
-                                                            .scenario = plan.scenario,
+                                                            .scenario = scenario,
                                                             .strategy = std::string(strategy),
                                                             .seed = plan.seed,
-                                                            .failures = {{plan.scenario, 1}}};
+                                                            .failures = {{scenario, 1}}};
     save();
     unexamined_.push_back(cause.id);
     progress_.clear();
