@@ -74,8 +74,13 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
     // Transfers to hindered members may use all of the leader's places for snapshots.
     since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
     if (now - since > kSnapshotInstalledWithin) report(member, "needs a snapshot, but installed none", now - since);
-  } else if (now - since > kStallMax) {
-    report(member, state.applied < view_[leader].committed ? "applied none of the committed entries" : "did not become ready", now - since);
+  } else if (state.applied < view_[leader].committed) {
+    if (now - since > kStallMax) report(member, "applied none of the committed entries", now - since);
+  } else {
+    // Before any member is ready, the leader of a new cluster waits for each founder's feature level (core/node/cluster/founding.h).
+    if (std::ranges::none_of(hindrances_.members(), [this](std::uint32_t one) { return view_[one].is_ready; }))
+      since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
+    if (now - since > kStallMax) report(member, "did not become ready", now - since);
   }
 }
 

@@ -39,6 +39,22 @@ TEST_CASE_FIXTURE(ScriptedCluster, "a follower must catch up once it has had tim
   CHECK(has_found(SteadyProgressOracle::kName, words));
 }
 
+TEST_CASE_FIXTURE(ScriptedCluster, "the first member to become ready may wait for a hindered founder") {
+  for (const std::uint32_t member : {0U, 1U, 2U}) {
+    crash(member);
+    start(member);
+  }
+  pause(2, 10s);
+  wait(5s);
+  CHECK(findings.is_clean());
+  SUBCASE("a later member may not") {
+    view.on_ready(0);
+    wait(100ms);
+  }
+  SUBCASE("and no member may wait when all are free") { wait(5s + kReconnectedWithin + 1s); }
+  CHECK(has_found(SteadyProgressOracle::kName, "did not become ready"));
+}
+
 TEST_CASE_FIXTURE(ScriptedCluster, "a free quorum without a leader must campaign, and win in the end") {
   crash(0);
   std::string words;

@@ -16,12 +16,8 @@ struct ScriptedCluster {
   ScriptedCluster() {
     hindrances.set_members({0, 1, 2}, {});
     for (std::uint32_t member = 0; member < 3; ++member) {
-      io::Recovered started = recovered(id(1, 1), 1);
-      started.self = id_of(member);
-      emit(member, started);
-      hindrances.on_up(member, now);
+      start(member);
       view.on_ready(member);
-      follow(member, 0, 1);
     }
     wait(std::chrono::seconds(10));
   }
@@ -31,6 +27,13 @@ struct ScriptedCluster {
   void emit(std::uint32_t member, const io::Event& event) {
     needless.on_event(member, event, now);
     view.on_event(member, event, now);
+  }
+  void start(std::uint32_t member) {
+    io::Recovered started = recovered(id(1, 1), 1);
+    started.self = id_of(member);
+    emit(member, started);
+    hindrances.on_up(member, now);
+    follow(member, 0, 1);
   }
   void follow(std::uint32_t member, std::uint32_t leader, std::uint64_t term) {
     emit(member, io::PartTaken{base::Term(term), member == leader ? io::Part::leader : io::Part::follower, id_of(member), id_of(leader)});
