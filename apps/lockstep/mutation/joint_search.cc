@@ -20,6 +20,8 @@ constexpr std::uint64_t kJointBatchSeeds = 16;
 // A sweep learns for 16 runs, and pays only in a long search.
 constexpr std::uint64_t kSweepBatchSeeds = 256;
 constexpr double kSweepAfterCpuSeconds = 1800;
+// Of a scenario in which one bug is missing, against the weights of the test programs.
+constexpr double kJointScenarioWeight = 20;
 // Charged in advance, so that parallel jobs take different strategies and do not isolate the same bugs.
 constexpr double kBatchStartSeconds = 0.1;
 // A hard bug stays switched on until it has failed this often.
@@ -28,6 +30,12 @@ constexpr std::uint64_t kFailuresWanted = 5;
 constexpr std::string_view kShortHangLimit = " --hang-limit 2";
 
 std::string key_of(const Strategy& strategy) { return std::string(strategy.scenario) + "/" + std::string(strategy.name); }
+
+double share_of_scenario(const Strategy& strategy) {
+  double all = 0;
+  for (const Strategy& other : kStrategies) all += other.scenario == strategy.scenario ? other.weight : 0;
+  return strategy.weight / all;
+}
 
 std::pair<unsigned, unsigned> ordered_pair(unsigned one, unsigned other) { return std::minmax(one, other); }
 
@@ -75,7 +83,17 @@ double JointSearch::weight_of(const Strategy& strategy) const {
   const auto missing = static_cast<double>(std::ranges::count_if(searches_, counts));
   const bool is_sweep = strategy.name == "sweep";
   if (options_.uses_only_sweep ? !is_sweep : is_sweep && cpu_seconds_ < kSweepAfterCpuSeconds) return 0;
-  return strategy.weight * (strategy.scenario.empty() ? std::min(missing, 1.0) : std::sqrt(missing));
+  if (strategy.scenario.empty()) return strategy.weight * std::min(missing, 1.0);
+  return kJointScenarioWeight * std::sqrt(missing) * share_of_scenario(strategy);
+}
+
+// A strategy that begins late must not get all the time until it has caught up with the others.
+void JointSearch::join_late(const Strategy& strategy) {
+  std::optional<double> lowest;
+  for (const auto& [other, its] : progress_) {
+    if (its.used_seeds > 0 && weight_of(*other) > 0) lowest = std::min(lowest.value_or(its.place), its.place);
+  }
+  progress_[&strategy].place = lowest.value_or(0);
 }
 
 Isolation::Switches JointSearch::choose_switches() {
@@ -118,10 +136,7 @@ void JointSearch::start_batch(Job& job) {
   if (job.strategy == nullptr) return;
   const Strategy& strategy = *job.strategy;
   Progress& progress = progress_[&strategy];
-  // A strategy that begins late must not get all the time until it has caught up with the others.
-  for (const auto& [other, its] : progress_) {
-    if (progress.used_seeds == 0 && strategy.name == "sweep" && weight_of(*other) > 0) progress.place = std::max(progress.place, its.place);
-  }
+  if (progress.used_seeds == 0 && strategy.name == "sweep") join_late(strategy);
   ++batches_;
   job.weight = weight_of(strategy);
   progress.place += kBatchStartSeconds / job.weight;

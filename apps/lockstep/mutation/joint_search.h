@@ -69,6 +69,7 @@ class JointSearch {
   bool is_missing(const Search& search) const;
   bool is_wanted(const Search& search) const;
   double weight_of(const Strategy& strategy) const;
+  void join_late(const Strategy& strategy);
   Isolation::Switches choose_switches();
   void execute(Job& job, const Isolation::Switches& on, const std::string& command, Then then);
 
