@@ -27,6 +27,12 @@ base::Error no_space_error(std::string_view path) {
   return {base::Code::no_space, std::string(path) + ": no space left on device"};
 }
 
+// A failed write leaves any prefix of its data. The whole data is a case of its own, because a commit then exists although it has failed.
+std::span<const std::byte> left_by_failed_write(Decisions& decisions, const Identity& call, std::span<const std::byte> data) {
+  if (decisions.below("disk.written_whole", call, 4) == 0) return data;
+  return data.first(static_cast<std::size_t>(decisions.below("disk.written", call, data.size())));
+}
+
 }  // namespace
 
 class Disk::Operation final : public Event {
@@ -69,8 +75,7 @@ class Disk::LogFile final : public io::LogFile {
     } else if (status && disk_.fails(call, "disk.write_error", disk_.faults_.write_error_per_million)) {
       host.count(FaultKind::disk_write_error);
       status = base::fail(io_error("write", path_));
-      // What a failed write left behind is unknown: a beginning of it.
-      data = data.first(static_cast<std::size_t>(host.decisions().below("disk.written", call.identity, data.size())));
+      data = left_by_failed_write(host.decisions(), call.identity, data);
       if (!data.empty()) inode_->write(call.span, offset, data);
     } else if (status) {
       inode_->write(call.span, offset, data, disk_.place_of(call, *inode_, offset, data.size()));
@@ -153,7 +158,7 @@ class Disk::PageFile final : public io::PageFile {
     }
     if (disk_.fails(call, "disk.write_error", disk_.faults_.write_error_per_million)) {
       host.count(FaultKind::disk_write_error);
-      data = data.first(static_cast<std::size_t>(host.decisions().below("disk.written", call.identity, data.size())));
+      data = left_by_failed_write(host.decisions(), call.identity, data);
       if (!data.empty()) inode_->write(call.span, offset, data);
       return base::fail(io_error("write", path_));
     }

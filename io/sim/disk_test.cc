@@ -236,7 +236,7 @@ TEST_CASE("without a file descriptor opens fail for a while, and what is open wo
   CHECK(disk.list(""));
 }
 
-TEST_CASE("a call that fails says so, and a failed write leaves at most a beginning") {
+TEST_CASE("a call that fails says so, and a failed write leaves a prefix") {
   Simulation sim(1);
   Node& node = sim.add_node("m1");
   make_file(sim, node, "f", 100);
@@ -247,8 +247,7 @@ TEST_CASE("a call that fails says so, and a failed write leaves at most a beginn
   node.disk_faults().write_error_per_million = 0;
   std::string left(100, '?');
   CHECK(page->read(0, base::as_writable_bytes(left)));
-  const std::size_t length = left.find('\0');
-  REQUIRE(length < 100);
+  const std::size_t length = std::min(left.find('\0'), left.size());
   CHECK_EQ(left, std::string(length, 'x') + std::string(100 - length, '\0'));
   node.disk_faults().read_error_per_million = 1'000'000;
   CHECK_EQ(page->read(0, base::as_writable_bytes(left)).error().code, base::Code::io);
@@ -256,6 +255,25 @@ TEST_CASE("a call that fails says so, and a failed write leaves at most a beginn
   CHECK_EQ(disk.exists("f").error().code, base::Code::io);
   node.disk_faults().sync_error_per_million = 1'000'000;
   CHECK_EQ(disk.sync_directory("").error().code, base::Code::io);
+}
+
+TEST_CASE("some failed writes leave all of their data, and most do not") {
+  constexpr std::size_t kWrites = 100;
+  const std::string data(4096, 'x');
+  Simulation sim(1);
+  Node& node = sim.add_node("m1");
+  make_file(sim, node, "f", kWrites * data.size());
+  const auto file = std::move(*node.world().disk.open_page_file("f", Open::existing));
+  node.disk_faults().write_error_per_million = 1'000'000;
+  std::size_t whole = 0;
+  for (std::size_t i = 0; i < kWrites; ++i) {
+    CHECK_FALSE(file->write(i * data.size(), base::as_bytes(data)));
+    std::string left(data.size(), '?');
+    REQUIRE(file->read(i * data.size(), base::as_writable_bytes(left)));
+    if (left == data) ++whole;
+  }
+  CHECK(whole > kWrites / 10);
+  CHECK(whole < kWrites / 2);
 }
 
 TEST_CASE("a read on the loop makes the member's next turn start later") {
