@@ -101,6 +101,11 @@ Effect FileMachine::apply_empty(base::EntryId id) {
   return {{0, applied_.value()}, state_hash()};
 }
 
+void FileMachine::want_durable() {
+  wanted_durable_ = applied_;
+  write();
+}
+
 void FileMachine::write() {
   if (is_writing_ || opened_ != nullptr) return;
   world_.clock.disarm(retry_);
@@ -137,7 +142,7 @@ void FileMachine::finished() {
   is_full_told_ = false;
   listener_->on_durable(written_);
   // Enough for the next file came while this one was written; perhaps apply waits for it.
-  if (is_due()) write();
+  if (is_due() || written_.applied < wanted_durable_) write();
   listener_->on_room();
 }
 

@@ -36,7 +36,7 @@ class FileMachine : public StateMachine, private io::Job {
   base::Result<Effect> apply(const Command& command, std::string* response) final;
   Effect apply_empty(base::EntryId id) final;
   std::uint64_t unmaterialised_bytes() const final { return unwritten_bytes_; }
-  void want_durable() final { write(); }
+  void want_durable() final;
   base::Result<std::unique_ptr<SnapshotSource>> take_snapshot() final;
   std::unique_ptr<SnapshotSink> receive_snapshot(const base::StoreMark& mark) final;
   void install(const base::StoreMark& mark, io::Completion& done) final;
@@ -84,6 +84,7 @@ class FileMachine : public StateMachine, private io::Job {
   bool is_full_told_ = false;        // once per shortage
   Retry retry_{*this};
   bool is_writing_ = false;
+  base::LogIndex wanted_durable_;  // the applied index at the last want_durable()
   bool is_reading_ = false;
   // The job's while it runs.
   base::StoreMark written_;

@@ -61,6 +61,14 @@ TEST_CASE("what has become due while a file was written is written behind it, wi
   CHECK_EQ(f.unmaterialised_at_room, 0);
 }
 
+TEST_CASE("a request for durability during a write is not lost, because a full log makes no second one") {
+  FileMachineFixture f(4);
+  f.apply("1234");
+  f.apply("5");
+  f.machine.want_durable();
+  CHECK(f.sim.run_until([&] { return f.durable == base::LogIndex(2); }, 1s));
+}
+
 TEST_CASE("a file that cannot be written is the end of the store") {
   FileMachineFixture f(4);
   f.node.disk_faults().write_error_per_million = 1'000'000;
