@@ -107,8 +107,11 @@ void SteadyProgressOracle::on_waited(const ClientWait& wait, base::Duration now)
 void SteadyProgressOracle::on_log_full(std::uint32_t member, base::Duration now) {
   base::Duration& since = log_full_since_[member];
   if (since <= view_[member].truncated_at) since = now;
-  if (view_.leader() != member) return;
-  const base::Duration stall = now - std::max({since, hindrances_.quorum_free_from(member) + kReconnectedWithin, view_[member].role_since});
+  const std::optional<std::uint32_t> leader = view_.leader();
+  if (!leader || std::ranges::count(hindrances_.members(), member) == 0) return;
+  base::Duration free_from = std::max(hindrances_.quorum_free_from(*leader) + kReconnectedWithin, view_[*leader].role_since);
+  if (member != *leader) free_from = std::max(free_from, behind_at_[member]);
+  const base::Duration stall = now - std::max(since, free_from);
   if (stall > kStallMax) report(member, "refused writes without truncating its full log", stall);
 }
 

@@ -107,16 +107,24 @@ TEST_CASE_FIXTURE(ScriptedCluster, "a read must not wait long after an election,
   CHECK(has_found(SteadyProgressOracle::kName, "let client 0 wait"));
 }
 
-TEST_CASE_FIXTURE(ScriptedCluster, "a leader must truncate a full log") {
-  steady.on_log_full(0, now);
-  std::string words = "without truncating";
-  SUBCASE("it does not") {}
-  SUBCASE("it does") {
-    emit(0, io::LogTruncated{base::LogIndex(1)});
-    words = "";
+TEST_CASE_FIXTURE(ScriptedCluster, "a member must truncate a full log") {
+  const std::uint32_t leader = 0;
+  const std::uint32_t follower = 1;
+  for (const std::uint32_t member : {leader, follower}) steady.on_log_full(member, now);
+  std::uint32_t still_full = leader;
+  std::string words;
+  SUBCASE("the leader does not") { words = "m1 refused writes without truncating"; }
+  SUBCASE("it does") { emit(leader, io::LogTruncated{base::LogIndex(1)}); }
+  SUBCASE("a follower does not") {
+    still_full = follower;
+    words = "m2 refused writes without truncating";
+  }
+  SUBCASE("a follower is hindered") {
+    still_full = follower;
+    pause(follower, 1ms);
   }
   wait(1s);
-  steady.on_log_full(0, now);
+  steady.on_log_full(still_full, now);
   CHECK(has_found(SteadyProgressOracle::kName, words));
 }
 
