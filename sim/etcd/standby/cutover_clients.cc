@@ -91,6 +91,8 @@ class CutoverClient final : public RoamingClient {
   CutoverClient(io::sim::Node& node, Cutover& cutover, std::uint32_t client) : RoamingClient(node, cutover), client_(client) {}
 
  private:
+  static constexpr std::int64_t kChangeOfUsers = 12;  // a kind of request
+
   // No client revokes these, since the history's checker knows no leases.
   std::int64_t draw_lease_with_keys() { return 100 + draw("cutover-lease", 4); }
 
@@ -100,6 +102,8 @@ class CutoverClient final : public RoamingClient {
     if (!channel_ || draw("cutover-moves", 10) == 0) connect();
     operation_ = {.client = client_, .number = number_, .endpoint = member_, .request = {}, .answer = {}};
     const std::int64_t kind = draw("cutover-request", 100);
+    // A change of the users just before the fence must abort the promotion.
+    if (cutover_.standby_phase == ::etcd::standby::FENCING && kind >= 80) return administer(kChangeOfUsers);
     if (kind < 20) return administer(kind);
     if (kind < 25) return put_with_lease();
     const LoadRequest request = HistoryLoad(load_).draw(client_, number_, seen_, 1, cutover_.shown);
@@ -121,7 +125,7 @@ class CutoverClient final : public RoamingClient {
       etcdserverpb::LeaseRevokeRequest revoke;
       revoke.set_id(1 + draw("cutover-lease", 4));
       send("Lease/LeaseRevoke", revoke);
-    } else if (kind == 12 && node_.host().now().since_start() < cutover_.plan.faults_until) {
+    } else if (kind == kChangeOfUsers && node_.host().now().since_start() < cutover_.plan.faults_until) {
       // Each of these requests begins with the name.
       constexpr std::array kMethods = {"Auth/UserAdd", "Auth/UserDelete", "Auth/RoleAdd", "Auth/RoleDelete"};
       etcdserverpb::AuthUserAddRequest named;
