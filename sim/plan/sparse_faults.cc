@@ -21,13 +21,15 @@ constexpr std::array kSparseKinds = {ActionKind::process_kill, ActionKind::power
 Action draw_sparse_fault(io::sim::Decisions& decisions, std::uint32_t id, base::Duration election_timeout, const Plan& plan) {
   const auto below = [&](std::string_view purpose, std::uint64_t bound) { return decisions.below(purpose, {id}, bound); };
   Action action{.id = id, .kind = kSparseKinds[below("sparse-kind", machines_of(plan) == 1 ? kSparseKindsOfSingle : kSparseKinds.size())]};
+  // Focused runs are about elections.
+  if (plan.is_focused) action.kind = below("sparse-graceful", 2) == 0 ? ActionKind::process_stop : ActionKind::process_kill;
   action.member = static_cast<std::uint32_t>(below("sparse-member", plan.members));
   // Some faults are too short to justify an election or a snapshot, and some outlast the timeouts of connections and dials.
   const std::array<base::Duration, 5> longest = {election_timeout, election_timeout, std::chrono::seconds(7), std::chrono::seconds(7),
                                                  std::chrono::seconds(16)};
   action.lasting = decisions.between("sparse-lasting", {id}, std::chrono::milliseconds(1), longest[below("sparse-length", longest.size())]);
   const bool ends_process = action.kind == ActionKind::process_stop || action.kind == ActionKind::process_kill;
-  if (ends_process) action.hits_leader = machines_of(plan) > 1 && below("sparse-leader", 2) == 0;
+  if (ends_process) action.hits_leader = machines_of(plan) > 1 && below("sparse-leader", plan.is_focused ? 4 : 2) != 1;
   if (action.kind == ActionKind::wall_jump) {
     action.is_back = below("sparse-back", 2) == 0;
     action.lasting *= 1000;

@@ -17,13 +17,14 @@ struct Strategy {
 
 inline constexpr std::string_view kSimulatorProgram = "apps/lockstep/lockstep";
 
-inline constexpr std::array<Strategy, 24> kStrategies = {{
+inline constexpr std::array<Strategy, 25> kStrategies = {{
     {"raft alone", "", "core/raft/raft_nemesis_test", "$program --seed $((seed * 1000)) --steps $((seconds * 1000000))", 2},
     {"state model", "", "sim/etcd/state_model_test", "RC_PARAMS=\"seed=$seed max_success=$((seconds * 60)) noshrink=1\" $program", 1},
     {"focused", "cluster", kSimulatorProgram, "--scenario cluster --focused", 5},
     {"sweep", "cluster", kSimulatorProgram, "--scenario cluster --sweep", 2},
     {"seeds", "cluster", kSimulatorProgram, "--scenario cluster", 8},
-    {"sparse", "cluster", kSimulatorProgram, "--scenario sparse", 4},
+    {"sparse", "cluster", kSimulatorProgram, "--scenario sparse", 3},
+    {"focused sparse", "cluster", kSimulatorProgram, "--scenario sparse --focused", 3},
     {"focused", "single", kSimulatorProgram, "--scenario single --focused", 3},
     {"sweep", "single", kSimulatorProgram, "--scenario single --sweep", 1},
     {"seeds", "single", kSimulatorProgram, "--scenario single", 6},

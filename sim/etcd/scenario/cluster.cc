@@ -81,7 +81,7 @@ class ClusterScenario final : public GroupScenario {
   }
 
   Plan draw_focused_plan(std::uint64_t seed) const override {
-    return draw_shape_ == draw_cluster ? draw_focused(name(), seed, draw_cluster) : draw_plan(seed);
+    return draw_shape_ == draw_cluster || draw_shape_ == draw_sparse ? draw_focused(name(), seed, draw_shape_) : draw_plan(seed);
   }
 
  private:

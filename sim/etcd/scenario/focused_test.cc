@@ -13,7 +13,7 @@ namespace sim::etcd {
 
 TEST_CASE("a focused plan is valid and has at most two features, and the main pairs all occur") {
   std::set<std::set<std::string>> combinations;
-  for (const auto& scenario : {make_single(), make_cluster(), make_membership()}) {
+  for (const auto& scenario : {make_single(), make_cluster(), make_membership(), make_sparse()}) {
     for (std::uint64_t seed = 1; seed <= 120; ++seed) {
       const Plan plan = scenario->draw_focused_plan(seed);
       Findings findings;

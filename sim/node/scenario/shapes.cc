@@ -110,6 +110,7 @@ void draw_sparse(io::sim::Decisions& decisions, const DrawWorkload& workload, Pl
   constexpr std::uint32_t kOperations = 1000;
   constexpr std::array<std::uint32_t, 8> kMembers = {3, 3, 3, 3, 3, 3, 5, 1};
   plan.members = kMembers[decisions.below("plan-members", {}, kMembers.size())];
+  if (plan.is_focused) plan.members = 3;
   if (plan.members == 5) plan.learners = static_cast<std::uint32_t>(decisions.below("plan-learners", {}, 3));
   plan.faults_until = seconds(70);
   plan.duration = plan.faults_until + kSingleRecovery;
