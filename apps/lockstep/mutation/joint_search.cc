@@ -22,6 +22,7 @@ constexpr std::uint64_t kSweepBatchSeeds = 256;
 constexpr double kSweepAfterCpuSeconds = 1800;
 // Of a scenario in which one bug is missing, against the weights of the test programs.
 constexpr double kJointScenarioWeight = 20;
+constexpr double kFoundBugWeight = 0.1;
 // Charged in advance, so that parallel jobs take different strategies and do not isolate the same bugs.
 constexpr double kBatchStartSeconds = 0.1;
 // A hard bug stays switched on until it has failed this often.
@@ -69,18 +70,16 @@ base::Status JointSearch::run(const Found& found) {
 
 // --- what to run ---
 
-bool JointSearch::is_missing(const Search& search) const { return !search.first && search.cpu_seconds < options_.cpu_seconds_max; }
-
 bool JointSearch::is_wanted(const Search& search) const {
-  return is_missing(search) || (search.first && is_hard(search) && search.failures < kFailuresWanted);
+  return search.cpu_seconds < options_.cpu_seconds_max && is_hard(search) && search.failures < kFailuresWanted;
 }
 
-// A scenario gets more time if more of its bugs are missing, and none if all are found.
+// A scenario gets more time if more of its bugs are missing, and a little while it has hard ones whose rate is not measured yet.
 double JointSearch::weight_of(const Strategy& strategy) const {
-  const auto counts = [&](const Search& one) {
-    return is_missing(one) && (strategy.scenario.empty() || one.scenario == strategy.scenario);
-  };
-  const auto missing = static_cast<double>(std::ranges::count_if(searches_, counts));
+  double missing = 0;
+  for (const Search& one : searches_) {
+    if (is_wanted(one) && (strategy.scenario.empty() || one.scenario == strategy.scenario)) missing += one.first ? kFoundBugWeight : 1;
+  }
   const bool is_sweep = strategy.name == "sweep";
   if (options_.uses_only_sweep ? !is_sweep : is_sweep && cpu_seconds_ < kSweepAfterCpuSeconds) return 0;
   if (strategy.scenario.empty()) return strategy.weight * std::min(missing, 1.0);

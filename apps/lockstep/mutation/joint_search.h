@@ -66,7 +66,6 @@ class JointSearch {
   };
   using Then = std::function<void(const ProcessPool::Result&, const std::string& output)>;
 
-  bool is_missing(const Search& search) const;
   bool is_wanted(const Search& search) const;
   double weight_of(const Strategy& strategy) const;
   void join_late(const Strategy& strategy);
