@@ -23,9 +23,9 @@ constexpr base::Duration kLongTimeoutsEndWithin = seconds(8);
 // A write and its sync may each hang for 6 s (plan/rates.cc).
 constexpr base::Duration kHungCallsEndWithin = seconds(12);
 
-// The other rates only decide what a crash destroys, or cost microseconds.
+// The other rates only decide what a crash destroys, or cost little time.
 bool causes_faults(const std::string& rate) {
-  if (rate == "link.split" || rate == "disk.cold" || rate == "member.stopped") return false;
+  if (rate == "link.split" || rate == "link.distant" || rate == "disk.cold" || rate == "member.stopped") return false;
   const auto only_shapes = [&rate](const RateLimit& limit) { return limit.name == rate && shapes_a_fault(limit); };
   return std::ranges::none_of(rate_limits(), only_shapes);
 }

@@ -44,6 +44,9 @@ constexpr NodeRate kNodeRates[] = {
 };
 constexpr std::string_view kDiskCold = "disk.cold";
 constexpr std::uint32_t kDiskColdMax = 500'000;
+// Drawn by draw_sparse_faults(). No fault: the latency of a network between data centres.
+constexpr std::string_view kLinkDistant = "link.distant";
+constexpr base::Duration kDistantLatencyMax = std::chrono::milliseconds(25);
 constexpr std::string_view kPeerCorrupt = "peer.corrupt";
 constexpr std::uint32_t kPeerCorruptMax = 1'000;
 constexpr std::string_view kMemberStopped = "member.stopped";  // drawn by draw_more_faults()
@@ -83,6 +86,11 @@ base::Result<Faults> faults_of(const std::map<std::string, std::uint64_t>& rates
     }
     if (name == kDiskCold) {
       faults.disk.read.tail_per_million = per_million;
+      is_known = true;
+    }
+    if (name == kLinkDistant) {
+      faults.link.latency.tail_per_million = per_million;
+      faults.link.latency.tail_last = kDistantLatencyMax;
       is_known = true;
     }
     if (name == kPeerCorrupt) {

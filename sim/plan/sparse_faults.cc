@@ -52,6 +52,9 @@ Action draw_sparse_fault(io::sim::Decisions& decisions, std::uint32_t id, base::
 
 void draw_sparse_faults(io::sim::Decisions& decisions, base::Duration election_timeout, Plan& plan) {
   draw_turn_cost(decisions, plan);
+  // Between distant members an election takes long enough for requests to arrive during it.
+  const bool may_be_distant = plan.is_focused && election_timeout >= std::chrono::milliseconds(500);
+  if (may_be_distant && decisions.below("sparse-distant", {}, 4) != 0) plan.rates["link.distant"] = 1'000'000;
   base::Duration healed_at{};
   for (std::uint32_t id = 0;; ++id) {
     Action action = draw_sparse_fault(decisions, id, election_timeout, plan);

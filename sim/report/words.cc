@@ -103,6 +103,7 @@ constexpr RateWords kRates[] = {
     {"link.reset", "network writes", "reset the connection"},
     {"link.stall", "network writes", "arrive up to two seconds late"},
     {"link.split", "network writes", "arrive in two parts"},
+    {"link.distant", "network writes", "take up to 25 ms, as between data centres"},
     {"node.half_open", "connections of a machine that loses power", "stay half-open at the other end"},
     {"node.late_work", "background jobs and slices in some queues", "are up to 400 ms late"},
     {"peer.corrupt", "network writes between members", "have one byte corrupted"},
