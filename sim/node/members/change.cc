@@ -41,6 +41,9 @@ void draw_changes(io::sim::Decisions& decisions, base::Duration until, Plan& pla
       while (place >= shares[kind]) place -= shares[kind++];
       const base::Duration at = decisions.between("plan-change-at", {operator_number, number}, std::chrono::milliseconds(500), until);
       own.push_back({plan.clients, static_cast<std::uint32_t>(number), at, to_text(static_cast<GroupChange>(kind))});
+      // A script promotes its learner at once, perhaps through a member that has not heard of that learner yet.
+      if (static_cast<GroupChange>(kind) == GroupChange::learner && decisions.below("plan-promotes-at-once", {operator_number}, 3) != 0)
+        own.push_back({plan.clients, static_cast<std::uint32_t>(count + number), at, to_text(GroupChange::promote)});
     }
     std::sort(own.begin(), own.end(), [](const Operation& a, const Operation& b) { return a.at != b.at ? a.at < b.at : a.number < b.number; });
     plan.operations.insert(plan.operations.end(), own.begin(), own.end());
