@@ -137,6 +137,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::uint64_t wal_bytes() const;
   bool must_checkpoint_first() const;
   bool has_something_new() const;
+  base::Status check_is_current(base::LogIndex read) const;
   // The job has ended; true when the store is to go on.
   bool job_ended();
   void fail(const base::Error& error);
@@ -744,17 +745,30 @@ base::Result<Step> Backend::Impl::step_to(Bucket bucket, std::uint64_t from, bas
 
 // Snapshots.
 
+// A page that has missed a write has a valid checksum, so a new reader may find an earlier state.
+base::Status Backend::Impl::check_is_current(base::LogIndex read) const {
+  if (read >= stored_) return {};
+  return base::fail(base::Code::damaged, store_->directory() + ": the store reads as of log index " + base::to_text(read) +
+                                             ", but was written up to " + base::to_text(stored_));
+}
+
 base::Result<std::unique_ptr<Snapshot>> Backend::Impl::take_snapshot() {
   ASSERT(store_ != nullptr);
   ASSERT(closed_ == nullptr);
-  return sources_.take(*store_, uses_volumes_, sizes_.bytes_in_use(), wal_bytes());
+  auto snapshot = sources_.take(*store_, uses_volumes_, sizes_.bytes_in_use(), wal_bytes());
+  if (!snapshot) return snapshot;
+  if (const base::Status checked = check_is_current((*snapshot)->applied()); !checked) return base::fail(checked.error());
+  return snapshot;
 }
 
 base::Result<std::unique_ptr<RowSnapshot>> Backend::Impl::take_rows(unsigned times) {
   ASSERT(store_ != nullptr);
   if (closed_ != nullptr) return base::fail(base::Code::unavailable, "the store is closing");
   if (row_queue_ == nullptr) row_queue_ = world_.workers.open_queue("store rows");
-  return sources_.take_rows(*store_, *row_queue_, times, sizes_.bytes_in_use(), wal_bytes());
+  auto rows = sources_.take_rows(*store_, *row_queue_, times, sizes_.bytes_in_use(), wal_bytes());
+  if (!rows) return rows;
+  if (const base::Status checked = check_is_current((*rows)->applied().index); !checked) return base::fail(checked.error());
+  return rows;
 }
 
 // True: close() goes on.

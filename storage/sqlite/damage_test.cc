@@ -289,6 +289,27 @@ TEST_CASE("a page that reverts to an older version under an open store fails rea
   CHECK_GT(rejected_by_sqlite, 0);
 }
 
+TEST_CASE("no snapshot and no backup is taken of a store that has reverted to an earlier commit") {
+  Full full(5);
+  TestMember& member = full.member;
+  const std::string before = member.file("store-1/db");
+  REQUIRE(member.open());
+  member.put(201, "x");
+  REQUIRE(member.run_until_durable());
+  member.close();
+  if (member.disk().exists("store-1/db-wal").value()) REQUIRE(member.disk().remove("store-1/db-wal"));
+  REQUIRE(member.open());
+  member.overwrite("store-1/db", 0, before);
+
+  const auto snapshot = member.backend().take_snapshot();
+  REQUIRE_FALSE(snapshot.has_value());
+  CHECK_EQ(snapshot.error().code, base::Code::damaged);
+  CHECK(says(snapshot.error(), "reads as of log index 200, but was written up to 201"));
+  const auto rows = member.backend().take_rows(1);
+  REQUIRE_FALSE(rows.has_value());
+  CHECK_EQ(rows.error().code, base::Code::damaged);
+}
+
 TEST_CASE("a row that cannot be found for its removal is damage") {
   Full full(5);
   REQUIRE(full.member.open());
