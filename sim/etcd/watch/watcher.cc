@@ -139,6 +139,10 @@ void Watcher::open() {
   if (!open_gateway()) {
     rpc::ChannelOptions channel = channel_options_of(options_.library);
     if (options_.window_bytes) channel.stream_window_bytes = static_cast<std::size_t>(*options_.window_bytes);
+    if (channel_ != nullptr && channel_->is_closed()) {
+      side_read_.give_up(*channel_);
+      channel_.reset();
+    }
     if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(world_, server_.address(), channel, nullptr);
     rpc::CallOptions call;
     call.is_packed = options_.speaks_gzip;
