@@ -69,8 +69,11 @@ void MemberProgram::on_ready() {
   }
 }
 
+// Planned restarts end with the faults, also those that still wait for their turn. Otherwise the cluster would not be idle afterwards.
+bool MemberProgram::can_restart() const { return node_.host().now().since_start() < context_.plan.faults_until; }
+
 void MemberProgram::on_timer() {
-  if (node_.host().now().since_start() >= context_.plan.faults_until) return;
+  if (!can_restart()) return;
   if (tape_ != nullptr) tape_->on_planned_restart();
   server_.plan_restart();
 }

@@ -49,6 +49,7 @@ class MemberProgram final : public io::sim::Program,
   void on_failed(const base::Error& error) override;
   void on_restart_needed() override { host_.on_restart_needed(); }
   void on_timer() override;  // its flight recording would be nearly full
+  bool can_restart() const override;
   void on_restart_asked() override { context_.renewals.on_asked(id_); }
   void on_restart_permitted() override;
   void on_repair_step(node::RepairStep step) override;
