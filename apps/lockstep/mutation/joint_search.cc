@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdio>
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -224,6 +225,7 @@ void JointSearch::on_isolated(Job& job, const Isolation& isolation) {
     keep_trace(job, "without-bugs-" + std::to_string(job.seed));
     std::ofstream(traces_ / "without-bugs.log", std::ios::app) << job.replay << "\n";
     status_ = base::fail(base::Code::invalid, "a run fails without any bug; without-bugs.log and its trace are in " + traces_.string());
+    std::fprintf(stderr, "lockstep: %s\n", status_.error().detail.c_str());  // now, because the search may last for hours
     return;
   }
   if (guilty.size() > 1) {
