@@ -283,7 +283,7 @@ class Backend {
   void shrink(ShrinkWait& wait);
 
   // Of what is committed in the store's files; the tail is not in it. Batches go on while it lasts, checkpoints do not cover, and what
-  // they leave is made durable where it is.
+  // they leave is made durable where it is. Fails as `damaged` if the files have lost a commit.
   base::Result<std::unique_ptr<Snapshot>> take_snapshot();
   // The same for work off the loop, which goes through all rows `times`. It may outlive the backend.
   base::Result<std::unique_ptr<RowSnapshot>> take_rows(unsigned times);
