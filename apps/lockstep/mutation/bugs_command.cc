@@ -195,6 +195,7 @@ Searched search_jointly(const std::vector<Bug>& bugs, const JointSearch::Rivals&
     JointOptions options{seeds_of(base, arguments.seeds), static_cast<double>(arguments.cpu_seconds_max), arguments.jobs, arguments.guided};
     if (base > 0) options.state_file = results_file(arguments, "joint-" + std::to_string(base));
     std::vector<Search> searches;
+    searches.reserve(bugs.size());
     for (const Bug& bug : bugs) searches.push_back(search_for(bug, base));
     JointSearch search(copy.build(), fs::absolute(arguments.work), options, searches, rivals);
     const base::Status status = search.run([&arguments](const Search& found) {
