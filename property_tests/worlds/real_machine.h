@@ -33,6 +33,13 @@ class RealWorldUnderTest : public WorldUnderTest {
     for (int turn = 0; turn < kTurnCount; ++turn) run_turns(std::chrono::milliseconds(1));
   }
 
+ protected:
+  // Waits for running jobs and drops the others, so that their owners may be destroyed.
+  void abandon() {
+    one_.abandon();
+    two_.abandon();
+  }
+
  private:
   // Waits in the one, then asks the other: a turn without an input costs them nothing but this.
   void run_turns(base::Duration wait) {

@@ -19,6 +19,9 @@ class SecureWorldUnderTest final : public Outer {
     network_one_.secure_clients(make_trust(Outer::member()));
     network_two_.secure_clients(make_trust(Outer::other()));
   }
+  // A test may end while a worker thread runs a step of a handshake, and the networks own those steps.
+  ~SecureWorldUnderTest() override { Outer::abandon(); }
+
   const io::World& member() override { return secure_one_; }
   const io::World& other() override { return secure_two_; }
   io::Address address(std::uint16_t port) const override {

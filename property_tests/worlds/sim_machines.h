@@ -16,6 +16,13 @@ class SimWorldUnderTest : public WorldUnderTest {
   bool run_until(const std::function<bool()>& done) override { return simulation_.run_until(done, std::chrono::minutes(10)); }
   void settle() override { simulation_.run_for(std::chrono::seconds(2)); }
 
+ protected:
+  // Drops all jobs, so that their owners may be destroyed.
+  void abandon() {
+    one_.end();
+    two_.end();
+  }
+
  private:
   static constexpr std::uint64_t kSeed = 1;
   io::sim::Simulation simulation_{kSeed};
