@@ -109,6 +109,7 @@ class SteadyScenario final : public GroupScenario {
     draw_workload(decisions, per_second_ * static_cast<std::uint32_t>(kSteadyAsksUntil / std::chrono::seconds(1)),
                   {kSteadyAsksUntil, kSteadyLast}, plan);
     hasten_compactions(plan);
+    hasten_hashes(plan);
     add_first_in_calm(plan);
     return plan;
   }
@@ -123,6 +124,19 @@ class SteadyScenario final : public GroupScenario {
     if (slices * config.compaction_sleep_interval <= kSteadyAsksUntil / 4) return;
     plan.sizes.erase("compaction_batch_limit");
     plan.sizes.erase("compaction_sleep_interval_ns");
+  }
+
+  // A HashKV reads every version, one slice per disk request. With tiny slices and thousands of versions each takes seconds, and a
+  // client that sends dozens of them cannot finish within the run. Such a plan gets the default slices.
+  static void hasten_hashes(Plan& plan) {
+    constexpr std::uint64_t kTypicalRowBytes = 100;
+    constexpr std::uint64_t kSlicesMax = 1000;
+    ::etcd::ServerConfig config;
+    ASSERT(use_sizes(plan, config));
+    const std::uint64_t rows_per_slice = std::min(config.tuning.range_slice_rows, 1 + config.tuning.range_slice_bytes / kTypicalRowBytes);
+    if (plan.operations.size() / rows_per_slice <= kSlicesMax) return;
+    plan.sizes.erase("range_slice_rows");
+    plan.sizes.erase("range_slice_bytes");
   }
 
   // Ten seconds after the faults a client writes, as everywhere (progress.h, the bound `leader`): in bursts that might come late.
