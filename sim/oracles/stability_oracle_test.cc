@@ -39,6 +39,14 @@ TEST_CASE("idle members are stable, and so are members that do routine work") {
   CHECK_EQ(resting.found(), "");
 }
 
+// A watcher on a half-open connection notices that only when it sends, which may be long after the faults.
+TEST_CASE("a watcher may resume from a compacted revision in an idle cluster") {
+  Resting resting;
+  resting.marks.add(base::Mark::watch_overtaken);
+  resting.oracle.end("m1", {{{"snapshots", 2}}, {{"streams", 7}}}, resting.marks);
+  CHECK_EQ(resting.found(), "");
+}
+
 // A service's timers write while its clients are idle, so a member may first read a corrupt page long after the faults.
 TEST_CASE("an election is allowed after a member has stopped at a corrupt page") {
   Resting resting;
