@@ -122,6 +122,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'repair/seed-3083801485400-pending-record-misread',
     'repair/seed-70700166-snapshot-named-in-a-rotten-batch',
     'repair/seed-100338-snapshot-of-a-reverted-store',
+    'sparse/seed-10764033310213-quota-alarm-lost-with-the-leader',
     'sparse/seed-100053-watch-on-a-closed-channel',
     'sparse/seed-8796749115039-shutdown-outlasts-the-faults',
     'cluster/seed-150182-calls-lost-at-a-goaway',

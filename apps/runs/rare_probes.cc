@@ -20,7 +20,7 @@ constexpr RareProbe kRareProbes[] = {
     {base::Mark::store_closed_during_install, "a member is stopped in the milliseconds in which it switches to a received store"},
     {base::Mark::store_reading_cancelled, "a client cancels a backup or a hash of the store while one of its jobs runs"},
     {base::Mark::store_reading_interrupted, "a client saves a backup from a member that installs a snapshot at that moment"},
-    {base::Mark::quota_alarm_timed_out, "the cluster loses its leader just as a member proposes its NOSPACE alarm"},
+    {base::Mark::quota_alarm_timed_out, "a member proposes its NOSPACE alarm, and then has no quorum for a whole request timeout"},
     {base::Mark::lineage_proposed_again, "a leader loses its proposal of the lineage, and leads again before another one commits its own"},
     {base::Mark::restart_permission_expired, "a member is paused, or its handover stalls, just after it was permitted to restart"},
     {base::Mark::repair_fence_overtaken, "a member finds its store damaged while it installs an ordinary snapshot"},

@@ -11,6 +11,7 @@
 #include "core/api/lease.pb.h"
 #include "core/etcd/errors.h"
 #include "core/etcd/request/quota_cost.h"
+#include "core/etcd/testing/test_cluster.h"
 #include "core/etcd/testing/test_server.h"
 
 namespace etcd {
@@ -214,6 +215,20 @@ TEST_CASE("refused writes wait for the alarm together, and no longer than the re
   for (const TestServer::Call& call : calls) CHECK(QuotaServer::is_refusal(*call.status));
   CHECK_EQ(test.disarm(), 1);
   test.server.stop();
+}
+
+TEST_CASE("an alarm that was lost with the leader is proposed again to the next one") {
+  testing::TestCluster cluster(3);
+  for (const auto& member : cluster.members) member->config.quota_backend_bytes = 5120;
+  cluster.start();
+  const std::size_t leader = cluster.leader();
+  const std::size_t follower = (leader + 1) % 3;
+  REQUIRE(cluster.sim.run_until([&] { return cluster[leader].has_logged("raised the feature level"); }, 30s));
+  cluster.sim.run_for(1s);
+
+  cluster[leader].crash(io::sim::CrashKind::process_kill);
+  CHECK(QuotaServer::is_refusal(cluster.put(follower, "key", "value").status));
+  CHECK(cluster[follower].has_logged("the NOSPACE alarm is active"));
 }
 
 }  // namespace etcd

@@ -70,18 +70,29 @@ bool Quota::is_alarm_active() const {
 bool Quota::raise_alarm(QuotaWait& wait) {
   if (is_alarm_active()) return false;
   if (!is_proposed_) {
-    if (Level::alarms > context_.machine.members().level()) return false;
-    etcdserverpb::AlarmRequest request;
-    request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
-    request.set_alarm(etcdserverpb::NOSPACE);
-    request.set_memberid(context_.replica.identity().member.value());
-    if (!context_.replica.propose(encode_command(kAlarmCommand, request), {}, 0, *this)) return false;
+    if (Level::alarms > context_.machine.members().level() || !propose_alarm()) return false;
     context_.world.observer.log(io::Level::warn, "message exceeded backend quota; raising alarm", {{"quota-size-bytes", bytes_}});
     is_proposed_ = true;
     context_.timeouts.begin(*this);
   }
   waiting_.push_back(wait);
   return true;
+}
+
+bool Quota::propose_alarm() {
+  etcdserverpb::AlarmRequest request;
+  request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
+  request.set_alarm(etcdserverpb::NOSPACE);
+  request.set_memberid(context_.replica.identity().member.value());
+  if (!context_.replica.propose(encode_command(kAlarmCommand, request), {}, 0, *this)) return false;
+  context_.leadership.wait(*this);
+  return true;
+}
+
+// The old leader may have lost the proposal, and every refused write would wait for its timeout. Raising an alarm twice does no harm.
+void Quota::on_new_leader(base::MemberId /*leader*/) {
+  context_.replica.abandon(*this);
+  if (!propose_alarm()) settle();
 }
 
 void Quota::on_applied(std::string /*response*/) {
@@ -95,7 +106,7 @@ void Quota::on_applied(std::string /*response*/) {
 
 void Quota::on_refused(const base::Error& /*error*/) { settle(); }
 
-// The proposal was lost in a leader change. The next refused write tries again.
+// The proposal was lost, or there is no leader. The next refused write tries again.
 void Quota::on_expired() {
   context_.world.observer.reached(base::Mark::quota_alarm_timed_out);
   context_.replica.abandon(*this);
@@ -105,6 +116,7 @@ void Quota::on_expired() {
 void Quota::settle() {
   is_proposed_ = false;
   Expiring::unlink();
+  LeaderWait::unlink();
   context_.loop.forget(*this);
   on_end_of_turn();
 }

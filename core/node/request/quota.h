@@ -13,6 +13,7 @@
 #include "core/base/ids.h"
 #include "core/base/intrusive_list.h"
 #include "core/node/request/context.h"
+#include "core/node/request/leadership.h"
 #include "core/node/request/request_timeouts.h"
 #include "core/replica/replica.h"
 #include "io/loop.h"
@@ -28,7 +29,7 @@ class QuotaWait : public base::ListNode<QuotaWait> {
   ~QuotaWait() = default;
 };
 
-class Quota final : private replica::Proposal, private Expiring, private io::EndOfTurn {
+class Quota final : private replica::Proposal, private Expiring, private LeaderWait, private io::EndOfTurn {
  public:
   // `context` outlives it. Requires: the store is open.
   explicit Quota(Context& context);
@@ -49,9 +50,11 @@ class Quota final : private replica::Proposal, private Expiring, private io::End
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   void on_expired() override;
+  void on_new_leader(base::MemberId leader) override;
   void on_end_of_turn() override;
   void decide();
   bool is_alarm_active() const;
+  bool propose_alarm();  // false: the replica refused it
   void settle();
 
   Context& context_;
