@@ -60,7 +60,9 @@ void SteadyProgressOracle::check_commit(std::uint32_t leader, base::Duration fre
 
 void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t leader, base::Duration free_from, base::Duration now) {
   const ClusterView::Member& state = view_[member];
-  if (state.applied >= view_[leader].committed && state.is_ready && view_.follows(member, leader)) current_at_[member] = now;
+  const bool has_applied_all = state.applied >= view_[leader].committed;
+  if (has_applied_all) applied_all_at_[member] = now;
+  if (has_applied_all && state.is_ready && view_.follows(member, leader)) current_at_[member] = now;
   const base::Duration connected_at = hindrances_.pair_free_from(leader, member) + kReconnectedWithin;
   base::Duration since = std::max({free_from, connected_at, current_at_[member]});
   if (connected_at >= now || now - current_at_[member] > kBehindAfter) behind_at_[member] = now;
@@ -74,7 +76,8 @@ void SteadyProgressOracle::check_member(std::uint32_t member, std::uint32_t lead
     // Transfers to hindered members may use all of the leader's places for snapshots.
     since = std::max(since, hindrances_.free_from(hindrances_.members()) + kReconnectedWithin);
     if (now - since > kSnapshotInstalledWithin) report(member, "needs a snapshot, but installed none", now - since);
-  } else if (state.applied < view_[leader].committed) {
+  } else if (!has_applied_all) {
+    since = std::max(since, applied_all_at_[member]);
     if (now - since > kStallMax) report(member, "applied none of the committed entries", now - since);
   } else {
     // Before any member is ready, the leader of a new cluster waits for each founder's feature level (core/node/cluster/founding.h).

@@ -48,9 +48,10 @@ class SteadyProgressOracle {
   const Hindrances& hindrances_;
   const ClusterView& view_;
   Findings& findings_;
-  base::Duration leaderless_since_{};                     // the last look at which the highest term had a leader
-  std::array<base::Duration, kMembersMax> current_at_{};  // the last look at which the member had applied all that was committed
-  std::array<base::Duration, kMembersMax> behind_at_{};   // the last look at which it was hindered, or had lagged for a while
+  base::Duration leaderless_since_{};                         // the last look at which the highest term had a leader
+  std::array<base::Duration, kMembersMax> applied_all_at_{};  // the last look at which the member had applied all that was committed
+  std::array<base::Duration, kMembersMax> current_at_{};      // the last such look at which it was also ready, and followed the leader
+  std::array<base::Duration, kMembersMax> behind_at_{};       // the last look at which it was hindered, or had lagged for a while
   std::array<base::Duration, kMembersMax> log_full_since_{};
 };
 

@@ -55,6 +55,20 @@ TEST_CASE_FIXTURE(ScriptedCluster, "the first member to become ready may wait fo
   CHECK(has_found(SteadyProgressOracle::kName, "did not become ready"));
 }
 
+TEST_CASE_FIXTURE(ScriptedCluster, "a member that waits for a founder has the usual time to apply a new entry") {
+  for (const std::uint32_t member : {0U, 1U, 2U}) {
+    crash(member);
+    start(member);
+  }
+  pause(2, 10s);
+  wait(5s);
+  replicate(0, 2);
+  wait(100ms);
+  CHECK(findings.is_clean());
+  wait(1s);
+  CHECK(has_found(SteadyProgressOracle::kName, "m2 applied none"));
+}
+
 TEST_CASE_FIXTURE(ScriptedCluster, "a free quorum without a leader must campaign, and win in the end") {
   crash(0);
   std::string words;
