@@ -62,7 +62,9 @@ bool Lineage::is_new() const {
 
 LineageClaim Lineage::own_claim(base::MemberId other) const {
   LineageClaim own{.member = self(), .id = id(), .is_new = is_new()};
-  if (own.is_new) own.origin = writer_->wanted().origin;
+  // With a snapshot, a member that began empty may have joined a history of any origin.
+  const bool has_first_store = member_ != nullptr && member_->replica().store_generation() == base::StoreGeneration(1);
+  if (own.is_new || (writer_ && has_first_store)) own.origin = writer_->wanted().origin;
   if (members() == nullptr) return own;
   if (members()->lineage().id() != 0) own.origin = members()->lineage().origin();
   own.knows_other = members()->is_published(other);
@@ -155,10 +157,9 @@ void Lineage::advance() {
     record.is_superseded = false;
     world_.observer.log(io::Level::info, "adopted the cluster's lineage", {{"lineage", base::hex(record.id)}});
   }
-  if (record.stage == LineageStage::is_new && (is_publication_due_ || !is_new())) {
-    record.stage = LineageStage::published;
-    record.origin = 0;
-  }
+  if (record.stage == LineageStage::is_new && (is_publication_due_ || !is_new())) record.stage = LineageStage::published;
+  // A founder that is down can keep the feature level too low for a lineage. Until there is one, only the records have the origin.
+  if (record.stage == LineageStage::published && record.id != 0) record.origin = 0;
   writer_->write(record);
 
   const bool may_return_as_new = record.stage == LineageStage::published && writer_->durable().stage != LineageStage::published;

@@ -34,7 +34,7 @@ bool is_lineage_file(std::string_view name) {
 std::vector<std::string> lineage_files_of(const LineageRecord& record) {
   std::vector<std::string> names;
   if (record.id != 0) names.push_back(std::string(kIdFile) + base::hex(record.id));
-  if (record.stage == LineageRecord::Stage::is_new) names.push_back(std::string(kNewFile) + base::hex(record.origin));
+  if (record.stage == LineageRecord::Stage::is_new || record.origin != 0) names.push_back(std::string(kNewFile) + base::hex(record.origin));
   if (record.stage == LineageRecord::Stage::published) names.emplace_back(kPublishedFile);
   if (record.is_superseded) names.emplace_back(kSupersededFile);
   return names;
@@ -80,10 +80,7 @@ base::Result<LineageRecord> read_lineage(io::Disk& disk) {
     record.id = number_after(kIdFile, name).value_or(record.id);
     record.is_superseded = record.is_superseded || name == kSupersededFile;
   }
-  if (std::find(names->begin(), names->end(), kPublishedFile) != names->end()) {
-    record.stage = LineageRecord::Stage::published;
-    record.origin = 0;
-  }
+  if (std::find(names->begin(), names->end(), kPublishedFile) != names->end()) record.stage = LineageRecord::Stage::published;
   return record;
 }
 

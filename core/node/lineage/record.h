@@ -22,7 +22,7 @@ struct LineageRecord {
     published,  // it may have
   };
   Stage stage = Stage::unknown;
-  std::uint64_t origin = 0;    // only while it is new
+  std::uint64_t origin = 0;    // 0: unknown, or the member is published and has a lineage
   std::uint64_t id = 0;        // 0: it has applied none
   bool is_superseded = false;  // members of another history have called this one, which it founded alone
 

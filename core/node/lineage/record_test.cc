@@ -30,6 +30,7 @@ TEST_CASE_FIXTURE(RecordedMachine, "each lineage record has its documented names
   CHECK(read_lineage(disk()).value() == LineageRecord());
   const std::vector<std::pair<LineageRecord, std::vector<std::string>>> steps = {
       {{Stage::is_new, 0xab, 0, false}, {"new-ab"}},
+      {{Stage::published, 0xab, 0, false}, {"new-ab", "published"}},
       {{Stage::published, 0, 0xcd, false}, {"id-cd", "published"}},
       {{Stage::published, 0, 0xcd, true}, {"id-cd", "published", "superseded"}},
       {{Stage::published, 0, 0xef, false}, {"id-ef", "published"}},
@@ -46,7 +47,7 @@ TEST_CASE_FIXTURE(RecordedMachine, "each lineage record has its documented names
 TEST_CASE_FIXTURE(RecordedMachine, "a member that crashed while it recorded its publication is not new") {
   REQUIRE(write_lineage(disk(), {.stage = LineageRecord::Stage::is_new, .origin = 7}).has_value());
   create("published");
-  CHECK(read_lineage(disk()).value() == LineageRecord{.stage = LineageRecord::Stage::published});
+  CHECK(read_lineage(disk()).value() == LineageRecord{.stage = LineageRecord::Stage::published, .origin = 7});
 }
 
 TEST_CASE_FIXTURE(RecordedMachine, "other files in the lineage directory are neither read nor removed") {
