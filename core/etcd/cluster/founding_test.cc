@@ -2,11 +2,15 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "core/api/auth.pb.h"
 #include "core/etcd/testing/test_cluster.h"
+#include "core/node/forwarding/paths.h"
 #include "core/node/level_list.h"
+#include "core/node/lineage/claim.h"
+#include "core/peer/lineage_guard.h"
 
 namespace etcd {
 namespace {
@@ -36,6 +40,40 @@ TEST_CASE("each member of a new cluster accepts every request as soon as it is r
     REQUIRE(cluster.sim.run_until([&] { return cluster[member].ready; }, 10s));
     CHECK_EQ(add_founding_role(cluster, member), "");
   }
+}
+
+TEST_CASE("the leader waits for a founder that restarts before it has reported its level") {
+  TestCluster cluster(3);
+  for (const auto& member : cluster.members) member->start();
+  const auto leads = [](const auto& member) { return member->has_logged("became leader"); };
+  REQUIRE(cluster.sim.run_until([&] { return std::ranges::any_of(cluster.members, leads); }, 10s));
+  const std::size_t leader = leads(cluster.members[0]) ? 0 : leads(cluster.members[1]) ? 1 : 2;
+  testing::TestMember& founder = cluster[(leader + 1) % 3];
+  founder.crash(io::sim::CrashKind::process_kill);
+  cluster.sim.run_for(500ms);
+  founder.restart();
+  REQUIRE(cluster.sim.run_until([&] { return cluster[leader].ready; }, 10s));
+  CHECK_EQ(add_founding_role(cluster, leader), "");
+}
+
+TEST_CASE("a cluster that began empty rejects a restored member, even while its level allows no lineage") {
+  TestCluster cluster(3);
+  cluster[2].config.understood_level = node::Level::first;
+  cluster.start();
+  SUBCASE("in its first process") {}
+  SUBCASE("after a restart") {
+    cluster[0].crash(io::sim::CrashKind::power_loss);
+    cluster[0].restart();
+    REQUIRE(cluster.sim.run_until([&] { return cluster[0].ready; }, 10s));
+  }
+  const node::LineageClaim restored{.member = base::MemberId(9), .origin = 77, .is_new = true};
+  rpc::CallOptions options;
+  options.metadata.push_back({std::string(peer::kLineageName), node::encode_claim(restored)});
+  rpc::Channel channel(cluster.client.world(), cluster[0].config.listen_peer[0], rpc::ChannelOptions(), nullptr);
+  testing::TestServer::Call call;
+  channel.unary(node::kPeerLevelPath, {}, options, call);
+  REQUIRE(cluster.sim.run_until([&] { return call.status.has_value(); }, 10s));
+  CHECK_NE(call.status->message.find("began with other data"), std::string::npos);
 }
 
 TEST_CASE("a founder of an earlier release keeps the level down if it is present, and stops if it comes late") {

@@ -7,9 +7,12 @@ namespace node {
 
 namespace {
 
-// The n-th round waits n times as long. A founder that has connected and stays silent for all of them keeps the level where it is.
+// The n-th round waits n times as long.
 constexpr base::Duration kFoundingRoundTimeout = std::chrono::seconds(1);
 constexpr std::uint32_t kFoundingRoundsMax = 3;
+// A founder that has connected, and then does not respond for this long, keeps the level where it is. This is a time and not a number of
+// rounds, because a round fails at once while a founder restarts.
+constexpr base::Duration kFounderWaitMax = std::chrono::seconds(6);
 
 }  // namespace
 
@@ -47,6 +50,7 @@ void Founding::on_timer() {
   // Until a leader has applied an entry of its own term, its state may lack a publication that is committed.
   if (status.role != raft::Role::leader || status.applied_term != status.term) return poll_later();
   round_.follow(peers_of(context_.replica.configuration(), context_.replica.identity().member));
+  if (round_count_ == 0) first_round_at_ = context_.world.clock.now();
   round_count_ = std::min(round_count_ + 1, kFoundingRoundsMax);
   round_.ask(level_.path, {}, round_count_ * kFoundingRoundTimeout);
 }
@@ -56,7 +60,7 @@ void Founding::on_round_over(std::vector<PeerResponse> responses) {
   for (const PeerResponse& response : responses) {
     if (!response.answer && !response.is_unimplemented) {
       if (!member_.has_seen(response.member)) continue;
-      if (round_count_ < kFoundingRoundsMax) return poll_later();
+      if (context_.world.clock.now() < first_round_at_ + kFounderWaitMax) return poll_later();
     }
     lowest = std::min(lowest, understood_level(response.answer));
   }

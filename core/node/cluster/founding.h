@@ -53,6 +53,7 @@ class Founding final : private io::Timer, private PeerRoundListener, private rep
   FoundingListener& listener_;
   PeerRound round_;
   std::uint32_t round_count_ = 0;
+  base::Instant first_round_at_;  // valid once a round has begun
   bool is_over_ = false;
 };
 
