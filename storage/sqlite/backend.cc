@@ -198,6 +198,7 @@ class Backend::Impl final : public JobListener, public io::EndOfTurn, private So
   std::vector<std::unique_ptr<Batch>> freeing_;  // likewise, larger than a turn can free, and nobody looks at them any more
   base::StoreMark durable_;
   base::LogIndex stored_;  // the last entry in the store's files
+  base::LogIndex wanted_durable_;  // the last entry that was applied at a call of want_durable()
   Sizes sizes_;            // as of the last job
   SpaceGuard room_{options_};    // likewise
   bool refuses_data_ = false;       // for want of room; the operator was told
@@ -357,6 +358,7 @@ bool Backend::Impl::has_something_new() const {
 
 void Backend::Impl::want_durable() {
   if (!has_something_new()) return;
+  wanted_durable_ = tail_->applied().index;
   flush_is_due_ = true;
   checkpoint_is_due_ = true;
   sync_is_due_ = true;
@@ -456,6 +458,11 @@ void Backend::Impl::forget_batch() {
     retired_.push_back(tail_->take_oldest());
     ask_for_end_of_turn();
     stored_ = retired_.back()->applied.index;
+    // A checkpoint may have ended since want_durable(), without the entries that were still in memory.
+    if (durable_.applied < wanted_durable_) {
+      checkpoint_is_due_ = true;
+      sync_is_due_ = true;
+    }
     clean_bytes_ = writer_->last_bulk_bytes();
     bulk_bytes_ += clean_bytes_;
     written_bytes_ += retired_.back()->value_bytes() - clean_bytes_;

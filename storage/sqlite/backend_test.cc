@@ -227,6 +227,22 @@ TEST_CASE("discarded rows leave the store and not the state") {
   CHECK(member.backend().state() == state);
 }
 
+TEST_CASE("a request for durability is served, whatever the store is doing for an earlier one") {
+  for (int steps = 0; steps < 20; ++steps) {
+    CAPTURE(steps);
+    io::sim::Simulation sim(5);
+    TestMember member(sim, {});
+    REQUIRE(member.open());
+    member.put(1, "one");
+    member.backend().want_durable();
+    for (int step = 0; step < steps && member.mark().applied == base::LogIndex(0); ++step) sim.step();
+    member.put(2, "two");
+    member.backend().want_durable();
+    sim.run_for(100ms);
+    CHECK_EQ(member.mark().applied, base::LogIndex(2));
+  }
+}
+
 TEST_CASE("the mark moves after some time, or when the log asks for it") {
   io::sim::Simulation sim(5);
   TestMember member(sim, {});
