@@ -192,6 +192,14 @@ void Acceptor::forget(Incoming& incoming) {
   ASSERT(count == 1);
 }
 
+// A member receives one snapshot at a time. A deposed leader that hangs, or has lost power, would keep that place until its timeout.
+void Acceptor::end_snapshots_before(base::Term term) {
+  for (auto next = incoming_.begin(); next != incoming_.end();) {
+    Incoming& incoming = *(next++)->second;
+    if (incoming.awaits_snapshot_before(term)) end(incoming, rpc::StatusCode::aborted, "a later leader offers its snapshot");
+  }
+}
+
 void Acceptor::on_sense(Incoming& incoming) {
   incoming.on_sense();
   complaints_.erase(incoming.from());

@@ -65,6 +65,7 @@ class Acceptor final {
   // For its streams. The first two destroy the stream.
   void end(Incoming& incoming, rpc::StatusCode code, const std::string& why);
   void forget(Incoming& incoming);
+  void end_snapshots_before(base::Term term);
   void on_sense(Incoming& incoming);  // something of it could be read
   const io::World& world() const { return world_; }
   const Options& options() const { return options_; }

@@ -29,6 +29,8 @@ class Incoming : public rpc::StreamReceiver {
   void on_sense() { heard_at_ = clock_.now(); }  // something of it could be read
   bool was_heard_within(base::Duration time) const { return clock_.now() - heard_at_ <= time; }
   virtual void tell() {}  // a receipt, though it is not due
+  // Whether it waits for more of a snapshot that the leader of an earlier term sends.
+  virtual bool awaits_snapshot_before(base::Term /*term*/) const { return false; }
 
  protected:
   void on_room() override {}

@@ -46,6 +46,7 @@ void SnapshotReceiver::on_announced(const raft::Message& message) {
   const auto* const snapshot = std::get_if<raft::Snapshot>(&message);
   if (snapshot == nullptr) return refuse("received a message on the wrong connection: " + raft::to_text(message));
   if (stage_ != Stage::waiting) return refuse("a new snapshot began before the previous one was complete");
+  acceptor_.end_snapshots_before(snapshot->term);
   bool is_gone = false;
   is_gone_ = &is_gone;
   std::unique_ptr<replica::SnapshotSink> sink = acceptor_.listener().on_snapshot_offered(from_, *snapshot);
@@ -54,6 +55,7 @@ void SnapshotReceiver::on_announced(const raft::Message& message) {
   if (sink == nullptr) return acceptor_.end(*this, rpc::StatusCode::unavailable, "the member cannot accept a snapshot now");
   sink_ = std::move(sink);
   announced_ = snapshot->last;
+  announced_in_ = snapshot->term;
   stage_ = Stage::taking;
   began_at_ = acceptor_.world().clock.now();
   measures().received_snapshots.begin(began_at_);

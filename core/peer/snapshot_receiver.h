@@ -34,6 +34,7 @@ class SnapshotReceiver final : public Incoming, private io::Timer, private io::C
 
   void on_message(std::string_view packet) override;
   void on_half_close() override;
+  bool awaits_snapshot_before(base::Term term) const override { return stage_ == Stage::taking && announced_in_ < term; }
   void on_timer() override;
   void complete(base::Status status) override;  // the sink's
 
@@ -54,6 +55,7 @@ class SnapshotReceiver final : public Incoming, private io::Timer, private io::C
   base::Instant receipt_at_;
   base::Instant heard_at_;   // the last packet, or when the sink last became idle
   base::EntryId announced_;  // its last entry
+  base::Term announced_in_;  // its sender's term
   SnapshotEnd arrived_;      // so far
   // For its measures.
   base::Instant began_at_;    // taking

@@ -9,10 +9,11 @@ namespace {
 
 const Hello kSnapshotHello{kProtocolVersion, kCluster, base::MemberId(2), base::MemberId(1)};
 
-// Calls member 1 in the name of member 2.
+// Calls member 1 in the name of member 2 or 3.
 struct Giver {
-  Giver() : group(2), outside(group.sim.add_node("outside")) {
+  Giver() : group(3), outside(group.sim.add_node("outside")) {
     group.crash(2, io::sim::CrashKind::process_kill);
+    group.crash(3, io::sim::CrashKind::process_kill);
     group.recorder(1).on_offer = [this]() {
       sinks.push_back(std::make_shared<SinkLog>());
       return std::make_unique<TestSink>(group.node(1).world(), plan, sinks.back());
@@ -25,8 +26,8 @@ struct Giver {
 };
 
 template <typename What>
-std::string snapshot_packet(const What& what) {
-  PacketWriter writer(kSnapshotHello.salt(Lane::snapshots), 1U << 20U);
+std::string snapshot_packet(const What& what, const Hello& hello = kSnapshotHello) {
+  PacketWriter writer(hello.salt(Lane::snapshots), 1U << 20U);
   writer.begin(what);
   return std::string(writer.next());
 }
@@ -163,6 +164,26 @@ TEST_CASE("a newer snapshot of the same sender takes the place of the older one,
   second.channel->send(second, snapshot_packet(SnapshotEnd{}));
   CHECK_EQ(second.fate(), rpc::Status{});
   CHECK(giver.sinks.back()->is_whole);
+}
+
+TEST_CASE("the snapshot of a later leader ends the transfer of an earlier one, but not the reverse") {
+  for (const std::uint64_t term : {8U, 10U}) {
+    CAPTURE(term);
+    Giver giver;
+    const Hello other_hello{kProtocolVersion, kCluster, base::MemberId(3), base::MemberId(1)};
+    Stranger first(giver.group, giver.outside, 1), second(giver.group, giver.outside, 1);
+    first.call(Lane::snapshots, metadata_of(kSnapshotHello));
+    REQUIRE(first.is_let_in());
+    first.channel->send(first, snapshot_packet(kSnapshot));
+    REQUIRE(giver.group.until([&] { return giver.sinks.size() == 1; }));
+    second.call(Lane::snapshots, metadata_of(other_hello));
+    REQUIRE(second.is_let_in());
+    const raft::Message offer = raft::Snapshot{base::Term(term), entry_id(8, 900), sample_configuration()};
+    second.channel->send(second, snapshot_packet(offer, other_hello));
+    REQUIRE(giver.group.until([&] { return giver.sinks.size() == 2; }));
+    CHECK_EQ(giver.sinks[0]->is_alive, term < 9);
+    if (term > 9) CHECK_EQ(first.fate(), rpc::Status{rpc::StatusCode::aborted, "a later leader offers its snapshot"});
+  }
 }
 
 TEST_CASE("pieces do not go on the other lanes") {
