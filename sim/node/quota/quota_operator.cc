@@ -47,6 +47,8 @@ void QuotaOperator::go_on() {
     lines_.pop_front();
     is_finished_ = lines_.empty();
   }
+  // Each member that is down for good costs a timeout per line, so a backlog from the faults could last longer than the run.
+  while (!is_on_line_ && is_calm() && lines_.size() > 1 && lines_.front().at < faults_until_) lines_.pop_front();
   base::Instant next = next_at_;
   if (acts_.empty()) {
     if (lines_.empty() && !is_calm()) next = base::Instant(faults_until_);
