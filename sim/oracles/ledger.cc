@@ -62,7 +62,8 @@ void Ledger::on_event(std::string_view name, const io::Event& event) {
     on_recovered(name, member(name), *recovered);
   } else if (const auto* installed = std::get_if<io::Installed>(&event)) {
     member(name).generation = installed->store.generation;
-    member(name).is_store_spoilt = false;
+    // A fault may hit the new store as soon as the WAL names it, which is before this event.
+    if (installed->store.generation > member(name).corrupted_generation) member(name).is_store_spoilt = false;
   }
 }
 

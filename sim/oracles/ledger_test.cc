@@ -200,6 +200,13 @@ TEST_CASE("ledger: a member is not whole as long as something is spoilt that it 
     group.say("m1", io::Installed{id(1, 2), {base::StoreGeneration(2), base::LogIndex(2)}, {}});
     CHECK(group.ledger.is_whole("m1"));
   }
+  SUBCASE("a received store that is corrupted while it is installed") {
+    const base::StoreMark received{base::StoreGeneration(2), base::LogIndex(2)};
+    group.say("m1", io::WroteStart{"wal/9.log", 0, "reset", id(1, 2), received, true});
+    group.ledger.on_store_spoilt("m1");
+    group.say("m1", io::Installed{id(1, 2), received, {}});
+    CHECK_EQ(group.ledger.losses("m1"), Losses{Loss::store});
+  }
   SUBCASE("one that opens its store has not looked at everything") {
     group.ledger.on_store_spoilt("m1");
     group.recover("m1", id(1, 2), 1);
