@@ -148,6 +148,11 @@ void Client::on_status(const rpc::Status& status) {
     gives_up_channel_ = true;
     go_elsewhere(asked_.number);
   }
+  // A full store refuses each write of a backlog, and each refusal may lead to a broken member and its timeout. That could outlast the run.
+  const bool is_overdue = options_.roams_until && asked_.at < options_.calm_from && world_.clock.now() >= base::Instant(options_.calm_from);
+  if (is_overdue && status.code == rpc::StatusCode::resource_exhausted) {
+    std::erase_if(operations_, [this](const ClientOperation& operation) { return operation.at < options_.calm_from; });
+  }
   // Who has one server asks again only when that has told him to, or does not run yet.
   const bool is_turned_away = status.code == rpc::StatusCode::resource_exhausted || status.message.ends_with("connection refused");
   if (options_.roams_until ? is_no_answer(status) : is_turned_away) insist();
