@@ -550,7 +550,12 @@ void KvOracle::on_out_of_range(const Request& request, const std::string& text) 
   if (request.operation.kind == OperationKind::txn) return on_read_txn_refused(request, text);
   // A stream that has said something keeps to its revision, which may be overtaken; whatever else names none has no such excuse.
   const bool has_begun = !request.stream.merged().kvs().empty();
-  const std::int64_t oldest = has_begun && request.wire.revision == 0 ? request.floor : request.wire.revision;
+  std::int64_t oldest = request.wire.revision;
+  if (has_begun && request.wire.revision == 0) {
+    // A serializable stream may read from a member that lags. Only the keys that it has sent show how far that member was.
+    oldest = may_be_stale(request) ? 1 : request.floor;
+    for (const auto& kv : request.stream.merged().kvs()) oldest = std::max(oldest, kv.mod_revision());
+  }
   if (oldest == 0 || oldest >= model_.compacted()) accuse(request, "the member rejected a revision that was already visible: " + text);
 }
 
