@@ -490,6 +490,22 @@ TEST_CASE("a stream of the newest revision may be overtaken by a compaction once
   }
 }
 
+TEST_CASE("a serializable stream may have begun below a compaction that every client has seen") {
+  for (const bool is_serializable : {true, false}) {
+    CAPTURE(is_serializable);
+    KvOracleFixture f;
+    f.put(1, "a");
+    etcdserverpb::RangeStreamResponse message;
+    *message.mutable_range_response()->add_kvs() = f.right_range("a", 2).kvs(0);
+    f.put(2, "b");
+    f.compact(3, "compact 0");
+    Request late = f.send(4, is_serializable ? "stream a * serializable" : "stream a *");
+    f.oracle.on_part(late, message.SerializeAsString());
+    f.oracle.on_error(late, {rpc::StatusCode::out_of_range, "compacted"});
+    CHECK_EQ(f.is_clean(), is_serializable);
+  }
+}
+
 TEST_CASE("HashKV is the number of the model, at the revision that was asked for and a compaction that there was") {
   struct Case { const char* name; std::int64_t header, revision, compacted; std::uint32_t changed; bool is_right; };
   const Case cases[] = {
