@@ -124,6 +124,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'repair/seed-100338-snapshot-of-a-reverted-store',
     'sparse/seed-10764033310213-quota-alarm-lost-with-the-leader',
     'lineage/seed-11620703132930-founder-restarts-during-the-poll',
+    'disaster/seed-8505170300138-power-lost-during-the-restore',
     'sparse/seed-100053-watch-on-a-closed-channel',
     'sparse/seed-8796749115039-shutdown-outlasts-the-faults',
     'cluster/seed-150182-calls-lost-at-a-goaway',

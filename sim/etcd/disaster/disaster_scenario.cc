@@ -57,16 +57,29 @@ constexpr base::Duration kLossAt = seconds(7);
   return config;
 }
 
-// Restores `backup` unless it is empty, and then runs the server. It keeps its events from the Raft oracles.
+// Removes what an interrupted restore has left, as its operator would.
+base::Status remove_contents(io::Disk& disk, const std::string& directory) {
+  const base::Result<std::vector<std::string>> names = disk.list(directory);
+  if (!names) return {};  // it is a file
+  const std::string prefix = directory.empty() ? "" : directory + "/";
+  for (const std::string& name : *names) {
+    if (base::Status emptied = remove_contents(disk, prefix + name); !emptied) return emptied;
+    if (base::Status removed = disk.remove(prefix + name); !removed) return removed;
+  }
+  return {};
+}
+
+// Restores `backup` unless `is_restored` is set, and then runs the server. It keeps its events from the Raft oracles.
 class RestoredMember final : public io::sim::Program, io::Observer, io::Job, node::RestoreTimeouts, node::ServerListener {
  public:
-  RestoredMember(const io::World& machine, ::etcd::ServerConfig config, std::string backup, MemberHost& host,
+  RestoredMember(const io::World& machine, ::etcd::ServerConfig config, std::string backup, bool& is_restored, MemberHost& host,
                  std::function<void()> on_fenced)
       : on_fenced_(std::move(on_fenced)),
         observer_(machine.observer),
         world_{machine.clock, machine.loop, machine.disk, machine.network, machine.random, machine.workers, *this},
         config_(std::move(config)),
         backup_(std::move(backup)),
+        is_restored_(is_restored),
         host_(host),
         queue_(world_.workers.open_queue("restore")) {
     queue_->submit(*this);
@@ -74,7 +87,9 @@ class RestoredMember final : public io::sim::Program, io::Observer, io::Job, nod
 
  private:
   void run() override {
-    if (backup_.empty()) return;
+    if (is_restored_) return;
+    status_ = remove_contents(world_.disk, "");
+    if (!status_) return;
     bbolt::MemorySource source(backup_);
     const ::etcd::RestorePlan plan{node::initial_ids(config_), 0, node::store_options(config_.tuning), node::log_options(config_.tuning)};
     const base::Result<::etcd::BackupFile> file = ::etcd::BackupFile::open(source);
@@ -83,6 +98,7 @@ class RestoredMember final : public io::sim::Program, io::Observer, io::Job, nod
     status_ = restored ? node::write_lineage(world_.disk, {.stage = node::LineageRecord::Stage::published}) : base::fail(restored.error());
   }
   void finished() override {
+    is_restored_ = status_.has_value();
     node::ServerListener& listener = *this;
     status_ ? server_.emplace(world_, config_, listener).start() : host_.on_failed(status_.error());
   }
@@ -104,6 +120,7 @@ class RestoredMember final : public io::sim::Program, io::Observer, io::Job, nod
   const io::World world_;
   const ::etcd::ServerConfig config_;
   const std::string backup_;
+  bool& is_restored_;
   MemberHost& host_;
   const std::unique_ptr<io::WorkQueue> queue_;
   base::Status status_;
@@ -220,7 +237,7 @@ class DisasterRun final : public Tenant {
     ::etcd::testing::TestBackup backup;
     backup.put("a", !disaster_.is_loss && member == disaster_.member ? "wrong" : "right").put("b", "right");
     return std::make_unique<RestoredMember>(
-        node.world(), std::move(config), restored_.insert(member).second ? backup.file.bytes() : "", host, [this, member] {
+        node.world(), std::move(config), backup.file.bytes(), is_restored_[member], host, [this, member] {
           if (member != disaster_.member)
             disaster_.findings.safety("fence", "member " + member_name(member) + " gave up a store that had not diverged");
         });
@@ -248,7 +265,7 @@ class DisasterRun final : public Tenant {
 
  private:
   Disaster disaster_;
-  std::set<std::uint32_t> restored_;
+  std::map<std::uint32_t, bool> is_restored_;  // by member
 };
 
 class DisasterScenario final : public Scenario {
