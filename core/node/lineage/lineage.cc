@@ -16,6 +16,7 @@ namespace {
 
 using LineageStage = LineageRecord::Stage;
 
+constexpr int kStalledRecordTimeouts = 3;  // election timeouts
 constexpr const char* kCorruptClaim = "the caller's lineage was corrupted in transit";
 
 base::Error superseded_by(const std::string& caller) {
@@ -114,6 +115,7 @@ LineageRecord Lineage::first_record() const {
 void Lineage::prepare_publication() {
   if (!is_on()) return listener_.on_publication_allowed();
   is_publication_due_ = true;
+  waiting_since_ = world_.clock.now();
   on_timer();
 }
 
@@ -131,8 +133,25 @@ void Lineage::on_timer() {
   // A member that waits to publish itself has a leader, and notices the lineage without a long delay.
   const base::Duration interval = is_publication_due_ ? config_.heartbeat_interval / 10 : config_.election_timeout;
   world_.clock.arm(*this, world_.clock.now() + interval);
-  if (!is_publication_due_) poll_if_leaderless();
+  if (is_publication_due_) transfer_leadership_if_stalled();
+  else poll_if_leaderless();
   advance();
+}
+
+// The members of a new cluster wait for their leader's publication, and that waits for its record. Nothing is written to the WAL meanwhile,
+// so the replica cannot notice that the leader's disk has stalled.
+void Lineage::transfer_leadership_if_stalled() {
+  const base::Instant now = world_.clock.now();
+  if (writer_->durable() == writer_->wanted()) waiting_since_ = now;
+  if (now - waiting_since_ < kStalledRecordTimeouts * config_.election_timeout) return;
+  replica::Replica& replica = member_->replica();
+  if (replica.status().role != raft::Role::leader) return;
+  const base::MemberId successor = replica.successor();
+  if (successor == base::MemberId::none) return;
+  waiting_since_ = now;
+  world_.observer.log(io::Level::warn, "disk has stalled while recording the lineage; transferring leadership",
+                      {{"transferee-member-id", to_text(successor)}});
+  replica.transfer_leadership(successor);
 }
 
 bool Lineage::is_drawing_due() const {

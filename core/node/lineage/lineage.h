@@ -94,6 +94,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer, private repl
   void advance();
   void draw_if_leader();
   void poll_if_leaderless();
+  void transfer_leadership_if_stalled();
   void note_caller(const peer::Hello& hello, const rpc::CallContext& call);
 
   const io::World& world_;
@@ -107,6 +108,7 @@ class Lineage final : public peer::LineageGuard, private io::Timer, private repl
   base::Term proposed_in_;               // the term of the last proposal, unless that was refused
   bool is_running_ = false;              // from start() until stop()
   bool is_publication_due_ = false;
+  base::Instant waiting_since_;  // for the record, while the publication is due
   bool was_leaderless_ = false;
   std::set<base::MemberId> strangers_;  // callers that know this member, although its cluster never had them
   std::string stranger_;                // the one that superseded this member, for the operator
