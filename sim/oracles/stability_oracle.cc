@@ -34,9 +34,9 @@ bool is_trouble(base::Mark mark) {
       read_asked_again, message_lost_for_room, snapshot_waits_for_another, snapshot_not_taken, snapshot_failed, snapshot_needless,
       snapshot_declined, snapshot_declined_busy, snapshot_outlived_by_log, log_cut_under_snapshot, snapshot_address_again, snapshot_stalled,
       snapshot_receiver_silent, snapshot_sender_silent, snapshot_sink_failed,
-      // throttled or rejected requests
-      proposal_beyond_uncommitted, gate_unapplied, gate_kept, proposals_slowed, answer_waits_for_memory, stream_waits_for_memory,
-      call_refused_for_memory, connection_ended_for_memory, peer_silent, lane_opened_anew, watch_without_leader,
+      // throttled or rejected requests; SteadyProgressOracle judges the log's two gates, which leases that expire together can close
+      proposal_beyond_uncommitted, proposals_slowed, answer_waits_for_memory, stream_waits_for_memory, call_refused_for_memory,
+      connection_ended_for_memory, peer_silent, lane_opened_anew, watch_without_leader,
       // disks
       log_segment_put_off, log_spare_given_up, log_failed_idle, store_without_space, store_snapshot_cut_off};
   return std::find(std::begin(kTrouble), std::end(kTrouble), mark) != std::end(kTrouble);

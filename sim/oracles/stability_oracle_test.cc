@@ -47,6 +47,14 @@ TEST_CASE("a watcher may resume from a compacted revision in an idle cluster") {
   CHECK_EQ(resting.found(), "");
 }
 
+TEST_CASE("leases that expire together may fill a tiny log for a moment") {
+  Resting resting;
+  resting.marks.add(base::Mark::gate_kept);
+  resting.marks.add(base::Mark::gate_unapplied);
+  resting.oracle.end("m1", {{{"snapshots", 2}}, {{"streams", 7}}}, resting.marks);
+  CHECK_EQ(resting.found(), "");
+}
+
 // A service's timers write while its clients are idle, so a member may first read a corrupt page long after the faults.
 TEST_CASE("an election is allowed after a member has stopped at a corrupt page") {
   Resting resting;
