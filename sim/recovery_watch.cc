@@ -82,7 +82,8 @@ void RecoveryWatch::on_event(std::uint32_t member, const io::Event& event) {
 void RecoveryWatch::on_probe(std::uint32_t member, base::Mark probe) {
   if (is_overload(probe)) hindrances_.hinder_cluster(now());
   // A client may have asked for a transfer to a hindered member, which holds writes back for an election timeout.
-  if (probe == base::Mark::proposal_while_handing_over) hindrances_.hinder_clients(now());
+  // Forwarded writes reach only the second of these probes.
+  if (probe == base::Mark::proposal_while_handing_over || probe == base::Mark::transfer_given_up) hindrances_.hinder_clients(now());
   needless_.on_probe(member, probe, now());
   if (probe == base::Mark::gate_kept) steady_.on_log_full(member, now());
 }

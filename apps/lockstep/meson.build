@@ -126,6 +126,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'lineage/seed-11620703132930-founder-restarts-during-the-poll',
     'disaster/seed-8505170300138-power-lost-during-the-restore',
     'cluster/seed-886700566596-disk-hangs-before-the-first-publication',
+    'checks/seed-16570138507729-forwarded-write-waits-for-a-transfer',
     'sparse/seed-100053-watch-on-a-closed-channel',
     'sparse/seed-8796749115039-shutdown-outlasts-the-faults',
     'cluster/seed-150182-calls-lost-at-a-goaway',
