@@ -16,6 +16,8 @@ class ReplayHook {
  public:
   virtual ~ReplayHook() = default;
 
+  // For code that a replay must not run. Its result still passes through one of the functions below.
+  virtual bool is_replaying() const { return false; }
   // A recording stores `found`, so it must not be a secret. A replay returns the stored value.
   virtual std::uint64_t number(std::uint64_t found) { return found; }
   virtual std::string text(std::string found) { return found; }

@@ -2,7 +2,7 @@
 etcd_deps = [node_dep, mvcc_dep, bbolt_dep, crypt_dep]
 etcd_sources = files(
   'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'txn_decoder.cc', 'validation.cc',
-  'auth/auth_query.cc', 'auth/auth_service.cc', 'auth/jwt.cc', 'auth/jwt_keys.cc', 'auth/jwt_options.cc', 'auth/jwt_signature.cc',
+  'auth/auth_query.cc', 'auth/auth_service.cc', 'auth/jwt.cc', 'auth/jwt_options.cc',
   'auth/login.cc', 'auth/password_queue.cc', 'auth/passwords.cc',
   'backup/backup_writer.cc', 'backup/json_text.cc', 'backup/lease_order.cc', 'backup/records.cc', 'backup/records_hash.cc',
   'backup/small_buckets.cc',

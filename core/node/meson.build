@@ -1,4 +1,4 @@
-# One library; a line or more for each of its folders (docs/architecture.md).
+# A line or more for each of its folders (docs/architecture.md).
 node_deps = [replica_dep, rpc_dep, peer_dep, sqlite_backend_dep, api_dep, crypto_dep, json_dep]
 node_lib = static_library('lockstep_node',
   'answer.cc', 'command.cc', 'config.cc', 'errors.cc', 'group.cc', 'ids.cc', 'level.cc', 'repairs.cc', 'version.cc',
@@ -34,7 +34,12 @@ node_lib = static_library('lockstep_node',
   'repair/store_repair.cc', 'repair/successors.cc', 'repair/survey.cc',
   'restart/planned_restart.cc',
   kwargs: library_settings, dependencies: node_deps)
-node_dep = declare_dependency(link_with: node_lib, include_directories: root_inc, dependencies: node_deps)
+# Verifies tokens, and keeps them out of recordings.
+credentials_lib = static_library('lockstep_credentials',
+  'jwt/jwt_claims.cc', 'jwt/jwt_keys.cc', 'jwt/jwt_signature.cc',
+  'redaction/hpack.cc', 'redaction/http1.cc', 'redaction/http2.cc', 'redaction/query.cc', 'redaction/redaction.cc',
+  kwargs: library_settings, dependencies: node_deps)
+node_dep = declare_dependency(link_with: [node_lib, credentials_lib], include_directories: root_inc, dependencies: node_deps)
 
 json_test_proto = custom_target('json_test_proto', input: 'gateway/standard_json_test.proto',
   output: ['standard_json_test.pb.cc', 'standard_json_test.pb.h'],

@@ -19,12 +19,12 @@ std::string url_text(std::string_view bytes) {
 
 // The header, a line end, and the claims; signed.
 void check_signed(std::string_view bytes, const etcd::TokenProvider& provider) {
-  static const etcd::JwtMethod& method = *etcd::find_jwt_method("HS256");
-  static const etcd::JwtKeys keys = std::move(*etcd::read_jwt_keys(method, {"secret", "secret"}, {}));
+  static const node::JwtMethod& method = *node::find_jwt_method("HS256");
+  static const node::JwtKeys keys = std::move(*node::read_jwt_keys(method, {"secret", "secret"}, {}));
   const std::size_t end = bytes.find('\n');
   if (end == std::string_view::npos) return;
   const std::string text = url_text(bytes.substr(0, end)) + "." + url_text(bytes.substr(end + 1));
-  const std::string token = text + "." + url_text(*etcd::jwt_signature(method, *keys.key, text));
+  const std::string token = text + "." + url_text(*node::jwt_signature(method, *keys.key, text));
   const std::optional<etcd::TokenClaims> claims = provider.read(token, kNow);
   if (!claims) return;
   ASSERT(claims->expires > kNow);
@@ -38,10 +38,10 @@ void check_signed(std::string_view bytes, const etcd::TokenProvider& provider) {
 
 void check_key_file(const std::string& bytes) {
   for (const std::string_view name : {"RS256", "ES256", "EdDSA"}) {
-    const etcd::JwtMethod& method = *etcd::find_jwt_method(name);
-    const auto private_keys = etcd::read_jwt_keys(method, {"file", bytes}, {});
+    const node::JwtMethod& method = *node::find_jwt_method(name);
+    const auto private_keys = node::read_jwt_keys(method, {"file", bytes}, {});
     ASSERT(private_keys ? private_keys->can_sign : !private_keys.error().detail.empty());
-    const auto public_keys = etcd::read_jwt_keys(method, {}, {"file", bytes});
+    const auto public_keys = node::read_jwt_keys(method, {}, {"file", bytes});
     ASSERT(public_keys ? !public_keys->can_sign : !public_keys.error().detail.empty());
   }
 }

@@ -38,13 +38,16 @@ TABLE = {
     'core/node/cluster': ['core/node/forwarding'],
     'core/node/discovery': ['core/node'],
     'core/node/backup': ['core/node'],
+    'core/node/jwt': ['core/node'],
+    'core/node/redaction': ['core/node'],
     'core/node/restore': ['core/node/backup'],
     'core/node/maintenance': ['core/node/forwarding', 'core/node/backup'],
     'core/node/lineage': ['core/node/forwarding'],
     'core/node/restart': ['core/node/forwarding'],
     'core/node/repair': ['core/node/cluster', 'core/node/lineage', 'core/node/maintenance'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
-                         'core/node/lineage', 'core/node/repair', 'core/node/restart', 'core/node/restore', 'core/node/tracing'],
+                         'core/node/lineage', 'core/node/repair', 'core/node/restart', 'core/node/restore', 'core/node/tracing',
+                         'core/node/jwt', 'core/node/redaction'],
     'lockstep': ['core/api', 'core/base'],
     'core/service': ['core/node/server', 'lockstep'],
     'core/service/testing': ['core/service', 'io/sim'],
@@ -111,7 +114,8 @@ TABLE = {
     'apps/simulation': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'sim/service'],
     'apps/examples': ['apps/runs', 'core/peer', 'sim/service', 'io/real'],  # other tenants than etcd
     'apps/examples/workloads': ['apps/runs', 'sim/etcd/application'],  # and workloads of others on ours
-    'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server'],
+    'property_tests': ['apps', 'apps/runs', 'apps/examples', 'sim/etcd/scenario', 'sim/etcd/history', 'io/real', 'core/etcd/server',
+                       'core/service/testing'],
 }
 
 # What a test beside its code may reach besides.
@@ -124,7 +128,8 @@ OUTSIDE = {
     'doctest/': ['test', 'property_tests'],
     'rapidcheck': ['test', 'property_tests', 'apps/simulation'],
     'cxxopts': ['apps', 'apps/daemon'],
-    'nghttp2/': ['core/rpc', 'core/etcd/redaction', 'property_tests'],
+    'nghttp2/': ['core/rpc', 'core/node', 'core/etcd/redaction', 'property_tests'],
+    'curl/': ['apps/examples'],
     'zlib.h': ['core/rpc', 'io/real'],
     'sqlite3.h': ['storage/sqlite', 'property_tests'],
     'xxhash.h': ['core/base'],

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from source import Finding, Source
 
-LIST = 'core/etcd/redaction/query.cc'
+LIST = 'core/node/redaction/query.cc'
 
 
 def check(sources: Sequence[Source]) -> Iterator[Finding]:

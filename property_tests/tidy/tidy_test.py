@@ -220,7 +220,7 @@ class Limits(unittest.TestCase):
 
 class Parameters(unittest.TestCase):
     def test_an_unlisted_and_an_unread_parameter_are_found(self):
-        listed = Source('core/etcd/redaction/query.cc', 'constexpr std::array kReadParameters = {"read", "unread"};\n')
+        listed = Source('core/node/redaction/query.cc', 'constexpr std::array kReadParameters = {"read", "unread"};\n')
         found = findings_of_two(listed, 'bool f() { return r.parameter("read") || r.has_parameter("unlisted", "x"); }\n')
         self.assertEqual([line.split('"')[1] for line in found], ['unlisted', 'unread'])
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "apps/flight/recording.h"
-#include "core/etcd/redaction/placeholder.h"
+#include "core/etcd/redaction/message.h"
 
 namespace lockstep {
 

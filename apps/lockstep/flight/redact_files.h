@@ -11,7 +11,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/result.h"
-#include "core/etcd/redaction/placeholder.h"
+#include "core/etcd/redaction/message.h"
 
 namespace lockstep {
 

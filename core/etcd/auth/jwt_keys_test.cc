@@ -1,9 +1,8 @@
-#include "core/etcd/auth/jwt_keys.h"
-
 #include <doctest/doctest.h>
 
 #include "core/etcd/auth/jwt.h"
 #include "core/etcd/auth/jwt_samples.h"
+#include "core/node/jwt/jwt_keys.h"
 
 namespace etcd {
 namespace {
@@ -26,7 +25,7 @@ std::string indented(std::string_view text) {
 }
 
 std::string refusal_of(std::string_view method, const JwtKeyFile& private_file, const JwtKeyFile& public_file = {}) {
-  const auto keys = read_jwt_keys(*find_jwt_method(method), private_file, public_file);
+  const auto keys = read_jwt_keys(*node::find_jwt_method(method), private_file, public_file);
   return keys ? "" : keys.error().detail;
 }
 

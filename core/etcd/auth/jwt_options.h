@@ -8,9 +8,11 @@
 
 #include "core/base/result.h"
 #include "core/base/time.h"
-#include "core/etcd/auth/jwt_keys.h"
+#include "core/node/jwt/jwt_keys.h"
 
 namespace etcd {
+
+using node::JwtKeyFile;
 
 inline constexpr std::string_view kInvalidAuthOptions = "auth: invalid auth options";
 

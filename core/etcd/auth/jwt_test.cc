@@ -27,7 +27,7 @@ base::WallTime later(base::WallTime time, base::Duration by) { return {time.nano
 
 // A token with this header and these claims, correctly signed.
 std::string signed_token(std::string_view header, std::string_view claims) {
-  const JwtMethod& method = *find_jwt_method("HS256");
+  const node::JwtMethod& method = *node::find_jwt_method("HS256");
   const auto keys = read_jwt_keys(method, {"secret", std::string(samples::kSecret)}, {});
   const std::string text = url_base64(header) + "." + url_base64(claims);
   return text + "." + url_base64(*jwt_signature(method, *keys->key, text));

@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "core/etcd/redaction/placeholder.h"
+#include "core/etcd/redaction/message.h"
 #include "io/redaction.h"
 
 namespace etcd::redaction {

@@ -5,10 +5,17 @@
 #include <span>
 #include <vector>
 
-#include "core/etcd/redaction/placeholder.h"
-#include "io/redaction.h"
+#include "core/node/redaction/placeholder.h"
+#include "core/node/redaction/redaction.h"
 
 namespace etcd::redaction {
+
+using node::redaction::Fill;
+using node::redaction::MessagesRedactor;
+using node::redaction::Placeholder;
+using node::redaction::Scope;
+using node::redaction::take_byte;
+using node::redaction::take_front;
 
 // The messages that hold a secret or a value, or lead to one.
 enum class Schema : std::uint8_t {
@@ -39,12 +46,6 @@ enum class Schema : std::uint8_t {
 
 // Of the rows of a bucket of the store, by its number.
 Schema schema_of_bucket(unsigned bucket);
-
-// Is fed one message after the other.
-class MessagesRedactor : public io::Redactor {
- public:
-  virtual void begin_message() {}
-};
 
 // If a message turns out to be malformed, the rest of it is redacted.
 class FieldRedactor final : public MessagesRedactor {

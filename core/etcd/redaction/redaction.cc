@@ -1,51 +1,58 @@
 #include "core/etcd/redaction/redaction.h"
 
-#include <string>
-
-#include "core/etcd/redaction/http1.h"
-#include "core/etcd/redaction/http2.h"
-#include "core/rpc/protocol.h"
+#include "core/etcd/redaction/json.h"
+#include "core/etcd/redaction/packets.h"
+#include "core/peer/hello.h"
 
 namespace etcd::redaction {
 
 namespace {
 
-// What a caller sends, in the protocol that its first bytes name.
-class CallerRedactor final : public MessagesRedactor {
- public:
-  // The answers to a call of ours are a caller's bytes only in a reverse connection (docs/formats/peer.md), and then they are HTTP/2.
-  enum class Comes : bool { on_a_connection, in_answers };
-  CallerRedactor(Placeholder& placeholder, Comes comes) : placeholder_(placeholder), comes_(comes) {}
+enum class BodyKind : std::uint8_t { json, harmless, messages, packets };  // the first is the default
 
-  void feed(std::span<char> bytes) override {
-    while (protocol_ == rpc::Protocol::undecided && !bytes.empty()) on_opening(take_byte(bytes));
-    if (inner_ != nullptr) inner_->feed(bytes);
-    // The member ends such a connection at its first byte, so it writes nothing of this again.
-    else if (comes_ == Comes::on_a_connection) std::fill(bytes.begin(), bytes.end(), Placeholder::kLetter);
-  }
+node::redaction::Body body_with(BodyKind kind, Schema schema = Schema::none) {
+  return {static_cast<std::uint8_t>(kind), static_cast<std::uint8_t>(schema)};
+}
 
- private:
-  void on_opening(std::uint8_t byte) {
-    opening_.push_back(static_cast<char>(byte));
-    protocol_ = rpc::detect_protocol(opening_);
-    if (protocol_ == rpc::Protocol::http2) inner_ = std::make_unique<Http2Redactor>(placeholder_);
-    if (protocol_ != rpc::Protocol::http1 || comes_ == Comes::in_answers) return;
-    inner_ = std::make_unique<Http1Redactor>(placeholder_);
-    inner_->feed(opening_);
-  }
+struct RedactedMethod {
+  std::string_view path;
+  Schema schema;
+  bool has_secret;
+};
 
-  Placeholder& placeholder_;
-  const Comes comes_;
-  rpc::Protocol protocol_ = rpc::Protocol::undecided;
-  std::string opening_;
-  std::unique_ptr<io::Redactor> inner_;
+constexpr RedactedMethod kRedactedMethods[] = {
+    {"/etcdserverpb.Auth/Authenticate", Schema::authenticate, true},
+    {"/etcdserverpb.Auth/UserAdd", Schema::user_add, true},
+    {"/etcdserverpb.Auth/UserChangePassword", Schema::change_password, true},
+    {"/etcdserverpb.KV/Put", Schema::put, false},
+    {"/etcdserverpb.KV/Txn", Schema::txn, false},
+    {"/v3electionpb.Election/Campaign", Schema::campaign, false},
+    {"/v3electionpb.Election/Proclaim", Schema::proclaim, false},
 };
 
 }  // namespace
 
-std::unique_ptr<io::Redactor> Redaction::open(Origin origin) {
-  if (origin == Origin::accepted) return std::make_unique<CallerRedactor>(placeholder_, CallerRedactor::Comes::on_a_connection);
-  return std::make_unique<Http2Redactor>(placeholder_, std::make_unique<CallerRedactor>(placeholder_, CallerRedactor::Comes::in_answers));
+node::redaction::Body Redaction::body_of(std::string_view path) const {
+  for (const RedactedMethod& method : kRedactedMethods) {
+    if (path == method.path && (method.has_secret || placeholder_.redacts_values())) return body_with(BodyKind::messages, method.schema);
+  }
+  for (const peer::Lane lane : {peer::Lane::appends, peer::Lane::snapshots}) {
+    if (path == peer::path_of(lane)) return body_with(BodyKind::packets);
+  }
+  for (const std::string_view package : {"/etcdserverpb.", "/lockstep.", "/v3lockpb.", "/v3electionpb.", "/grpc."}) {
+    if (path.starts_with(package)) return body_with(BodyKind::harmless);
+  }
+  return body_with(BodyKind::json);
+}
+
+std::unique_ptr<io::Redactor> Redaction::open_body(node::redaction::Body body) {
+  switch (BodyKind{body.kind}) {
+    case BodyKind::json: return std::make_unique<JsonRedactor>(placeholder_);
+    case BodyKind::messages: return grpc_redactor(placeholder_, std::make_unique<FieldRedactor>(placeholder_, Schema{body.schema}));
+    case BodyKind::packets: return grpc_redactor(placeholder_, std::make_unique<PacketRedactor>(placeholder_));
+    case BodyKind::harmless: break;
+  }
+  return nullptr;
 }
 
 }  // namespace etcd::redaction

@@ -1,30 +1,23 @@
 // core/etcd/redaction/redaction.h: redacts passwords, password hashes, tokens and optionally values in everything that an etcd member
 // reads.
 //
-// A replay of the redacted bytes takes the same path: lengths are unchanged, and the replay hook has recorded each decision that depended
-// on the real bytes (io/replay_hook.h). Add a new field with a secret or a value to message.cc, and a new method to headers.cc.
+// Add a new field with a secret or a value to message.cc, and a new method to redaction.cc.
 #pragma once
 
 #include <memory>
 #include <string_view>
 
-#include "core/etcd/redaction/placeholder.h"
-#include "io/redaction.h"
+#include "core/etcd/redaction/message.h"
+#include "core/node/redaction/redaction.h"
 
 namespace etcd::redaction {
 
-class Redaction final : public io::Redaction {
+class Redaction final : public node::redaction::Redaction {
  public:
-  explicit Redaction(Scope scope) : placeholder_(scope) {}
+  using node::redaction::Redaction::Redaction;
 
-  std::unique_ptr<io::Redactor> open(Origin origin) override;
-  bool has_redacted() const override { return placeholder_.has_redacted(); }
-  std::string_view obstacle() const override { return placeholder_.obstacle(); }
-  std::uint64_t take_unpaid_kilobytes() override { return placeholder_.take_unpaid_kilobytes(); }
-  Placeholder& placeholder() { return placeholder_; }
-
- private:
-  Placeholder placeholder_;
+  node::redaction::Body body_of(std::string_view path) const override;
+  std::unique_ptr<io::Redactor> open_body(node::redaction::Body body) override;
 };
 
 }  // namespace etcd::redaction

@@ -1,8 +1,7 @@
 // core/etcd/watch/watch_index.h: an index that finds the watchers of a key.
 //
-// Watchers of the same range share a node. The nodes form an interval tree: a treap ordered by (key, end), in which each node knows the
-// furthest end in its subtree. Single keys are in a separate map. The order in which watchers are visited depends only on their ranges and
-// on the order in which they were added.
+// Watchers of the same range share a node of an interval tree (core/node/range_index.h). The order in which watchers are visited depends
+// only on their ranges and on the order in which they were added.
 //
 // Finding a range takes microseconds, so a watcher stays in its node for its whole life. Lists within the node record whether it receives
 // live changes, history or nothing, and it moves between them in constant time.
@@ -10,12 +9,10 @@
 // A key may have 100 000 watchers. A WatchSearch visits them over several turns, while watchers are added and removed.
 #pragma once
 
-#include <absl/container/btree_map.h>
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,6 +20,7 @@
 #include "core/base/intrusive_list.h"
 #include "core/etcd/watch/watcher.h"
 #include "core/etcd/work.h"
+#include "core/node/range_index.h"
 #include "io/slice.h"
 
 namespace etcd {
@@ -37,18 +35,9 @@ enum class Listening : std::uint8_t {
 };
 constexpr Listening to_walk(std::size_t walk) { return static_cast<Listening>(static_cast<std::size_t>(Listening::to_history) + walk); }
 
-struct WatchRangeNode {
-  std::string key;
-  std::string end;
-  std::uint64_t priority = 0;
-  std::size_t count = 0;                                                // of the watchers of this range; never 0
+struct WatchRangeNode : node::RangeNode<WatchRangeNode> {
   std::array<base::IntrusiveList<WatchPlace>, 1 + kWalksMax> watchers;  // the listening ones, indexed by Listening
-  // Treap links; unused for a single key.
-  std::unique_ptr<WatchRangeNode> left;
-  std::unique_ptr<WatchRangeNode> right;
-  const WatchRangeNode* furthest = nullptr;  // the node in this subtree whose range ends last
 
-  mvcc::KeyRange range() const { return {key, end}; }
   base::IntrusiveList<WatchPlace>& that_listen(Listening to) { return watchers[static_cast<std::size_t>(to)]; }
 };
 
@@ -102,7 +91,7 @@ class WatchIndex {
   void add(Watcher& watcher);
   // Requires: it is in this one.
   void remove(Watcher& watcher);
-  bool is_empty() const { return singles_.empty() && root_ == nullptr; }
+  bool is_empty() const { return ranges_.is_empty(); }
 
   // Requires: it is in this index, and does not listen.
   static void listen(Watcher& watcher, Listening to) { watcher.node->watchers[static_cast<std::size_t>(to)].push_back(watcher); }
@@ -110,7 +99,7 @@ class WatchIndex {
   static void ignore(Watcher& watcher) { watcher.WatchPlace::unlink(); }
 
   // Whether any range contains the key, even if none of its watchers is listening.
-  bool is_watched(std::string_view key) const { return singles_.contains(key) || is_watched_below(root_.get(), key); }
+  bool is_watched(std::string_view key) const { return ranges_.contains(key); }
 
   // Calls visit(watcher) for each watcher of the key that has been listening since the search began. Watchers added meanwhile may be
   // visited too. `visit` must not add, remove or change watchers. Returns false if the slice is spent, and the search continues on a later
@@ -119,20 +108,25 @@ class WatchIndex {
   bool visit(WatchSearch& search, Listening to, std::string_view key, io::Slice& slice, const Visit& visit) {
     if (!visit_left(search, slice, visit)) return false;
     if (search.place_ == WatchSearch::Place::before_all) {
-      if (const auto single = singles_.find(key); single != singles_.end()) {
-        search.enter(*single->second, to);
+      if (WatchRangeNode* const single = ranges_.single(key)) {
+        search.enter(*single, to);
         if (!visit_left(search, slice, visit)) return false;
       }
     }
-    const bool goes_on = search.place_ == WatchSearch::Place::at_range;
-    if (!visit_below(root_.get(), goes_on, search, to, key, slice, visit)) return false;
+    // It skips the ranges up to the one where the search was at the start of this turn.
+    std::optional<node::RangeBounds> after;
+    if (search.place_ == WatchSearch::Place::at_range) after.emplace(search.key_, search.end_);
+    const auto visit_range = [&](WatchRangeNode& range) {
+      if (range.that_listen(to).is_empty()) return true;
+      search.enter(range, to);
+      return visit_left(search, slice, visit);
+    };
+    if (!ranges_.visit_ranges(key, after, visit_range)) return false;
     search.stop();
     return true;
   }
 
  private:
-  using Tree = std::unique_ptr<WatchRangeNode>;
-
   template <typename Visit>
   static bool visit_left(WatchSearch& search, io::Slice& slice, const Visit& visit) {
     while (!search.left_.is_empty()) {
@@ -146,31 +140,8 @@ class WatchIndex {
     }
     return true;
   }
-  // `goes_on`: skip the ranges up to the one where the search was at the start of this turn.
-  template <typename Visit>
-  static bool visit_below(WatchRangeNode* node, bool goes_on, WatchSearch& search, Listening to, std::string_view key, io::Slice& slice,
-                          const Visit& visit) {
-    if (node == nullptr || node->furthest->range().ends_before(key)) return true;
-    const bool is_passed = goes_on && !comes_before({search.key_, search.end_}, node->range());
-    if (!is_passed && !visit_below(node->left.get(), goes_on, search, to, key, slice, visit)) return false;
-    if (node->key.compare(key) > 0) return true;
-    if (!is_passed && !node->range().ends_before(key) && !node->that_listen(to).is_empty()) {
-      search.enter(*node, to);
-      if (!visit_left(search, slice, visit)) return false;
-    }
-    return visit_below(node->right.get(), goes_on, search, to, key, slice, visit);
-  }
-  static bool comes_before(const mvcc::KeyRange& a, const mvcc::KeyRange& b) { return a.key != b.key ? a.key < b.key : a.end < b.end; }
-  static bool is_watched_below(const WatchRangeNode* node, std::string_view key);
 
-  static Tree insert(Tree tree, Tree node);
-  static Tree erase(Tree tree, const WatchRangeNode& node);
-  static Tree merge(Tree left, Tree right);
-  static std::pair<Tree, Tree> split(Tree tree, const WatchRangeNode& at);
-  static WatchRangeNode* find(WatchRangeNode* tree, const mvcc::KeyRange& range);
-
-  absl::btree_map<std::string, std::unique_ptr<WatchRangeNode>, std::less<>> singles_;
-  Tree root_;
+  node::RangeIndex<WatchRangeNode> ranges_;
 };
 
 }  // namespace etcd

@@ -39,6 +39,11 @@ class MetricsText {
   void times(std::string_view name, std::string_view help, const io::Histogram& times, base::Duration unit = std::chrono::seconds(1),
              const MetricLabels& labels = {});
   void times(std::string_view name, std::string_view help, const rpc::CallTimes& times, const MetricLabels& labels);
+  // `between` has the count of each bucket, and one more element than `bounds`.
+  void histogram(std::string_view name, std::string_view help, std::span<const double> bounds, std::span<const std::uint64_t> between,
+                 double sum, const MetricLabels& labels) {
+    buckets(family(Kind::histogram, name, help), name, labels, bounds, between, sum);
+  }
 
   // Appends the sum and count of a summary, after its quantiles.
   void end_summary(std::string_view name, double sum, std::uint64_t count);
@@ -53,7 +58,6 @@ class MetricsText {
  private:
   std::string& family(Kind kind, std::string_view name, std::string_view help);
   void append(std::string& text, std::string_view name, std::string_view suffix, const MetricLabels& labels, double value);
-  // `between` has the count of each bucket, and one more element than `bounds`.
   void buckets(std::string& text, std::string_view name, const MetricLabels& labels, std::span<const double> bounds,
                std::span<const std::uint64_t> between, double sum);
 

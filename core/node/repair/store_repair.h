@@ -43,6 +43,9 @@ class StoreRepair final : private SurveyListener, private io::Workers {
   void quarantine();
   // For the receiver. The state machine has one too, and the names of queues must be unique.
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view /*owner*/) override { return context_.world.workers.open_queue("new store"); }
+  std::unique_ptr<io::ExternalCall> call(std::function<std::string()> function, io::ExternalCallListener& listener) override {
+    return context_.world.workers.call(std::move(function), listener);
+  }
 
   RepairContext& context_;
   replica::Replica& replica_;

@@ -1,4 +1,4 @@
-#include "core/etcd/auth/jwt_keys.h"
+#include "core/node/jwt/jwt_keys.h"
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
@@ -10,7 +10,7 @@
 
 #include "core/base/pem_text.h"
 
-namespace etcd {
+namespace node {
 
 namespace {
 
@@ -129,4 +129,4 @@ base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& p
   return keys;
 }
 
-}  // namespace etcd
+}  // namespace node

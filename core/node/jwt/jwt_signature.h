@@ -1,4 +1,4 @@
-// core/etcd/auth/jwt_signature.h: the JWT signature algorithms (RFC 7518 §3, RFC 8037 §3.1).
+// core/node/jwt/jwt_signature.h: the JWT signature algorithms (RFC 7518 §3, RFC 8037 §3.1).
 #pragma once
 
 #include <openssl/evp.h>
@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace etcd {
+namespace node {
 
 enum class JwtFamily : std::uint8_t { secret, rsa, rsa_pss, curve, edwards };
 
@@ -36,4 +36,4 @@ using JwtKey = std::unique_ptr<EVP_PKEY, FreeJwtKey>;
 std::optional<std::string> jwt_signature(const JwtMethod& method, EVP_PKEY& key, std::string_view text);
 bool is_jwt_signature(const JwtMethod& method, EVP_PKEY& key, std::string_view text, std::string_view signature);
 
-}  // namespace etcd
+}  // namespace node

@@ -1,4 +1,4 @@
-// core/etcd/redaction/placeholder.h: the bytes that replace a secret or a value. A placeholder has the length of what it replaces.
+// core/node/redaction/placeholder.h: the bytes that replace a secret or a value. A placeholder has the length of what it replaces.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 #include "core/base/hash.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 enum class Scope : bool { secrets, secrets_and_values };
 
@@ -20,7 +20,7 @@ enum class Fill : std::uint8_t {
   unique,  // for the hash of a password: the store writes a row again only if it has changed
 };
 
-// All blankers of one member share it.
+// All redactors of one member share it.
 class Placeholder {
  public:
   static constexpr char kLetter = 'A';  // valid in UTF-8, JSON, headers and base64
@@ -72,4 +72,4 @@ inline std::uint8_t take_byte(std::span<char>& bytes) {
   return byte;
 }
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

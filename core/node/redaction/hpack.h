@@ -1,4 +1,4 @@
-// core/etcd/redaction/hpack.h: redacts tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each request.
+// core/node/redaction/hpack.h: redacts tokens in the header blocks of one HTTP/2 connection (RFC 7541), and finds the path of each request.
 //
 // A library's decoder cannot do this, because it reports a value only once the value is complete. This one decodes only new names and
 // paths. A placeholder is a literal without Huffman coding, as long as the coded token. It is never longer than the decoded token, so a
@@ -14,14 +14,14 @@
 #include <utility>
 #include <vector>
 
-#include "core/etcd/redaction/headers.h"
-#include "core/etcd/redaction/query.h"
+#include "core/node/redaction/query.h"
+#include "core/node/redaction/redaction.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 class HeaderRedactor final : public io::Redactor {
  public:
-  explicit HeaderRedactor(Placeholder& placeholder) : placeholder_(placeholder) {}
+  explicit HeaderRedactor(Redaction& redaction) : redaction_(redaction), placeholder_(redaction.placeholder()) {}
   void feed(std::span<char> bytes) override;
   // By the last path since the last call.
   Body take_body() { return std::exchange(body_, {}).value_or(Body()); }
@@ -46,6 +46,7 @@ class HeaderRedactor final : public io::Redactor {
   void redact_path(std::span<char> part);
   Field meaning_of_text();
 
+  const Redaction& redaction_;
   Placeholder& placeholder_;
   std::array<Field, kTableMax> table_{};  // a ring
   std::uint64_t added_ = 0;
@@ -73,4 +74,4 @@ class HeaderRedactor final : public io::Redactor {
   std::size_t text_size_ = 0;
 };
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

@@ -1,10 +1,10 @@
-#include "core/etcd/redaction/query.h"
+#include "core/node/redaction/query.h"
 
 #include <algorithm>
 #include <array>
 #include <string_view>
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 namespace {
 
@@ -77,4 +77,4 @@ void QueryRedactor::feed_huffman(std::span<char> bytes, std::uint64_t bytes_afte
   }
 }
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

@@ -1,4 +1,4 @@
-// core/etcd/redaction/query.h: redacts the values in a URL's query string, except for the parameters that the server reads.
+// core/node/redaction/query.h: redacts the values in a URL's query string, except for the parameters that the server reads.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,9 @@
 #include <span>
 #include <string>
 
-#include "core/etcd/redaction/placeholder.h"
+#include "core/node/redaction/placeholder.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 // For one request line, or one `:path`.
 class QueryRedactor {
@@ -36,4 +36,4 @@ class QueryRedactor {
   std::optional<unsigned> filled_bits_;
 };
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

@@ -1,35 +1,35 @@
-// core/etcd/redaction/http1.h: redacts HTTP/1.1 requests (RFC 9112), and the messages of a WebSocket (RFC 6455) that one of them opens.
+// core/node/redaction/http1.h: redacts HTTP/1.1 requests (RFC 9112), and the messages of a WebSocket (RFC 6455) that one of them opens.
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <span>
 #include <string>
 
-#include "core/etcd/redaction/json.h"
-#include "core/etcd/redaction/query.h"
+#include "core/node/redaction/query.h"
+#include "core/node/redaction/redaction.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 class WebSocketRedactor final : public io::Redactor {
  public:
-  explicit WebSocketRedactor(Placeholder& placeholder) : placeholder_(placeholder), json_(std::in_place, placeholder) {}
+  explicit WebSocketRedactor(Redaction& redaction) : redaction_(redaction), message_(redaction.open_body({})) {}
   void feed(std::span<char> bytes) override;
 
  private:
   void on_head_byte(std::uint8_t byte);
   void apply_mask(std::span<char> part) const;
 
-  Placeholder& placeholder_;
-  std::optional<JsonRedactor> json_;
-  std::string head_;  // of the frame; its last four bytes are the mask
+  Redaction& redaction_;
+  std::unique_ptr<io::Redactor> message_;  // may be null
+  std::string head_;                       // of the frame; its last four bytes are the mask
   std::uint64_t left_ = 0;
   std::uint64_t done_ = 0;
 };
 
 class Http1Redactor final : public io::Redactor {
  public:
-  explicit Http1Redactor(Placeholder& placeholder) : placeholder_(placeholder) {}
+  explicit Http1Redactor(Redaction& redaction) : redaction_(redaction), placeholder_(redaction.placeholder()) {}
   void feed(std::span<char> bytes) override;
 
  private:
@@ -39,6 +39,7 @@ class Http1Redactor final : public io::Redactor {
   void on_header();
   bool is_kept(char letter) const;
 
+  Redaction& redaction_;
   Placeholder& placeholder_;
   Stage stage_ = Stage::request_line;
   std::string name_;  // of the header, once its colon has come; in lower case
@@ -47,8 +48,8 @@ class Http1Redactor final : public io::Redactor {
   bool is_chunked_ = false;
   bool wants_upgrade_ = false;
   QueryRedactor query_;
-  std::optional<JsonRedactor> body_;
-  WebSocketRedactor socket_{placeholder_};
+  std::unique_ptr<io::Redactor> body_;  // may be null
+  WebSocketRedactor socket_{redaction_};
 };
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

@@ -1,14 +1,13 @@
-#include "core/etcd/redaction/http1.h"
+#include "core/node/redaction/http1.h"
 
 #include <charconv>
 #include <string_view>
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/etcd/redaction/headers.h"
 #include "core/rpc/http_syntax.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 namespace {
 
@@ -27,9 +26,9 @@ void WebSocketRedactor::feed(std::span<char> bytes) {
       continue;
     }
     const std::span<char> part = take_front(bytes, left_);
-    if (const bool is_control = (head_[0] & 0x08) != 0; !is_control) {
+    if (const bool is_control = (head_[0] & 0x08) != 0; !is_control && message_ != nullptr) {
       apply_mask(part);
-      json_->feed(part);
+      message_->feed(part);
       apply_mask(part);
     }
     done_ += part.size();
@@ -47,7 +46,7 @@ void WebSocketRedactor::on_head_byte(std::uint8_t byte) {
   left_ = length_bytes == 0 ? short_length : 0;
   for (std::size_t i = 0; i < length_bytes; ++i) left_ = left_ << 8U | static_cast<std::uint8_t>(head_[2 + i]);
   done_ = 0;
-  if (const int opcode = head_[0] & 0x0f; opcode == 1 || opcode == 2) json_.emplace(placeholder_);
+  if (const int opcode = head_[0] & 0x0f; opcode == 1 || opcode == 2) message_ = redaction_.open_body({});
   if (left_ == 0) head_.clear();
 }
 
@@ -67,7 +66,8 @@ void Http1Redactor::feed(std::span<char> bytes) {
     if (stage_ == Stage::socket) return socket_.feed(bytes);
     if (stage_ == Stage::lost) return placeholder_.fill(Fill::plain, bytes);
     if (stage_ == Stage::body || stage_ == Stage::chunk) {
-      body_->feed(take_front(bytes, left_));
+      const std::span<char> part = take_front(bytes, left_);
+      if (body_ != nullptr) body_->feed(part);
       if (left_ == 0) stage_ = stage_ == Stage::body ? Stage::request_line : Stage::chunk_size;
     } else {
       on_letter(bytes.front());
@@ -84,7 +84,7 @@ void Http1Redactor::on_letter(char& letter) {
     return line_.clear();
   }
   if (stage_ == Stage::request_line) query_.feed({&letter, 1}, placeholder_);
-  if (is_secret_header(name_) && !is_kept(letter)) placeholder_.fill(Fill::plain, letter);
+  if (redaction_.is_secret_header(name_) && !is_kept(letter)) placeholder_.fill(Fill::plain, letter);
   if (letter == ';' && name_ == "cookie") line_.clear();
   else if (line_.size() < kLineKeptMax) line_.push_back(letter);
 }
@@ -102,7 +102,7 @@ void Http1Redactor::on_line() {
     stage_ = Stage::headers;
     is_chunked_ = wants_upgrade_ = false;
     query_ = {};
-    body_.emplace(placeholder_);
+    body_ = redaction_.open_body({});
   } else if (stage_ == Stage::headers) {
     if (is_empty) stage_ = is_chunked_ ? Stage::chunk_size : Stage::body;
     else on_header();
@@ -121,4 +121,4 @@ void Http1Redactor::on_header() {
   if (name_ == "content-length" && !read_leading_number(line_, 10, left_)) left_ = UINT64_MAX;
 }
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

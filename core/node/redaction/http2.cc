@@ -1,59 +1,21 @@
-#include "core/etcd/redaction/http2.h"
+#include "core/node/redaction/http2.h"
 
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "core/etcd/redaction/json.h"
-#include "core/etcd/redaction/packets.h"
-
-namespace etcd::redaction {
+namespace node::redaction {
 
 namespace {
 
 constexpr std::size_t kOpenBodiesMax = 20'000;
 
-// The body of a gRPC call: messages, each behind a flag and a length.
-class GrpcRedactor final : public io::Redactor {
- public:
-  GrpcRedactor(Placeholder& placeholder, std::unique_ptr<MessagesRedactor> messages)
-      : placeholder_(placeholder), messages_(std::move(messages)) {}
-
-  void feed(std::span<char> bytes) override {
-    while (!bytes.empty()) {
-      if (prefix_size_ < kPrefixBytes) on_prefix(take_byte(bytes));
-      else if (flag_ == 0) messages_->feed(take_front(bytes, left_));
-      else placeholder_.fill(Fill::plain, take_front(bytes, left_));
-      if (prefix_size_ == kPrefixBytes && left_ == 0) prefix_size_ = 0;
-    }
-  }
-
- private:
-  static constexpr unsigned kPrefixBytes = 5;
-
-  void on_prefix(std::uint8_t byte) {
-    if (prefix_size_++ > 0) {
-      left_ = left_ << 8U | byte;
-      return;
-    }
-    flag_ = byte;
-    if (flag_ == 1) placeholder_.give_up("a client sent a compressed request, which cannot be redacted");
-    messages_->begin_message();
-  }
-
-  Placeholder& placeholder_;
-  const std::unique_ptr<MessagesRedactor> messages_;
-  unsigned prefix_size_ = 0;
-  std::uint8_t flag_ = 0;
-  std::uint64_t left_ = 0;
-};
-
 }  // namespace
 
-Http2Redactor::Http2Redactor(Placeholder& placeholder, std::unique_ptr<MessagesRedactor> first_call)
-    : placeholder_(placeholder), is_of_caller_(false), headers_(placeholder) {
-  bodies_[1] = std::make_unique<GrpcRedactor>(placeholder_, std::move(first_call));
+Http2Redactor::Http2Redactor(Redaction& redaction, std::unique_ptr<MessagesRedactor> first_call)
+    : redaction_(redaction), is_of_caller_(false), headers_(redaction) {
+  bodies_[1] = grpc_redactor(redaction.placeholder(), std::move(first_call));
 }
 
 void Http2Redactor::feed(std::span<char> bytes) {
@@ -109,7 +71,7 @@ inline void Http2Redactor::end_frame() {
   stage_ = Stage::head;
   if (target_ == &headers_ && (flags_ & NGHTTP2_FLAG_END_HEADERS) != 0) {
     const Body body = headers_.take_body();
-    if (stream_ > newest_stream_ && !has_no_body_ && body.kind != Body::Kind::harmless) begin_request(body);
+    if (stream_ > newest_stream_ && !has_no_body_) begin_request(body);
     newest_stream_ = std::max(newest_stream_, stream_);
   }
   if (bodies_.empty()) return;
@@ -117,11 +79,10 @@ inline void Http2Redactor::end_frame() {
 }
 
 void Http2Redactor::begin_request(const Body& body) {
-  if (bodies_.size() == kOpenBodiesMax) return placeholder_.give_up("a client has too many unfinished requests");
-  if (body.kind == Body::Kind::json) bodies_[stream_] = std::make_unique<JsonRedactor>(placeholder_);
-  else if (body.kind == Body::Kind::packets)
-    bodies_[stream_] = std::make_unique<GrpcRedactor>(placeholder_, std::make_unique<PacketRedactor>(placeholder_));
-  else bodies_[stream_] = std::make_unique<GrpcRedactor>(placeholder_, std::make_unique<FieldRedactor>(placeholder_, body.schema));
+  std::unique_ptr<io::Redactor> redactor = redaction_.open_body(body);
+  if (redactor == nullptr) return;
+  if (bodies_.size() == kOpenBodiesMax) return redaction_.placeholder().give_up("a client has too many unfinished requests");
+  bodies_[stream_] = std::move(redactor);
 }
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

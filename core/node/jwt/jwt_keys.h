@@ -1,12 +1,12 @@
-// core/etcd/auth/jwt_keys.h: loads JWT signing and verification keys from the contents of key files.
+// core/node/jwt/jwt_keys.h: loads JWT signing and verification keys from the contents of key files.
 #pragma once
 
 #include <string>
 
 #include "core/base/result.h"
-#include "core/etcd/auth/jwt_signature.h"
+#include "core/node/jwt/jwt_signature.h"
 
-namespace etcd {
+namespace node {
 
 struct JwtKeyFile {
   std::string name;   // for error messages; empty if no file was given
@@ -22,4 +22,4 @@ struct JwtKeys {
 // methods the whole private file is the secret, including a trailing newline. Returns a one-line error if a key does not fit the method.
 base::Result<JwtKeys> read_jwt_keys(const JwtMethod& method, const JwtKeyFile& private_file, const JwtKeyFile& public_file);
 
-}  // namespace etcd
+}  // namespace node

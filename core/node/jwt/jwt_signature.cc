@@ -1,4 +1,4 @@
-#include "core/etcd/auth/jwt_signature.h"
+#include "core/node/jwt/jwt_signature.h"
 
 #include <openssl/bn.h>
 #include <openssl/crypto.h>
@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace etcd {
+namespace node {
 
 namespace {
 
@@ -133,4 +133,4 @@ bool is_jwt_signature(const JwtMethod& method, EVP_PKEY& key, std::string_view t
   return EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(text), text.size()) == 1;
 }
 
-}  // namespace etcd
+}  // namespace node

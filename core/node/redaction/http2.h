@@ -1,4 +1,4 @@
-// core/etcd/redaction/http2.h: follows the frames of an HTTP/2 connection (RFC 9113), and passes their payloads to other redactors.
+// core/node/redaction/http2.h: follows the frames of an HTTP/2 connection (RFC 9113), and passes their payloads to other redactors.
 #pragma once
 
 #include <array>
@@ -7,17 +7,17 @@
 #include <memory>
 #include <span>
 
-#include "core/etcd/redaction/hpack.h"
-#include "core/etcd/redaction/message.h"
+#include "core/node/redaction/hpack.h"
+#include "core/node/redaction/redaction.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 class Http2Redactor final : public io::Redactor {
  public:
   // Of a caller, behind its preface.
-  explicit Http2Redactor(Placeholder& placeholder) : placeholder_(placeholder), headers_(placeholder) {}
+  explicit Http2Redactor(Redaction& redaction) : redaction_(redaction), headers_(redaction) {}
   // For a connection that this member dialled. Only the responses to its first call are redacted.
-  Http2Redactor(Placeholder& placeholder, std::unique_ptr<MessagesRedactor> first_call);
+  Http2Redactor(Redaction& redaction, std::unique_ptr<MessagesRedactor> first_call);
 
   void feed(std::span<char> bytes) override;
 
@@ -28,7 +28,7 @@ class Http2Redactor final : public io::Redactor {
   void end_frame();
   void begin_request(const Body& body);
 
-  Placeholder& placeholder_;
+  Redaction& redaction_;
   const bool is_of_caller_ = true;
   HeaderRedactor headers_;
   std::map<std::uint32_t, std::unique_ptr<io::Redactor>> bodies_;  // of those streams that need one
@@ -47,4 +47,4 @@ class Http2Redactor final : public io::Redactor {
   std::uint64_t behind_ = 0;
 };
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction

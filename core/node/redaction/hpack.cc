@@ -1,4 +1,4 @@
-#include "core/etcd/redaction/hpack.h"
+#include "core/node/redaction/hpack.h"
 
 #include <nghttp2/nghttp2.h>
 
@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/rpc/http_syntax.h"
 
-namespace etcd::redaction {
+namespace node::redaction {
 
 namespace {
 
@@ -164,9 +164,11 @@ HeaderRedactor::Field HeaderRedactor::meaning_of_text() {
   }
   placeholder_.owe(kKilobytesPerDecoding);
   const std::string text = decoded_literal(coded);
-  const Name name = text == ":path" ? Name::path : text.empty() || is_secret_header(base::lower(text)) ? Name::secret : Name::other;
+  const Name name = text == ":path"                                                  ? Name::path
+                    : text.empty() || redaction_.is_secret_header(base::lower(text)) ? Name::secret
+                                                                                     : Name::other;
   if (known_.size() == kKnownMax) known_.clear();
-  return known_.emplace_back(coded, Field{name, body_of(text, placeholder_)}).second;
+  return known_.emplace_back(coded, Field{name, redaction_.body_of(text)}).second;
 }
 
-}  // namespace etcd::redaction
+}  // namespace node::redaction
