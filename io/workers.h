@@ -6,7 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 namespace io {
@@ -33,12 +35,32 @@ class WorkQueue {
   virtual void submit(Job& job) = 0;
 };
 
+// A running function that talks to another system (Workers::call). Destroying this abandons the call at once: the function may run on, and
+// its result is dropped.
+class ExternalCall {
+ public:
+  virtual ~ExternalCall() = default;
+};
+
+class ExternalCallListener {
+ public:
+  // Called on the loop, on a later turn than Workers::call(). It may destroy the call.
+  virtual void on_returned(std::string result) = 0;
+
+ protected:
+  ~ExternalCallListener() = default;
+};
+
 class Workers {
  public:
   virtual ~Workers() = default;
   // `owner` is a name for logs and, in io/sim, part of the identity of the decisions made about its jobs;
   // it is unique within the member.
   virtual std::unique_ptr<WorkQueue> open_queue(std::string_view owner) = 0;
+  // Runs `function` on a thread of its own. Unlike a job it may never return, and it may outlive the world, so it must own all that it
+  // uses. Its result is an input of the member: a recording stores it, and a replay does not run the function. Returns null if the system
+  // has no thread to give.
+  virtual std::unique_ptr<ExternalCall> call(std::function<std::string()> function, ExternalCallListener& listener) = 0;
 };
 
 }  // namespace io

@@ -3,12 +3,33 @@
 #include <sys/epoll.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
+#include <optional>
+#include <utility>
 
 #include "core/base/assert.h"
 #include "io/real/thread.h"
 
 namespace io::real {
+
+namespace {
+
+std::atomic<std::size_t> running_call_count = 0;
+
+}  // namespace
+
+bool has_running_calls() { return running_call_count > 0; }
+
+class RealWorkers::Call final : public ExternalCall {
+ public:
+  Call(RealWorkers& workers, std::uint64_t number) : workers_(workers), number_(number) {}
+  ~Call() override { workers_.calls_.erase(number_); }
+
+ private:
+  RealWorkers& workers_;
+  const std::uint64_t number_;
+};
 
 class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
  public:
@@ -51,7 +72,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
       for (Job* job : batch) {
         if (jobs_.is_closed()) return;
         job->run();
-        workers_.finished_.hand_over(RealWorkers::Finished{this, job});
+        workers_.finished_->hand_over(RealWorkers::Finished{this, job});
       }
       batch.clear();
     }
@@ -65,7 +86,7 @@ class RealWorkQueue final : public io::WorkQueue, private EndOfTurn {
 };
 
 RealWorkers::RealWorkers(RealLoop& loop) : loop_(loop), id_(loop.enroll(*this)) {
-  loop_.watch(id_, finished_.descriptor(), EPOLLIN | EPOLLET);
+  loop_.watch(id_, finished_->descriptor(), EPOLLIN | EPOLLET);
 }
 
 RealWorkers::~RealWorkers() {
@@ -77,6 +98,25 @@ std::unique_ptr<WorkQueue> RealWorkers::open_queue(std::string_view owner) {
   return std::make_unique<RealWorkQueue>(*this, owner);
 }
 
+std::unique_ptr<ExternalCall> RealWorkers::call(std::function<std::string()> function, ExternalCallListener& listener) {
+  const std::uint64_t number = ++call_count_;
+  auto body = [finished = finished_, number, run = std::move(function)]() mutable {
+    std::string result = run();
+    run = nullptr;  // what it owns must be gone before the process may end
+    --running_call_count;
+    finished->hand_over(Finished{nullptr, nullptr, number, std::move(result)});
+  };
+  ++running_call_count;
+  std::optional<Thread> thread = abandoned_ ? std::nullopt : try_start_thread("external call", std::move(body));
+  if (!thread) {
+    --running_call_count;
+    return nullptr;
+  }
+  thread->detach();
+  calls_[number] = &listener;
+  return std::make_unique<Call>(*this, number);
+}
+
 void RealWorkers::abandon() {
   if (abandoned_) return;
   abandoned_ = true;
@@ -85,10 +125,11 @@ void RealWorkers::abandon() {
 }
 
 void RealWorkers::on_ready(std::uint32_t /*events*/) {
-  finished_.take(arrived_);
-  for (const Finished& each : arrived_) {
+  finished_->take(arrived_);
+  for (Finished& each : arrived_) {
     if (abandoned_) break;
-    each.queue->finish(*each.job);
+    if (each.queue != nullptr) each.queue->finish(*each.job);
+    else if (const auto call = calls_.extract(each.call)) call.mapped()->on_returned(std::move(each.result));
   }
   arrived_.clear();
 }

@@ -18,7 +18,7 @@ enum class Entry : std::uint8_t {
   readable,    // this and the next two are stream events
   writable,
   closed,
-  job_finished,  // the oldest job of a queue has finished
+  job_finished,  // the oldest job of a queue has finished, or an external call has returned
   turn_length,   // of the last turn, for metrics
   mark,          // the host program calls the member
   end,           // the process ends
@@ -61,7 +61,7 @@ enum class Entry : std::uint8_t {
   sync_directory,
   free_bytes,
   rest,
-  open_queue,
+  open_queue,  // or starts an external call
   job,
   job_over,
   replay_hook,

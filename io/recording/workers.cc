@@ -98,6 +98,44 @@ class Workers::Queue final : public io::WorkQueue {
   std::unique_ptr<io::WorkQueue> below_;
 };
 
+class Workers::Call final : public io::ExternalCall, private io::ExternalCallListener {
+ public:
+  Call(Workers& workers, io::ExternalCallListener& listener) : workers_(workers), listener_(listener), id_(workers.context_.take_object()) {
+    workers_.calls_[id_] = this;
+  }
+  ~Call() override { workers_.calls_.erase(id_); }
+
+  bool start(std::function<std::string()> function) {
+    const auto start_below = [&] {
+      below_ = workers_.context_.inner->workers.call(std::move(function), *this);
+      return below_ != nullptr;
+    };
+    return workers_.context_.log.number({Entry::open_queue, id_}, start_below) != 0;
+  }
+  // The listener may destroy the call.
+  void finish(std::string result) {
+    workers_.calls_.erase(id_);
+    listener_.on_returned(std::move(result));
+  }
+
+ private:
+  void on_returned(std::string result) override {
+    workers_.loop_.input(Entry::job_finished, id_, result);
+    finish(std::move(result));
+  }
+
+  Workers& workers_;
+  io::ExternalCallListener& listener_;
+  const std::uint64_t id_;
+  std::unique_ptr<io::ExternalCall> below_;
+};
+
+std::unique_ptr<io::ExternalCall> Workers::call(std::function<std::string()> function, io::ExternalCallListener& listener) {
+  auto call = std::make_unique<Call>(*this, listener);
+  if (!call->start(std::move(function))) return nullptr;
+  return call;
+}
+
 std::unique_ptr<io::WorkQueue> Workers::open_queue(std::string_view owner) { return std::make_unique<Queue>(*this, owner); }
 
 bool Workers::run(std::uint64_t queue) {
@@ -105,7 +143,11 @@ bool Workers::run(std::uint64_t queue) {
   return found != queues_.end() && found->second->run();
 }
 
-bool Workers::finish(std::uint64_t queue) {
+bool Workers::finish(std::uint64_t queue, std::string_view result) {
+  if (const auto call = calls_.find(queue); call != calls_.end()) {
+    call->second->finish(std::string(result));
+    return true;
+  }
   const auto found = queues_.find(queue);
   return found != queues_.end() && found->second->finish();
 }

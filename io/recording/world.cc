@@ -138,7 +138,7 @@ bool Playback::perform(const Record& input) {
   else if (what == Entry::later_hook) return parts_.loop.run_later(input.object);
   else if (what == Entry::completed) return parts_.disk.complete(input);
   else if (what == Entry::accepted) return parts_.network.accept(input.object);
-  else if (what == Entry::job_finished) return parts_.workers.finish(input.object);
+  else if (what == Entry::job_finished) return parts_.workers.finish(input.object, input.bytes);
   else return parts_.network.tell(input);
   return true;
 }

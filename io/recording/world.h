@@ -36,6 +36,7 @@ class Random final : public io::Random, private io::ReplayHook {
   io::ReplayHook& replay_hook() override { return *this; }
 
  private:
+  bool is_replaying() const override { return context_.log.is_playing(); }
   std::uint64_t number(std::uint64_t found) override;
   std::string text(std::string found) override;
   void enter() override { context_.log.enter_section(); }

@@ -1,9 +1,12 @@
 #include "io/sim/workers.h"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
+#include <utility>
 
 #include "core/base/assert.h"
+#include "io/sim/delayed_call.h"
 #include "io/sim/late_work.h"
 
 namespace io::sim {
@@ -94,6 +97,11 @@ class Workers::Queue final : public io::WorkQueue {
 
 std::unique_ptr<io::WorkQueue> Workers::open_queue(std::string_view owner) {
   return std::make_unique<Queue>(*this, owner);
+}
+
+std::unique_ptr<io::ExternalCall> Workers::call(std::function<std::string()> function, io::ExternalCallListener& listener) {
+  constexpr DelayedCall::Delays kDelays{std::chrono::milliseconds(1), std::chrono::milliseconds(1)};
+  return std::make_unique<DelayedCall>(clock_, kDelays, std::move(function), listener);
 }
 
 std::vector<std::string> Workers::running(VirtualTime at) const {

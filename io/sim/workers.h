@@ -5,11 +5,13 @@
 // with something else. A crash in between finds only the calls before it (inode.h).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "io/clock.h"
 #include "io/sim/host.h"
 #include "io/workers.h"
 
@@ -17,8 +19,10 @@ namespace io::sim {
 
 class Workers final : public io::Workers {
  public:
-  explicit Workers(Life& life) : life_(life) {}
+  Workers(Life& life, io::Clock& clock) : life_(life), clock_(clock) {}
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view owner) override;
+  // It takes a millisecond each way. A simulation that needs faults wraps this world (sim/service/outside.h).
+  std::unique_ptr<io::ExternalCall> call(std::function<std::string()> function, io::ExternalCallListener& listener) override;
 
   // The owners of jobs that have begun and not ended at this time: truth for oracles.
   std::vector<std::string> running(VirtualTime at) const;
@@ -26,6 +30,7 @@ class Workers final : public io::Workers {
  private:
   class Queue;
   Life& life_;
+  io::Clock& clock_;
   std::vector<Queue*> queues_;  // in the order of opening
 };
 

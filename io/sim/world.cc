@@ -14,7 +14,7 @@ World::World(Host& host, Fabric& fabric, Volume& volume, const DiskFaults& fault
       network_(life_, fabric),
       late_accept_(life_, network_),
       random_(life_),
-      workers_(life_),
+      workers_(life_, clock_),
       observer_(life_, observation),
       devices_{clock_, loop_, disk_, late_accept_, random_, workers_, observer_} {
   host.set_turn_end(&loop_);

@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,7 +29,30 @@ struct JobProbe final : io::Job {
   int finished_count = 0;
 };
 
+struct CallProbe final : io::ExternalCallListener {
+  void on_returned(std::string result) override { results.insert(std::move(result)); }
+  std::multiset<std::string> results;
+};
+
 }  // namespace
+
+TEST_CASE("workers: each external call returns its result once, unless it is abandoned") {
+  const auto world = make_world();
+  CallProbe probe;
+  std::vector<std::unique_ptr<io::ExternalCall>> calls;
+  std::multiset<std::string> expected;
+  const InTurn turn(world->member().clock, [&] {
+    for (int i = 0; i < 20; ++i) {
+      calls.push_back(world->member().workers.call([i] { return std::to_string(i); }, probe));
+      if (i % 2 == 0) calls.pop_back();
+      else expected.insert(std::to_string(i));
+    }
+    CHECK(probe.results.empty());
+  });
+  REQUIRE(world->run_until([&] { return probe.results.size() >= 10; }));
+  world->settle();
+  CHECK(probe.results == expected);
+}
 
 TEST_CASE("workers: jobs of one queue run and finish in the order of submission, each once") {
   const auto world = make_world();
