@@ -98,6 +98,7 @@ void Call::end() {
   use_ = io::MemoryUse::output;
   wants_room_ = false;
   headers_sent_ = false;
+  metadata_name_ = {};
   status_.code = StatusCode::ok;
   clear_header(status_.message);
 }
@@ -418,6 +419,12 @@ void Call::release_window() {
 
 // --- the answer ---
 
+void Call::set_response_metadata(std::string_view name, std::string_view value) {
+  ASSERT(!headers_sent_);
+  metadata_name_ = name;
+  set_header(metadata_value_, value);
+}
+
 void Call::respond(std::string_view message) {
   ASSERT(stage_ == Stage::open);
   ASSERT(has_request_);
@@ -594,9 +601,12 @@ void Call::answer(const Status& status) {
 void Call::submit_headers() {
   ASSERT(!headers_sent_);
   headers_sent_ = true;
-  const std::array<nghttp2_nv, 3> headers = {header(":status", "200"), header("content-type", kContentType), header("grpc-encoding", kGzip)};
+  std::array<nghttp2_nv, 4> headers = {header(":status", "200"), header("content-type", kContentType)};
+  std::size_t count = 2;
+  if (answers_in_gzip()) headers[count++] = header("grpc-encoding", kGzip);
+  if (!metadata_name_.empty()) headers[count++] = header(metadata_name_, metadata_value_, Copy::value);
   const nghttp2_data_provider provider = data_provider();
-  const int rv = nghttp2_submit_response(&connection_->session(), stream_id_, headers.data(), answers_in_gzip() ? 3 : 2, &provider);
+  const int rv = nghttp2_submit_response(&connection_->session(), stream_id_, headers.data(), count, &provider);
   ASSERT(rv == 0);
 }
 
@@ -648,10 +658,11 @@ void Call::submit_trailers() {
 void Call::submit_only_trailers(std::string_view http_status) {
   headers_sent_ = true;
   const std::string message = percent_encode(std::string_view(status_.message).substr(0, kStatusMessageBytesMax));
-  std::array<nghttp2_nv, 5> headers = {header(":status", http_status), header("content-type", kContentType),
+  std::array<nghttp2_nv, 6> headers = {header(":status", http_status), header("content-type", kContentType),
                                        header("grpc-status", status_code_value(status_.code))};
   std::size_t count = 3;
   if (!message.empty()) headers[count++] = header("grpc-message", message, Copy::value);
+  if (!metadata_name_.empty()) headers[count++] = header(metadata_name_, metadata_value_, Copy::value);
   // Which ones it may send instead (gRPC compression, "Specification").
   if (!is_encoding_known()) headers[count++] = header("grpc-accept-encoding", kEncodings);
   const int rv = nghttp2_submit_response(&connection_->session(), stream_id_, headers.data(), count, nullptr);

@@ -66,6 +66,7 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   std::string peer_text() const override;
   std::string_view verified_identity() const override;
   std::uint64_t connection() const override;
+  void set_response_metadata(std::string_view name, std::string_view value) override;
   void respond(std::string_view message) override;
   void respond(std::vector<std::string> parts) override;
   void fail(const Status& status) override;
@@ -155,6 +156,8 @@ class Call final : public Exchange, public UnaryCall, public StreamCall, public 
   io::MemoryUse use_ = io::MemoryUse::output;  // of what is in the queue
   bool wants_room_ = false;  // the receiver waits for on_room()
   bool headers_sent_ = false;
+  std::string_view metadata_name_;  // empty: the response has no metadata
+  std::string metadata_value_;
   Status status_;  // once answered
   ObservedCall watched_;
 };

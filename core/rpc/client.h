@@ -42,6 +42,8 @@ class ClientCall {
   // The last, and no longer open: it may be used for another call, or destroyed. Transport errors are UNAVAILABLE.
   virtual void on_status(const Status& status) = 0;
   virtual void on_room() {}  // for streams, after Channel::want_room()
+  // A header of the response, before its first message or its status. Unlike the other callbacks, it must not use the channel.
+  virtual void on_metadata(std::string_view /*name*/, std::string_view /*value*/) {}
 
   CallHandle handle;
 

@@ -30,7 +30,7 @@ struct HttpRequest {
   // The first value of that name, which is in lower case.
   std::optional<std::string_view> header(std::string_view name) const;
   // The first value of that name in the query, without escapes.
-  // A flight recording keeps only the parameters that core/etcd/redaction/query.cc lists.
+  // A flight recording keeps only the parameters that core/node/redaction/query.cc lists.
   std::optional<std::string> parameter(std::string_view name) const;
   // Whether one of the values of that name is this.
   bool has_parameter(std::string_view name, std::string_view value) const;

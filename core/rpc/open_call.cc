@@ -32,6 +32,7 @@ void OpenCall::on_header(std::string_view name, std::string_view value) {
   if (name == ":status") http_status_ = value;
   if (name == "grpc-status") code_ = parse_status_code(value);
   if (name == "grpc-message") message_ = value;
+  if (user_ != nullptr) user_->on_metadata(name, value);
 }
 
 Status OpenCall::final_status() const {

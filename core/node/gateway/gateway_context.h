@@ -10,7 +10,7 @@
 namespace node {
 
 struct GatewayStyle {
-  // Protobuf's own JSON mapping instead of etcd's (json.h), and metadata in headers of the same name. Only for unary methods.
+  // Protobuf's own JSON mapping instead of etcd's (json.h), and metadata in headers of the same name.
   bool is_standard = false;
   // The services see the name in the client's certificate.
   bool passes_certificates = false;

@@ -34,9 +34,8 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   void start(rpc::HttpCall& call, const GatewayMethod& method, rpc::UnaryHandler& handler, rpc::CallCounts& counts);
 
  private:
-  class StandardWriter;
-
   // For the service.
+  void set_response_metadata(std::string_view name, std::string_view value) override { output_.set_header(name, value); }
   void respond(std::string_view message) override { respond(std::vector<std::string>{std::string(message)}); }
   void respond(std::vector<std::string> parts) override;
   void fail(const rpc::Status& status) override;
@@ -48,8 +47,6 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   rpc::HttpCall& release_call() override;                      // and returns to the pool
   void on_cancelled() override { release_call(); }
   void on_timer() override;  // the deadline
-  void respond_in_standard_json(const std::vector<std::string>& parts);
-  void on_standard_json(base::Result<std::string> json);
   void end_serving(rpc::StatusCode code);
   void refuse(const rpc::Status& status);
 
@@ -60,8 +57,6 @@ class JsonCall final : private HttpCaller<rpc::UnaryCall>,
   CountedCall counted_;
   rpc::HttpCall* call_ = nullptr;  // null: idle
   io::MemoryLedger* memory_ = nullptr;
-  const google::protobuf::Descriptor* response_type_ = nullptr;
-  StandardWriter* writer_ = nullptr;  // while a worker converts the response
   rpc::UnaryHandler* handler_ = nullptr;
   rpc::CallCounts* counts_ = nullptr;
   std::string_view rpc_path_;

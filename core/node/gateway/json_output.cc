@@ -1,12 +1,14 @@
 #include "core/node/gateway/json_output.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/release.h"
 #include "core/node/gateway/gateway_response.h"
 #include "core/node/gateway/json.h"
+#include "core/node/gateway/standard_json.h"
 #include "io/slice.h"
 #include "io/work_list.h"
 
@@ -18,6 +20,25 @@ constexpr std::size_t kUnreadJsonBytesMax = 256U << 10U;  // less when memory is
 
 }  // namespace
 
+class JsonOutput::Conversion final : public WorkerTask {
+ public:
+  Conversion(JsonOutput& output, std::string message) : output_(&output), type_(*output.type_), message_(std::move(message)) {}
+  void run() override { json_ = to_standard_json(type_, message_); }
+  void finished() override {
+    if (output_ == nullptr) return;
+    output_->conversion_ = nullptr;
+    output_->schedule();
+    output_->send_standard(std::move(json_));
+  }
+  void forget() { output_ = nullptr; }
+
+ private:
+  JsonOutput* output_;
+  const google::protobuf::Descriptor& type_;  // of generated code
+  const std::string message_;
+  base::Result<std::string> json_;
+};
+
 void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method) {
   ASSERT(call_ == nullptr);
   call_ = &call;
@@ -25,10 +46,11 @@ void JsonOutput::start(rpc::HttpCall& call, const google::protobuf::MethodDescri
   is_stream_ = method.server_streaming();
   suffix_ = !is_stream_ ? "" : call.delimits_parts() ? "}" : "}\n";
   has_begun_ = waits_for_client_ = wants_drained_ = false;
+  header_.reset();
 }
 
 void JsonOutput::push(std::vector<std::string> parts) {
-  ASSERT(!status_);
+  if (status_) return;  // an earlier message could not be converted, and the call is about to end
   std::size_t size = 0;
   for (const std::string& part : parts) size += part.size();
   messages_.push_back(std::move(parts));
@@ -39,7 +61,7 @@ void JsonOutput::push(std::vector<std::string> parts) {
 }
 
 void JsonOutput::close(rpc::Status status) {
-  status_ = std::move(status);
+  if (!status_) status_ = std::move(status);
   schedule();
 }
 
@@ -52,6 +74,7 @@ void JsonOutput::want_drained() {
 void JsonOutput::stop() {
   call_ = nullptr;
   Sliced::unlink();
+  forget_conversion();
   writer_.reset();
   measurer_.reset();
   base::release(piece_);
@@ -62,7 +85,7 @@ void JsonOutput::stop() {
 }
 
 void JsonOutput::schedule() {
-  if (!waits_for_client_ && !is_linked()) context_.slices.add(*this);
+  if (!waits_for_client_ && conversion_ == nullptr && !is_linked()) context_.slices.add(*this);
 }
 
 void JsonOutput::wait_for_client() {
@@ -81,7 +104,7 @@ void JsonOutput::run_slice() {
     if (slice.is_over()) return schedule();
     if (has_begun_ && call_->queued_bytes() > std::min(kUnreadJsonBytesMax, call_->memory().stream_bytes_max())) return wait_for_client();
     step();
-    if (call_ == nullptr) return;
+    if (call_ == nullptr || conversion_ != nullptr) return;
   }
   if (status_) return end();
   if (!wants_drained_) return;
@@ -91,6 +114,7 @@ void JsonOutput::run_slice() {
 }
 
 void JsonOutput::step() {
+  if (context_.style.is_standard) return convert_standard();
   io::Budget& budget = context_.service.loop.budget();
   if (measurer_) {
     budget.pay(io::Work::piece_parsed, kJsonPieceBytes / 1024);
@@ -108,12 +132,49 @@ void JsonOutput::step() {
   if (is_first && !writer_->is_done()) {
     measurer_ = writer_;
   } else if (is_first && !is_stream_) {
-    rpc::HttpResponse response = gateway_answer(std::move(piece_));
-    listener_.release_call().respond(std::move(response));
+    respond(gateway_answer(std::move(piece_)));
   } else {
     begin_response(200);
     send_piece();
   }
+}
+
+void JsonOutput::convert_standard() {
+  std::string message;
+  for (const std::string& part : messages_.front()) message += part;
+  if (message.size() <= kStandardJsonOnLoopBytes) {
+    context_.service.loop.budget().pay(io::Work::piece_parsed, 1 + message.size() / 64);
+    return send_standard(to_standard_json(*type_, message));
+  }
+  auto conversion = std::make_unique<Conversion>(*this, std::move(message));
+  conversion_ = conversion.get();
+  context_.service.machine.off_loop().run(std::move(conversion));
+}
+
+void JsonOutput::send_standard(base::Result<std::string> json) {
+  if (json && !is_stream_) return respond(gateway_answer(std::move(*json)));
+  if (json) {
+    if (json->ends_with('\n')) json->pop_back();  // each message is one line
+    begin_response(200);
+    call_->send(R"({"result":)" + *json + suffix_);
+  } else {
+    status_ = {rpc::StatusCode::internal, json.error().detail};
+  }
+  // The stream must not continue after a message that is missing.
+  do {
+    freed_parts_ = 0;
+    free_parts(messages_.front().size());
+    messages_.pop_front();
+  } while (!json && !messages_.empty());
+}
+
+void JsonOutput::forget_conversion() {
+  if (conversion_ != nullptr) std::exchange(conversion_, nullptr)->forget();
+}
+
+void JsonOutput::respond(rpc::HttpResponse response) {
+  if (header_) response.headers.push_back(*header_);
+  listener_.release_call().respond(std::move(response));
 }
 
 void JsonOutput::begin_message() {
@@ -147,17 +208,18 @@ void JsonOutput::begin_response(int status) {
   if (std::exchange(has_begun_, true)) return;
   rpc::HttpResponse head = gateway_answer("");
   head.status = status;
+  if (header_) head.headers.push_back(*header_);
   call_->begin(std::move(head));
 }
 
 void JsonOutput::end() {
   const rpc::Status status = std::move(*status_);
   if (status.code != rpc::StatusCode::ok) {
-    if (!is_stream_) return listener_.release_call().respond(gateway_error(status));
+    if (!is_stream_) return respond(gateway_error(status));
     begin_response(http_status_of(status.code));
     call_->send(R"({"error":)" + error_as_json(static_cast<int>(status.code), status.message) + suffix_);
   }
-  if (!has_begun_) return listener_.release_call().respond({});  // a stream without any message
+  if (!has_begun_) return respond({});  // a stream without any message
   listener_.release_call().end();
 }
 

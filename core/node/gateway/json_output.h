@@ -2,12 +2,15 @@
 //
 // Responses wait in serialized form and count against the memory limit, as for gRPC; only a few pieces of JSON exist at a time. A large
 // response is measured first, so that it can be one HTTP chunk or one WebSocket frame, because clients parse each of those separately.
+//
+// In the standard style (gateway_context.h) protobuf converts each response in one go, and a large one on a worker.
 #pragma once
 
 #include <cstddef>
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <google/protobuf/descriptor.h>
@@ -34,9 +37,12 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   };
 
   JsonOutput(GatewayContext& context, Listener& listener) : context_(context), listener_(listener) {}
+  ~JsonOutput() { forget_conversion(); }
 
   // `call` and `method` outlive the output, or stop() comes first.
   void start(rpc::HttpCall& call, const google::protobuf::MethodDescriptor& method);
+  // Adds a header to the HTTP response. Requires: nothing was pushed yet.
+  void set_header(std::string_view name, std::string_view value) { header_ = {std::string(name), std::string(value)}; }
   // One response: the concatenation of the parts.
   void push(std::vector<std::string> parts);
   // Ends the call after what is queued.
@@ -47,12 +53,18 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   void stop();
 
  private:
+  class Conversion;
+
   void run_slice() override;
   std::uint64_t connection() const override { return call_->connection(); }
   void on_room() override;
   void schedule();
   void wait_for_client();
   void step();
+  void convert_standard();
+  void send_standard(base::Result<std::string> json);
+  void forget_conversion();
+  void respond(rpc::HttpResponse response);
   void begin_message();
   void send_piece();
   void free_parts(std::size_t count);
@@ -65,6 +77,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   const google::protobuf::Descriptor* type_ = nullptr;
   bool is_stream_ = false;
   std::string suffix_;  // of each message
+  std::optional<rpc::HttpHeader> header_;
   std::deque<std::vector<std::string>> messages_;
   rpc::HttpBacklog backlog_;  // of them
   std::optional<rpc::Status> status_;
@@ -73,6 +86,7 @@ class JsonOutput final : private Sliced, private rpc::HttpRoom {
   bool wants_drained_ = false;
 
   // Of the first message.
+  Conversion* conversion_ = nullptr;  // while a worker has it
   std::optional<JsonWriter> writer_;
   std::optional<JsonWriter> measurer_;  // runs ahead to the end before anything is sent
   std::size_t measured_bytes_ = 0;

@@ -38,6 +38,7 @@ class JsonStream final : private HttpCaller<rpc::StreamCall>,
 
  private:
   // For the service.
+  void set_response_metadata(std::string_view name, std::string_view value) override { output_.set_header(name, value); }
   using StreamCall::send;
   void send(std::initializer_list<std::string_view> parts) override;
   std::size_t queued_bytes() const override { return output_.queued_bytes(); }
