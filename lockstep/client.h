@@ -22,6 +22,7 @@
 #include <google/protobuf/message.h>
 
 #include "lockstep/result.h"
+#include "lockstep/stream.h"
 
 namespace lockstep {
 
@@ -41,6 +42,8 @@ class Client {
     std::string key_file = {};
     // For calls that have no timeout of their own. It includes all retries.
     Timeout timeout = std::chrono::seconds(10);
+    // Sent with every call and stream, such as `{{"authorization", "Bearer " + token}}`. Names are in lower case.
+    std::vector<std::pair<std::string, std::string>> metadata = {};
   };
 
   // `service` is the name in the .proto file, with its package. This does not connect, and cannot fail: calls report bad options.
@@ -61,16 +64,42 @@ class Client {
   // An error that is not the handler's may follow an attempt with an unknown outcome, so it does not prove that a write had no effect.
   template <typename Response>
   Result<Response> call(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout = std::nullopt) {
-    static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
-    Response response;
-    if (std::optional<Error> error = call_into(method, request, response, timeout)) return std::move(*error);
-    return Result<Response>(std::move(response));
+    return call_as<Response>(method, request, timeout, false);
   }
+
+  // A read that any member serves from its own state, even without a quorum, if the method allows that. The response may be old, but not
+  // older than an earlier response to this client. It fails once with `failed_precondition` if the cluster was restored from a backup.
+  template <typename Response>
+  Result<Response> call_stale(std::string_view method, const google::protobuf::Message& request,
+                              std::optional<Timeout> timeout = std::nullopt) {
+    return call_as<Response>(method, request, timeout, true);
+  }
+
+  // For a method with a stream of responses (stream.h). The stream has a connection of its own and does not refer to the client, so you may
+  // make calls meanwhile, or move it to another thread. It keeps the metadata that the client has now.
+  template <typename Response>
+  Stream<Response> stream(std::string_view method, const google::protobuf::Message& request) {
+    return Stream<Response>(open_stream(method, request, Response::default_instance()));
+  }
+
+  // Adds or replaces an item of Options::metadata, for example to renew a token.
+  void set_metadata(std::string name, std::string value);
 
  private:
   class Impl;
+
+  template <typename Response>
+  Result<Response> call_as(std::string_view method, const google::protobuf::Message& request, std::optional<Timeout> timeout,
+                           bool is_stale) {
+    static_assert(std::is_base_of_v<google::protobuf::Message, Response>, "call<Response>() needs the method's response message");
+    Response response;
+    if (std::optional<Error> error = call_into(method, request, response, timeout, is_stale)) return std::move(*error);
+    return Result<Response>(std::move(response));
+  }
   std::optional<Error> call_into(std::string_view method, const google::protobuf::Message& request, google::protobuf::Message& response,
-                                 std::optional<Timeout> timeout);
+                                 std::optional<Timeout> timeout, bool is_stale);
+  std::unique_ptr<detail::StreamSource> open_stream(std::string_view method, const google::protobuf::Message& request,
+                                                    const google::protobuf::Message& response);
 
   std::unique_ptr<Impl> impl_;
 };

@@ -1,10 +1,15 @@
-// lockstep/context.h: what a handler knows about its call, and the conditions that calls wait for.
+// lockstep/context.h: what a handler knows about its call, and how it waits and logs.
 #pragma once
 
 #include <chrono>
+#include <concepts>
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "lockstep/result.h"
@@ -20,7 +25,7 @@ using Duration = std::chrono::nanoseconds;
 using Time = std::chrono::time_point<ClusterClock, Duration>;
 struct ClusterClock {};
 
-// Something that calls wait for, such as "a job is ready". It has no state.
+// Something that calls wait for, with Write::wait_for() and Write::notify(). It has no state. Read::wait() needs none.
 class Condition {
  public:
   explicit Condition(Service* service);
@@ -32,20 +37,72 @@ class Condition {
   std::string id_;
 };
 
+enum class LogLevel : std::uint8_t { debug, info, warn, error };
+
+// A named value in a log line: a string, a bool or an integer.
+struct LogField {
+  LogField(std::string_view name, std::string_view text) : key(name), value(std::string(text)) {}
+  template <std::integral T>
+  LogField(std::string_view name, T number) : key(name), value(static_cast<std::int64_t>(number)) {
+    if constexpr (std::same_as<T, bool>) value = number;
+    else if (!std::in_range<std::int64_t>(+number)) value = std::to_string(number);
+  }
+
+  std::string key;
+  std::variant<std::string, std::int64_t, bool> value;
+};
+
+namespace detail {
+
+// What one run of a handler does outside the tables. It is dropped unless the handler succeeds.
+struct Effects {
+  struct Line {
+    LogLevel level = LogLevel::info;
+    std::string message;
+    std::vector<LogField> fields;
+  };
+  struct Sample {
+    std::size_t metric = 0;  // the position in Definition::metrics
+    std::vector<std::string> labels;
+    double value = 0;
+  };
+
+  std::vector<std::string> notified;  // conditions
+  bool is_reported = false;           // otherwise this member needs neither lines nor samples
+  std::vector<Line> lines;
+  std::vector<Sample> samples;
+  std::uint64_t origin = 0;         // tells this entry from those of other histories, for the keys of outbox requests
+  std::uint64_t request_count = 0;  // that it has added to outboxes
+};
+
+}  // namespace detail
+
 // The optional first parameter of a read handler.
 struct Read {
-  // The common name in the client's TLS certificate. Empty without one, and in a timer's handler.
+  // What the service's authenticator has returned, or without one the common name in the client's TLS certificate. Empty if no client has
+  // called the handler, as for a timer.
   std::string_view caller;
   // The highest version of the service that all members run.
   std::uint32_t version = 1;
   // In a write, the time at which the leader appended it to the log. In a read, the time of the last write.
   Time now;
+  // Not public API.
+  detail::Effects* effects = nullptr;
+
+  // Return this from the handler. Its changes are dropped, and it runs again when a write changes a row or a range of rows that it has
+  // read. The passing of time wakes nothing, so let a timer change a row.
+  Wait wait() const { return {}; }
+
+  // Writes a line to the daemon's log if the handler succeeds. For a write, only the leader that appended it does so.
+  void log(LogLevel level, std::string_view message, std::initializer_list<LogField> fields = {}) const {
+    if (effects != nullptr && effects->is_reported) effects->lines.push_back({level, std::string(message), fields});
+  }
 };
 
-// The first parameter of a write handler, and of a timer's handler.
+// The first parameter of every handler that may change the tables.
 class Write : public Read {
  public:
-  explicit Write(std::vector<std::string>& notified) : notified_(notified) {}
+  explicit Write(detail::Effects& its_effects) { effects = &its_effects; }
   Write(const Write&) = delete;
   Write& operator=(const Write&) = delete;
 
@@ -58,10 +115,7 @@ class Write : public Read {
   // notify() runs the handlers of all those calls, so give calls that wait for different things different keys.
   Wait wait_for(const Condition& condition, std::string_view key = {}) const { return {condition.id_ + std::string(key)}; }
   // Takes effect if the handler succeeds.
-  void notify(const Condition& condition, std::string_view key = {}) { notified_.push_back(condition.id_ + std::string(key)); }
-
- private:
-  std::vector<std::string>& notified_;
+  void notify(const Condition& condition, std::string_view key = {}) { effects->notified.push_back(condition.id_ + std::string(key)); }
 };
 
 }  // namespace lockstep

@@ -14,7 +14,9 @@
 
 #include <google/protobuf/message.h>
 
+#include "lockstep/authentication.h"
 #include "lockstep/context.h"
+#include "lockstep/delivery.h"
 #include "lockstep/field_order.h"
 #include "lockstep/result.h"
 
@@ -23,6 +25,10 @@ namespace lockstep::detail {
 using TableId = std::size_t;  // the position in Definition::tables
 
 enum class Seek : std::uint8_t { at_or_after, after, before, last };
+
+struct KeyRange;  // scan.h
+
+using Outcome = std::variant<std::monostate, Error, Wait, Skip, End>;  // the first: success
 
 // The tables as the running handler sees them, in bytes. A view is valid until the next call.
 class Rows {
@@ -39,12 +45,17 @@ class Rows {
   virtual bool set_timer(TableId table, std::string_view key, std::optional<Time> deadline) = 0;
   // A row does not have the table's types, so the call must fail.
   virtual void on_undecodable(TableId table) = 0;
+  // The handler runs to its end, but this error or Wait replaces its result. The first one counts.
+  virtual void interrupt(Outcome outcome) = 0;
+  // One step of the scan `whole` has looked at the keys in `part`. Called only if `tracks_scans` is set.
+  virtual void on_scanned(TableId table, const KeyRange& whole, const KeyRange& part) = 0;
+
+  bool tracks_scans = false;
+  Write* at = nullptr;  // of the running handler
 
  protected:
   ~Rows() = default;
 };
-
-using Outcome = std::variant<std::monostate, Error, Wait>;  // the first: success
 
 struct Method {
   std::string name;
@@ -53,15 +64,62 @@ struct Method {
   bool is_write = false;
   bool may_wait = false;
   std::uint32_t since = 1;
-  // On success it appends the serialized response.
+  // On success it appends the serialized response. Empty for a cursor.
   std::function<Outcome(Write& at, const google::protobuf::Message& request, std::string& response)> handler;
+  // Only for run_cursor() (cursor.h).
+  std::function<Outcome(Write& at, google::protobuf::Message& request, google::protobuf::Message& response)> cursor = {};
+  std::string position_field = "position";  // of a cursor
+  bool is_stream = false;                   // in the .proto file
+  bool sees_caller = true;
+  bool allows_stale = false;
 };
 
 struct TableDefinition {
   std::string name;
   std::string (*key_text)(std::string_view bytes) = nullptr;           // null for a Value
   std::string (*value_text)(std::string_view bytes) = nullptr;         // null for a Set
-  std::function<void(Write& at, std::string_view key)> on_timer = {};  // empty unless it is a table of timers
+  std::function<void(Write& at, std::string_view key)> on_timer = {};  // empty unless it is a table of timers or tasks
+  bool has_tasks = false;
+  bool is_internal = false;               // the library has named it
+  const void* object = nullptr;           // the member of the service that declares it
+  std::vector<std::size_t> indexes = {};  // of this table: positions in Definition::indexes
+};
+
+// The handler of a timer or a task cannot wait. If it reads an index that is being filled, it runs again this much later.
+inline constexpr Duration kTimerRetryDelay = std::chrono::milliseconds(100);
+
+struct IndexDefinition {
+  TableId table = 0;
+  TableId entries = 0;  // the prefix and the key of each row of `table`
+  TableId state = 0;    // see index.cc
+  TableId fill = 0;     // has one task until the index is complete
+  std::uint32_t since = 1;
+  bool is_unique = false;
+  // The encoded index key of a row's value. nullopt: the row is not in the index.
+  std::function<std::optional<std::string>(std::string_view value)> prefix_of;
+};
+
+struct OutboxDefinition {
+  TableId table = 0;  // see outbox.h
+  OutboxOptions options;
+  // Both work on encoded requests and responses. The first runs on any thread.
+  std::function<Result<std::string>(std::string_view request, const Delivery& delivery)> deliver;
+  std::function<void(Write& at, std::string_view request, std::string_view response)> on_result;
+  std::string (*response_text)(std::string_view bytes) = nullptr;
+};
+
+// Runs once, when the cluster reaches `version`.
+struct Hook {
+  std::string name;  // `on_version(2)`, or `index by_owner since(2)`; the log names it
+  std::uint32_t version = 1;
+  std::function<void(Write& at)> run;
+};
+
+struct MetricDefinition {
+  std::string name;
+  std::string help;
+  std::vector<std::string> labels;
+  std::optional<std::vector<double>> bounds;  // of a histogram's buckets; nullopt for a counter
 };
 
 struct Gauge {
@@ -77,12 +135,27 @@ struct Definition {
   std::deque<Method> methods;
   std::vector<TableDefinition> tables;
   std::vector<Gauge> gauges;
+  std::vector<IndexDefinition> indexes;
+  std::vector<OutboxDefinition> outboxes;
+  std::vector<Hook> hooks;
+  std::vector<MetricDefinition> metrics;
+  std::optional<Result<Authenticator>> authenticator;
+  std::string problem;  // not empty: the constructor has misused the API
   std::size_t condition_count = 0;
   Rows* rows = nullptr;                            // while a handler runs
   FieldOrder field_order = FieldOrder::by_number;  // of rows, and of the responses to writes
 };
 
 Definition& definition_of(Service& service);
+
+// Completes the method with what the .proto file declares.
+void add_method(Definition& definition, Method method);
+// Null if there is none.
+const OutboxDefinition* find_outbox(const Definition& definition, std::string_view name);
+const Hook* find_hook(const Definition& definition, std::string_view name);
+
+// In the order in which they run: by version, and the indexes of each version first.
+std::vector<const Hook*> hooks_in_order(const Definition& definition);
 
 // Turns an exception from a handler into an error, so that one request cannot stop every member. std::bad_alloc passes.
 Outcome catch_exceptions(const std::function<Outcome()>& handler);

@@ -55,12 +55,12 @@ class [[nodiscard]] Result {
   std::variant<T, Error> value_;
 };
 
-// The result of Write::wait_for().
+// The result of Read::wait() and of Write::wait_for().
 struct [[nodiscard]] Wait {
   std::string condition;  // opaque
 };
 
-// The return type of a write handler that may wait: a response, an error, or `at.wait_for(condition)`.
+// The return type of a handler that may wait: a response, an error, or `at.wait()`.
 template <typename T>
 struct [[nodiscard]] OrWait {
   OrWait() = default;
@@ -71,5 +71,25 @@ struct [[nodiscard]] OrWait {
 
   std::variant<Result<T>, Wait> value;
 };
+
+// A cursor has moved its position past rows that give no message. It runs again soon.
+struct Skip {};
+// A cursor has no more messages, so its stream ends with the status OK.
+struct End {};
+
+// The return type of a cursor: the next message, an error, `at.wait()`, `Skip()` or `End()`.
+template <typename T>
+struct [[nodiscard]] Next {
+  Next(T message) : value(std::move(message)) {}
+  Next(Error error) : value(std::move(error)) {}
+  Next(Wait wait) : value(std::move(wait)) {}
+  Next(Skip skip) : value(skip) {}
+  Next(End end) : value(end) {}
+
+  std::variant<T, Error, Wait, Skip, End> value;
+};
+
+// What one step of a task returns.
+enum class Step : std::uint8_t { again, done };
 
 }  // namespace lockstep

@@ -1,13 +1,49 @@
 #include "lockstep/service.h"
 
+#include <algorithm>
 #include <exception>
 #include <new>
+#include <tuple>
+
+#include <google/protobuf/descriptor.h>
 
 namespace lockstep {
 
 Condition::Condition(Service* service) : id_(std::to_string(detail::definition_of(*service).condition_count++) + ":") {}
 
 detail::Definition& detail::definition_of(Service& service) { return service.definition_; }
+
+void detail::add_method(Definition& definition, Method method) {
+  const google::protobuf::ServiceDescriptor* const service =
+      google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(definition.name);
+  const google::protobuf::MethodDescriptor* const declared = service != nullptr ? service->FindMethodByName(method.name) : nullptr;
+  method.is_stream = declared != nullptr && declared->server_streaming();
+  definition.methods.push_back(std::move(method));
+}
+
+const detail::OutboxDefinition* detail::find_outbox(const Definition& definition, std::string_view name) {
+  for (const OutboxDefinition& outbox : definition.outboxes) {
+    if (definition.tables[outbox.table].name == name) return &outbox;
+  }
+  return nullptr;
+}
+
+const detail::Hook* detail::find_hook(const Definition& definition, std::string_view name) {
+  for (const Hook& hook : definition.hooks) {
+    if (hook.name == name) return &hook;
+  }
+  return nullptr;
+}
+
+std::vector<const detail::Hook*> detail::hooks_in_order(const Definition& definition) {
+  std::vector<const Hook*> hooks;
+  hooks.reserve(definition.hooks.size());
+  for (const Hook& hook : definition.hooks) hooks.push_back(&hook);
+  // `index` sorts before `on_version`.
+  std::sort(hooks.begin(), hooks.end(),
+            [](const Hook* a, const Hook* b) { return std::tie(a->version, a->name) < std::tie(b->version, b->name); });
+  return hooks;
+}
 
 detail::Outcome detail::catch_exceptions(const std::function<Outcome()>& handler) {
   try {

@@ -18,7 +18,7 @@
 //   int main(int argc, char** argv) { return lockstep::serve<Counter>(argc, argv); }
 //
 // Every member runs each write handler, and may also run one as a trial whose changes it drops. So a handler must depend only on its
-// arguments and the tables, and must change nothing but the tables: no clocks, random numbers, files, threads or other member variables.
+// arguments and the tables, and must change nothing but the tables: no clocks, random numbers, flags, files or other member variables.
 // The order of a protobuf map is random too, so iterate over sorted_map() (canonical.h).
 #pragma once
 
@@ -29,10 +29,15 @@
 #include <type_traits>
 #include <utility>
 
+#include "lockstep/authentication.h"
 #include "lockstep/canonical.h"
 #include "lockstep/context.h"
 #include "lockstep/definition.h"
+#include "lockstep/flags.h"
 #include "lockstep/handler.h"
+#include "lockstep/index.h"
+#include "lockstep/metrics.h"
+#include "lockstep/outbox.h"
 #include "lockstep/result.h"
 #include "lockstep/table.h"
 
@@ -53,6 +58,17 @@ class Service {
       method_.since = version;
       return *this;
     }
+    // A call of this unary read may ask to be served from its member's own state, which needs no quorum and may be old.
+    MethodOptions& allow_stale() {
+      method_.allows_stale = true;
+      return *this;
+    }
+    // Names the field of a cursor's request that its handler moves, instead of `position`. The response needs a field of the same name and
+    // type, which Lockstep fills in.
+    MethodOptions& position_field(std::string name) {
+      method_.position_field = std::move(name);
+      return *this;
+    }
 
    private:
     detail::Method& method_;
@@ -60,8 +76,8 @@ class Service {
 
   // `name` is that of the service in the .proto file, with its package. Data directories and backups record it.
   //
-  // Raise `version` whenever a release adds a method or changes what a write handler does, and keep the old behaviour while Read::version
-  // is lower. The cluster adopts a version once all members run it. After that, older builds refuse to start.
+  // Raise `version` whenever a release adds a method or an index, or changes what a write handler does, and keep the old behaviour while
+  // Read::version is lower. The cluster adopts a version once all members run it. After that, older builds refuse to start.
   explicit Service(std::string name, std::uint32_t version = 1) {
     definition_.name = std::move(name);
     definition_.version = version;
@@ -70,16 +86,44 @@ class Service {
 
   // Call the following functions in the constructor.
 
-  // Implements a unary method. A handler that takes `Write&` is atomic: if it returns an error, waits or throws, nothing changes. A const
-  // handler sees every write that was acknowledged before the call began. Both return the response, or Result<Response> if they may fail.
-  // A write handler that may wait returns OrWait<Response>.
+  // Implements a method. A handler that takes `Write&` is atomic: if it returns an error, waits or throws, nothing changes. A const
+  // handler sees every write that was acknowledged before the call began. Both return the response, or Result<Response> if they may fail,
+  // or OrWait<Response> if they may also wait.
+  //
+  // A method with a stream of responses has a const handler, of one of two kinds:
+  //   A *live query* is an ordinary read handler. The stream has its current response, and then each different one.
+  //   A *cursor* is `Next<Response> name(const Read& at, Request& request) const`. It is called again and again, and each time it returns
+  //   one message and moves the field `position` of its request.
   template <typename Handler>
   MethodOptions method(std::string name, Handler handler) {
     if constexpr (detail::check_handler<Handler>()) {
-      definition_.methods.push_back(
-          detail::make_method(definition_, std::move(name), static_cast<typename detail::Signature<Handler>::Owner&>(*this), handler));
+      auto& owner = static_cast<typename detail::Signature<Handler>::Owner&>(*this);
+      detail::add_method(definition_, detail::make_method(definition_, std::move(name), owner, handler));
     }
     return MethodOptions(definition_.methods.back());
+  }
+
+  // `handler` runs once, through the log, when the cluster reaches this version. A new cluster runs the handlers of all versions in order,
+  // before any call. It never runs in a cluster that has reached the version already.
+  template <typename Handler>
+  void on_version(std::uint32_t version, Handler handler) {
+    using Owner = typename detail::HookOwner<Handler>::type;
+    static_assert(!std::is_void_v<Owner>, "on_version() takes a member function `void name(lockstep::Write& at)`");
+    if constexpr (!std::is_void_v<Owner>) {
+      const auto run = [this, handler](Write& at) { (static_cast<Owner&>(*this).*handler)(at); };
+      definition_.hooks.push_back({"on_version(" + std::to_string(version) + ")", version, run});
+    }
+  }
+
+  // Every call must pass the authenticator, also those that administer the cluster (authentication.h). If the argument is an error, the
+  // daemon prints it and refuses to start.
+  void authenticate_with(Result<Authenticator> authenticator) { definition_.authenticator = std::move(authenticator); }
+  template <typename Function>
+  void authenticate_with(Function function) {
+    constexpr bool kIsAuthenticator = std::is_constructible_v<Authenticator, Function>;
+    static_assert(kIsAuthenticator,
+                  "an authenticator must be `lockstep::Result<std::string> name(const lockstep::Metadata&)`, and not a member function");
+    if constexpr (kIsAuthenticator) authenticate_with(Result<Authenticator>(Authenticator(std::move(function))));
   }
 
   // Adds a gauge to /metrics. `value` returns a number, and may read this member's tables.
@@ -100,6 +144,8 @@ using ServiceFactory = std::function<std::unique_ptr<Service>()>;
 
 // Runs one member as a daemon until a signal stops it, and returns the exit code. `--help` lists its flags.
 int serve(int argc, char** argv, const ServiceFactory& make_service);
+// The same with flags of your own. `make_service` is called several times, and the first time before the flags' variables are set.
+int serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service);
 
 template <typename S>
 int serve(int argc, char** argv) {

@@ -12,13 +12,14 @@
 //   }
 //
 // The members run the code of lockstep::serve(). Every run checks consensus, storage, linearizability, retries, timers, waiting calls,
-// backups and determinism. The functions below add checks of the service's own rules.
+// streams, outboxes, tasks, indexes, backups and determinism. The functions below add checks of the service's own rules.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -39,7 +40,13 @@ struct Check {
   enum class Kind : std::uint8_t { always, eventually, sometimes };
   Kind kind = Kind::always;
   std::string name;
-  std::function<bool(const Service&, const Read&)> holds;  // empty for a probe of TestClient::reached()
+  std::function<bool(const Service&, const Read&, TestContext& fakes)> holds;  // empty for a probe of TestContext::reached()
+  bool uses_fakes = false;
+};
+
+struct Fake {
+  std::string outbox;
+  std::function<Result<std::string>(TestContext& test, std::string_view request, const Delivery& delivery)> deliver;
 };
 
 struct Workload {
@@ -48,6 +55,7 @@ struct Workload {
   ServiceFactory make_previous = {};
   std::vector<Action> actions = {};
   std::vector<Check> checks = {};
+  std::vector<Fake> fakes = {};
 };
 
 int run_simulation(const Workload& workload, int argc, char** argv);
@@ -73,14 +81,33 @@ class Simulation {
     workload_.actions.push_back({std::move(name), weight, std::move(body)});
   }
 
-  // A predicate is `bool(const S&)` or `bool(const S&, const Read&)`, or such a const member function. It may read the tables.
+  // Replaces the outside system of an outbox; each outbox needs one. The simulator calls `function` instead of the outbox's own delivery
+  // function. It delays the calls, fails some before them, and loses some of their responses. Keep the fake's state in `test.memory()`.
+  //
+  //   lockstep::Result<Response> function(lockstep::TestContext& test, const Request& request, const lockstep::Delivery& delivery);
+  template <typename Owner, typename Request, typename Response, typename Function>
+  void fake(Outbox<Request, Response> Owner::*outbox, Function function) {
+    constexpr bool kIsFake = std::is_invocable_r_v<Result<Response>, const Function&, TestContext&, const Request&, const Delivery&>;
+    static_assert(kIsFake,
+                  "a fake must be `lockstep::Result<Response>(lockstep::TestContext&, const Request&, const lockstep::Delivery&)`");
+    if constexpr (kIsFake) {
+      const auto erased = [function](TestContext& test, std::string_view bytes, const Delivery& delivery) {
+        return detail::deliver_encoded<Request, Response>(bytes, [&](const Request& request) { return function(test, request, delivery); });
+      };
+      const std::unique_ptr<Service> service = workload_.make_service();
+      workload_.fakes.push_back({(static_cast<S&>(*service).*outbox).name(), erased});
+    }
+  }
+
+  // A predicate is `bool(const S&)` or `bool(const S&, const Read&)`, or such a const member function. It may read the tables. As
+  // `bool(const S&, TestContext&)` it may also read the memory of the fakes.
 
   // An invariant: it holds after every write and every timer.
   template <typename Predicate>
   void always(std::string name, Predicate holds) {
     add(detail::Check::Kind::always, std::move(name), std::move(holds));
   }
-  // A liveness condition: it becomes true once the clients have stopped and only timers fire.
+  // A liveness condition: it becomes true once the clients have stopped, and only timers, tasks and outboxes go on.
   template <typename Predicate>
   void eventually(std::string name, Predicate holds) {
     add(detail::Check::Kind::eventually, std::move(name), std::move(holds));
@@ -122,14 +149,17 @@ class Simulation {
   template <typename Predicate>
   void add(detail::Check::Kind kind, std::string name, Predicate holds) {
     constexpr bool kTakesRead = std::is_invocable_r_v<bool, const Predicate&, const S&, const Read&>;
-    constexpr bool kIsPredicate = kTakesRead || std::is_invocable_r_v<bool, const Predicate&, const S&>;
-    static_assert(kIsPredicate, "a predicate must be `bool(const YourService&)` or `bool(const YourService&, const lockstep::Read&)`");
-    const auto erased = [holds](const Service& service, [[maybe_unused]] const Read& at) -> bool {
+    constexpr bool kTakesFakes = !kTakesRead && std::is_invocable_r_v<bool, const Predicate&, const S&, TestContext&>;
+    constexpr bool kIsPredicate = kTakesRead || kTakesFakes || std::is_invocable_r_v<bool, const Predicate&, const S&>;
+    static_assert(kIsPredicate,
+                  "a predicate must be `bool(const YourService&)`, and may also take `const lockstep::Read&` or `lockstep::TestContext&`");
+    const auto erased = [holds](const Service& service, [[maybe_unused]] const Read& at, [[maybe_unused]] TestContext& fakes) -> bool {
       if constexpr (kTakesRead) return std::invoke(holds, static_cast<const S&>(service), at);
+      else if constexpr (kTakesFakes) return std::invoke(holds, static_cast<const S&>(service), fakes);
       else if constexpr (kIsPredicate) return std::invoke(holds, static_cast<const S&>(service));
       else return false;
     };
-    workload_.checks.push_back({kind, std::move(name), erased});
+    workload_.checks.push_back({kind, std::move(name), erased, kTakesFakes});
   }
 
   detail::Workload workload_;

@@ -2,35 +2,35 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <stdexcept>
 
 namespace lockstep::detail {
 
-RawTable::RawTable(Service* service, TableDefinition definition) : definition_(definition_of(*service)), id_(definition_.tables.size()) {
-  definition_.tables.push_back(std::move(definition));
-}
+namespace {
 
-Rows& RawTable::rows() const {
-  if (definition_.rows != nullptr) return *definition_.rows;
-  std::fprintf(stderr, "%s uses its table \"%s\" outside a handler, such as in its constructor; only handlers and gauges may use tables\n",
-               definition_.name.c_str(), definition_.tables[id_].name.c_str());
+// The loop's thread may be running a handler meanwhile, so another thread must not even look at Definition::rows.
+thread_local bool is_outside_handlers = false;
+
+}  // namespace
+
+OutsideHandlers::OutsideHandlers() { is_outside_handlers = true; }
+OutsideHandlers::~OutsideHandlers() { is_outside_handlers = false; }
+
+Rows& running_rows(const Definition& definition, const char* kind, const std::string& name) {
+  if (is_outside_handlers) {
+    throw std::logic_error("only handlers may use the " + std::string(kind) + " \"" + name + "\", and this function is not one");
+  }
+  if (definition.rows != nullptr) return *definition.rows;
+  std::fprintf(stderr, "%s uses its %s \"%s\" outside a handler, such as in its constructor; only handlers and gauges may use %ss\n",
+               definition.name.c_str(), kind, name.c_str(), kind);
   std::_Exit(2);
 }
 
-KeyRange KeyRange::with_prefix(std::string prefix) {
-  std::string after = prefix;
-  while (!after.empty() && after.back() == '\xff') after.pop_back();
-  if (after.empty()) return {std::move(prefix), std::nullopt};
-  after.back() = static_cast<char>(static_cast<unsigned char>(after.back()) + 1);
-  return {std::move(prefix), std::move(after)};
+RawTable::RawTable(Service* service, TableDefinition definition) : definition_(definition_of(*service)), id_(definition_.tables.size()) {
+  definition.object = this;
+  definition_.tables.push_back(std::move(definition));
 }
 
-std::optional<std::string> KeyRange::next(Rows& rows, TableId table, const std::optional<std::string>& key) const {
-  std::optional<std::string_view> found;
-  if (!is_reversed) found = key ? rows.seek(table, *key, Seek::after) : rows.seek(table, first, Seek::at_or_after);
-  else if (key || end) found = rows.seek(table, key ? *key : *end, Seek::before);
-  else found = rows.seek(table, {}, Seek::last);
-  if (!found || *found < first || (end && *found >= *end)) return std::nullopt;
-  return std::string(*found);
-}
+Rows& RawTable::rows() const { return running_rows(definition_, "table", definition_.tables[id_].name); }
 
 }  // namespace lockstep::detail

@@ -19,10 +19,25 @@
 #include "lockstep/context.h"
 #include "lockstep/definition.h"
 #include "lockstep/encoding.h"
+#include "lockstep/scan.h"
 #include "lockstep/text.h"
 
 namespace lockstep {
 namespace detail {
+
+// While it exists, this thread runs a function of the user's that is no handler. Using a table then throws an exception.
+struct OutsideHandlers {
+  OutsideHandlers();
+  OutsideHandlers(const OutsideHandlers&) = delete;
+  OutsideHandlers& operator=(const OutsideHandlers&) = delete;
+  ~OutsideHandlers();
+};
+
+// Ends the process with a message about the user's object if no handler is running.
+Rows& running_rows(const Definition& definition, const char* kind, const std::string& name);
+
+// Call it before a row of the table changes (index.cc). nullopt erases the row.
+void update_indexes(const Definition& definition, TableId table, std::string_view key, std::optional<std::string_view> value);
 
 class RawTable {
  public:
@@ -32,12 +47,20 @@ class RawTable {
  protected:
   RawTable(Service* service, TableDefinition definition);
   ~RawTable() = default;
-  // Ends the process with a message if no handler is running.
   Rows& rows() const;
+  const Write& writer() const { return *rows().at; }
 
   template <typename T>
   void put_value(std::string_view key, const T& value) {
-    rows().put(id_, key, encode(value, definition_.field_order));
+    Rows& all = rows();
+    const std::string bytes = encode(value, definition_.field_order);
+    update_indexes(definition_, id_, key, bytes);
+    all.put(id_, key, bytes);
+  }
+  bool erase_row(std::string_view key) {
+    Rows& all = rows();
+    update_indexes(definition_, id_, key, std::nullopt);
+    return all.erase(id_, key);
   }
   template <typename T>
   T decoded(std::string_view bytes) const {
@@ -55,18 +78,9 @@ class RawTable {
   const TableId id_;
 };
 
-// The keys in [first, end), in bytes. Without `end`, all from `first` on.
-struct KeyRange {
-  std::string first;
-  std::optional<std::string> end;
-  bool is_reversed = false;
+class RawIndex;
 
-  static KeyRange with_prefix(std::string prefix);
-  // The key that follows `key` in the range's direction; after nullopt, the first one.
-  std::optional<std::string> next(Rows& rows, TableId table, const std::optional<std::string>& key) const;
-};
-
-// The operations that Table, Set and Timers share. `Mapped` is void for a Set.
+// The operations that Table, Set, Timers and Tasks share. `Mapped` is void for a Set and for Tasks.
 template <typename Key, typename Mapped>
 class Ordered : protected RawTable {
   static_assert(Encodable<Key>,
@@ -77,42 +91,8 @@ class Ordered : protected RawTable {
   using Element =
       typename std::conditional_t<std::is_void_v<Mapped>, std::type_identity<Key>, std::type_identity<std::pair<Key, Mapped>>>::type;
 
-  // A handler may change the table during a scan. Each step finds the next key that exists at that moment.
-  class Iterator {
-   public:
-    using value_type = Element;
-    using difference_type = std::ptrdiff_t;
-
-    Iterator(const Ordered& table, KeyRange range) : table_(&table), range_(std::move(range)) { ++*this; }
-    Element operator*() const { return table_->element_at(*key_); }
-    Iterator& operator++() {
-      key_ = range_.next(table_->rows(), table_->id_, key_);
-      return *this;
-    }
-    void operator++(int) { ++*this; }
-    bool operator==(std::default_sentinel_t /*end*/) const { return !key_; }
-
-   private:
-    const Ordered* table_;
-    KeyRange range_;
-    std::optional<std::string> key_;
-  };
-
-  class Scan {
-   public:
-    Scan(const Ordered& table, KeyRange range) : table_(&table), range_(std::move(range)) {}
-    Iterator begin() const { return {*table_, range_}; }
-    std::default_sentinel_t end() const { return {}; }
-    Scan reversed() const { return {*table_, {range_.first, range_.end, !range_.is_reversed}}; }
-    std::optional<Element> first() const {
-      const Iterator at = begin();
-      return at == end() ? std::nullopt : std::optional<Element>(*at);
-    }
-
-   private:
-    const Ordered* table_;
-    KeyRange range_;
-  };
+  using Scan = detail::Scan<Ordered, Element>;
+  using Iterator = typename Scan::Iterator;
 
   std::size_t size() const { return rows().size(id_); }
   bool empty() const { return size() == 0; }
@@ -136,8 +116,7 @@ class Ordered : protected RawTable {
       static_assert(sizeof...(Parts) == 1, "the prefix of a string is one string");
       (prefix.append(parts), ...);
     } else {
-      static_assert(sizeof...(Parts) < std::tuple_size_v<Key>, "a prefix has fewer elements than the key");
-      append_parts(prefix, std::index_sequence_for<Parts...>(), parts...);
+      prefix = tuple_prefix<Key>(std::index_sequence_for<Parts...>(), parts...);
     }
     return {*this, KeyRange::with_prefix(std::move(prefix))};
   }
@@ -148,9 +127,11 @@ class Ordered : protected RawTable {
   ~Ordered() = default;
 
  private:
-  template <std::size_t... kAt, typename... Parts>
-  static void append_parts(std::string& out, std::index_sequence<kAt...> /*positions*/, const Parts&... parts) {
-    (Encoding<std::tuple_element_t<kAt, Key>>::append(out, parts, false), ...);
+  friend Iterator;
+  friend class RawIndex;
+
+  std::optional<std::string> next_key(const KeyRange& range, const std::optional<std::string>& key) const {
+    return range.next(rows(), id_, key);
   }
   Element element_at(const std::string& key) const {
     if constexpr (std::is_void_v<Mapped>) return decoded<Key>(key);
@@ -164,6 +145,15 @@ constexpr bool check_value_type() {
   return true;
 }
 
+// `table.get(key)->set_x(1)` changes only a copy. With LOCKSTEP_STRICT that copy is const, so the line does not compile.
+#ifdef LOCKSTEP_STRICT
+template <typename T>
+using Copy = const T;
+#else
+template <typename T>
+using Copy = T;
+#endif
+
 }  // namespace detail
 
 // An ordered map.
@@ -175,10 +165,10 @@ class Table final : public detail::Ordered<Key, Mapped> {
   Table(Service* service, std::string name) : detail::Ordered<Key, Mapped>(service, std::move(name)) {}
 
   // Returns a copy. To change a row, put() it again.
-  std::optional<Mapped> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
+  detail::Copy<std::optional<Mapped>> get(const Key& key) const { return this->template value_at<Mapped>(detail::encode(key)); }
   void put(const Key& key, const Mapped& value) { this->put_value(detail::encode(key), value); }
   // Returns false if there was no such row.
-  bool erase(const Key& key) { return this->rows().erase(this->id_, detail::encode(key)); }
+  bool erase(const Key& key) { return this->erase_row(detail::encode(key)); }
 };
 
 // An ordered set. It never reads the disk.
@@ -210,7 +200,7 @@ class Value final : private detail::RawTable {
  public:
   Value(Service* service, std::string name) : RawTable(service, {std::move(name), nullptr, detail::bytes_text<T>}) {}
 
-  T get() const { return value_at<T>({}).value_or(T{}); }
+  detail::Copy<T> get() const { return value_at<T>({}).value_or(T{}); }
   void set(const T& value) { put_value({}, value); }
 };
 
@@ -237,6 +227,38 @@ class Timers final : public detail::Ordered<Key, Time> {
   // Replaces the key's earlier timer.
   void set(const Key& key, Time deadline) { this->rows().set_timer(this->id_, detail::encode(key), deadline); }
   // Returns false if the timer was not set, or has fired.
+  bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
+};
+
+// A set of keys for which long work is under way, such as deleting a directory. The leader runs the handler through the log again and
+// again, until it returns Step::done. Each step is atomic, and should use a few hundred rows at most. It keeps its progress in the tables.
+// The tasks take turns, and the leader paces them so that other writes are not delayed.
+//
+//   lockstep::Tasks<std::uint64_t> purges{this, "purges", &Files::purge_some};
+template <typename Key>
+class Tasks final : public detail::Ordered<Key, void> {
+ public:
+  template <typename Owner, typename Handler>
+  Tasks(Owner* service, std::string name, Handler handler) : detail::Ordered<Key, void>(service, std::move(name)) {
+    constexpr bool kIsHandler = std::is_invocable_r_v<Step, Handler, Owner&, Write&, const Key&>;
+    static_assert(kIsHandler, "a task's handler must be a member function `lockstep::Step name(lockstep::Write& at, const Key& key)`");
+    if constexpr (kIsHandler) {
+      // A task is a timer that is always due. It is absent during its own step.
+      detail::TableDefinition& table = this->definition_.tables[this->id_];
+      table.has_tasks = true;
+      table.on_timer = [this, service, handler](Write& at, std::string_view bytes) {
+        const Key key = this->template decoded<Key>(bytes);
+        if (std::invoke(handler, *service, at, key) == Step::again) start(key);
+      };
+    }
+  }
+
+  // These two return false if they changed nothing.
+  bool start(const Key& key) {
+    if (this->contains(key)) return false;
+    this->rows().set_timer(this->id_, detail::encode(key), this->writer().now);
+    return true;
+  }
   bool cancel(const Key& key) { return this->rows().set_timer(this->id_, detail::encode(key), std::nullopt); }
 };
 

@@ -98,6 +98,10 @@ class RealClientWorld final : public ClientWorld, private io::Workers {
   const io::World& world() const override { return world_; }
   void run_turn(base::Duration wait_max) override { loop_.run_turn(wait_max); }
   std::unique_ptr<io::WorkQueue> open_queue(std::string_view /*owner*/) override { return std::make_unique<LoopQueue>(loop_); }
+  // It has no thread to give.
+  std::unique_ptr<io::ExternalCall> call(std::function<std::string()> /*function*/, io::ExternalCallListener& /*listener*/) override {
+    return nullptr;
+  }
 
   io::real::RealClock clock_;
   io::real::RealLoop loop_{clock_};

@@ -87,7 +87,7 @@ Parsed<std::string> check(const Settings& settings, const Member& member, const 
   for (const auto& [name, value] : settings.values) {
     if (name == "check" || is_default(*settings.program->find_flag(name), value)) continue;
     const auto line = settings.lines.find(name);
-    text += "  --" + name + "=" + (name.ends_with("password") ? "…" : value) +
+    text += "  --" + name + "=" + (settings.program->is_secret(name) ? "…" : value) +
             (line == settings.lines.end() ? "" : "  (" + settings.file + ":" + std::to_string(line->second) + ")") + "\n";
   }
   for (const std::vector<std::string>* const warnings : {&options.warnings, &std::as_const(*directory)}) {

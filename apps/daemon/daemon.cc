@@ -62,7 +62,7 @@ Daemon::Daemon(const Settings& settings, const Host& host, const io::real::DataD
                          .descriptor = 2,
                          .format = options_.log.format,
                          .writer = options_.log.writer}),
-      tools_(std::make_shared<ProcessTools>(world_)),
+      tools_(std::make_shared<ProcessTools>(world_, *settings.program)),
       network_(world_.world()),
       disk_(world_.world().disk),
       host_names_(world_.loop()),

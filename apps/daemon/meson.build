@@ -12,7 +12,7 @@ shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_i
 
 # lockstep::serve().
 serve_deps = [shell_dep, playback_dep, service_dep]
-serve_lib = static_library('lockstep_serve', 'serve.cc', 'service_program.cc',
+serve_lib = static_library('lockstep_serve', 'jwt_authenticator.cc', 'serve.cc', 'service_flags.cc', 'service_program.cc',
   kwargs: judge_settings, cpp_args: build_args, dependencies: serve_deps)
 serve_dep = declare_dependency(link_with: serve_lib, include_directories: root_inc, dependencies: serve_deps)
 

@@ -1,5 +1,7 @@
 // Defines lockstep::serve() (lockstep/service.h).
 #include <algorithm>
+#include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -10,24 +12,37 @@
 #include "apps/daemon/service_program.h"
 #include "apps/flight/replay/replay_command.h"
 #include "apps/runs/command_table.h"
-#include "core/service/schema.h"
+#include "core/service/validation.h"
 #include "io/real/log_target.h"
+#include "io/real/workers.h"
 #include "lockstep/service.h"
 
-int lockstep::serve(int argc, char** argv, const ServiceFactory& make_service) {
+int lockstep::serve(int argc, char** argv, const ServiceFactory& make_service) { return serve(argc, argv, Flags(), make_service); }
+
+int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFactory& make_service) {
   std::string name = argc > 0 ? std::filesystem::path(argv[0]).filename().string() : "";
   if (name.empty()) name = "service";
-  std::unique_ptr<Service> sample = make_service();
-  const base::Status valid = sample ? ::service::validate(*sample) : base::fail(base::Code::invalid, "the service's factory returned null");
-  if (!valid) {
-    io::real::write_to_stderr(name + ": " + valid.error().detail + "\n");
+  const auto refuse = [&name](const std::string& why) {
+    io::real::write_to_stderr(name + ": " + why + "\n");
     return static_cast<int>(shell::ExitCode::failed);
-  }
+  };
+  std::unique_ptr<Service> sample = make_service();
+  if (sample == nullptr) return refuse("the service's factory returned null");
+  if (const base::Status valid = ::service::validate(*sample); !valid) return refuse(valid.error().detail);
   const detail::Definition& definition = detail::definition_of(*sample);
-  const shell::ServiceProgram program(name, definition.name, definition.version, make_service);
+  shell::ServiceProgram program(name, definition.name, definition.version, make_service, definition.authenticator.has_value());
   sample.reset();
+  if (const base::Status added = program.add_own_flags(flags); !added) return refuse(added.error().detail);
 
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
-  if (arguments.empty() || arguments.front() != "replay") return shell::run(program, arguments);
-  return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
+  if (!arguments.empty() && arguments.front() == "replay") {
+    return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
+  }
+  const int exit_code = shell::run(program, arguments);
+  // A delivery function that still runs may use the variables of main(), and any library's static state.
+  if (io::real::has_running_calls()) {
+    std::fflush(nullptr);
+    std::_Exit(exit_code);
+  }
+  return exit_code;
 }

@@ -4,15 +4,18 @@
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/service_flags.h"
 #include "apps/daemon/settings/options.h"
 #include "core/base/text.h"
 #include "core/service/application.h"
+#include "core/service/callers.h"
+#include "core/service/validation.h"
 
 namespace shell {
 namespace {
 
-// Without verified client certificates, no client could ever be an administrator.
-Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Member& member) {
+// Without an authenticator or verified client certificates, no client could ever be an administrator.
+Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Member& member, bool has_authenticator) {
   std::vector<std::string> names;
   for (const std::string& item : settings.list("admin-names")) {
     names.emplace_back(base::trimmed(item));
@@ -20,7 +23,7 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
     // A flight recording stores the list joined by commas.
     if (item.find(',') != std::string::npos) return refuse(ExitCode::failed, "--admin-names: a name cannot contain a comma: " + item);
   }
-  if (names.empty()) return names;
+  if (names.empty() || has_authenticator) return names;
   if (!boolean_of(settings, "client-cert-auth") || settings.get("trusted-ca-file").empty()) {
     return refuse(ExitCode::failed, "--admin-names lists names in client certificates; also set --client-cert-auth and --trusted-ca-file");
   }
@@ -37,8 +40,9 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
 
 }  // namespace
 
-ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service)
-    : Program(std::move(name), service), version_(version), make_service_(std::move(make_service)) {
+ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
+                               bool has_authenticator)
+    : Program(std::move(name), service), version_(version), has_authenticator_(has_authenticator), make_service_(std::move(make_service)) {
   add_flags_after("client-cert-allowed-cn",
                   {{"admin-names", Kind::text, Support::used, "",
                     "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
@@ -46,9 +50,45 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
   add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
                                     "let administrators read the replicated log, which holds every write request; the simulator's "
                                     "`drive` command needs it"}});
+  if (has_authenticator_) {
+    set_help("admin-names",
+             "comma-separated names of the authenticated callers, or common names of client certificates, that may change the cluster and "
+             "take backups; default: no client may");
+  }
   set_help("data-dir", "path of the data directory; default: <name>." + service);
   set_default("initial-cluster-token", service);
   set_default("distributed-tracing-service-name", service);
+}
+
+base::Status ServiceProgram::add_own_flags(const lockstep::Flags& flags) {
+  if (base::Status valid = validate(flags, *this); !valid) return valid;
+  own_flags_ = flags;
+  for (const lockstep::detail::FlagDefinition& flag : flags.definitions()) {
+    std::string fallback;
+    add_own_flag(daemon_flag(flag, fallback));
+  }
+  return {};
+}
+
+std::shared_ptr<io::Redaction> ServiceProgram::make_redaction() const {
+  return has_authenticator_ ? std::make_shared<service::CredentialRedaction>() : nullptr;
+}
+
+// The service may depend on the flags, which its first object has not seen.
+Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
+  if (Parsed<bool> checked = check_values(own_flags_, settings); !checked) return checked;
+  if (own_flags_.definitions().empty() && !has_authenticator_) return true;
+  const std::unique_ptr<lockstep::Service> made = make_service_();
+  if (made == nullptr) return refuse(ExitCode::failed, "the service's factory returned null");
+  if (const base::Status valid = service::validate(*made); !valid) return refuse(ExitCode::failed, valid.error().detail);
+  const lockstep::detail::Definition& definition = lockstep::detail::definition_of(*made);
+  if (definition.name != service() || definition.version != version_ || definition.authenticator.has_value() != has_authenticator_) {
+    return refuse(ExitCode::failed, "the service's name and version, and whether it calls authenticate_with(), must not depend on flags");
+  }
+  if (!has_authenticator_) return true;
+  if (!*definition.authenticator) return refuse(ExitCode::failed, definition.authenticator->error().message);
+  if (!**definition.authenticator) return refuse(ExitCode::failed, "the service has passed an empty function to authenticate_with()");
+  return true;
 }
 
 std::string ServiceProgram::usage() const {
@@ -68,8 +108,13 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   if (const base::Status valid = node::validate(member.config, service::Options::default_tuning()); !valid) {
     return refuse(ExitCode::failed, valid.error().detail);
   }
-  Parsed<std::vector<std::string>> admins = read_admins(settings, member);
+  Parsed<std::vector<std::string>> admins = read_admins(settings, member, has_authenticator_);
   if (!admins) return tl::unexpected(admins.error());
+  if (!are_variables_set_) filled = set_variables(own_flags_, settings);
+  // A replay has neither the secrets nor the files, and calls no function that needs them.
+  if (filled && !is_replay) filled = check_service(settings);
+  if (!filled) return tl::unexpected(filled.error());
+  if (!are_variables_set_) are_variables_set_ = !is_replay;
   const bool has_log_api = boolean_of(settings, "enable-log-api");
   member.make_application = [this, has_log_api, names = std::move(*admins)](const io::World& world, const node::Config& config) {
     return service::make_application(world, make_service_(), {.config = config, .admins = names, .has_log_api = has_log_api});

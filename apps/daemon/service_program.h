@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "apps/daemon/settings/program.h"
@@ -12,15 +13,26 @@ namespace shell {
 class ServiceProgram final : public Program {
  public:
   // `name` is the executable's. Requires: service::validate() accepts what `make_service` returns.
-  ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service);
+  ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
+                 bool has_authenticator = false);
+
+  // `invalid` says what the service's author must change. Call it at most once, before any settings are parsed.
+  base::Status add_own_flags(const lockstep::Flags& flags);
 
   std::string usage() const override;
   std::string version_text() const override;
   Parsed<Member> make_member(const Settings& settings, const Host& host, bool is_replay) const override;
+  std::shared_ptr<io::Redaction> make_redaction() const override;
 
  private:
+  Parsed<bool> check_service(const Settings& settings) const;
+
   const std::uint32_t version_;
+  const bool has_authenticator_;
   const lockstep::ServiceFactory make_service_;
+  lockstep::Flags own_flags_;
+  // Other threads may read the variables from the first start on, and a process never changes its settings.
+  mutable bool are_variables_set_ = false;
 };
 
 }  // namespace shell

@@ -22,8 +22,9 @@ enum class Level : std::uint32_t {
   planned_restarts = 10,  // voters agree on a restart (restart/planned_restart.h)
   lineage = 11,           // the cluster commits a lineage (lineage/lineage.h)
   canonical_bytes = 12,   // services sort the fields of stored messages, and calls have fingerprints (docs/formats/service.md)
+  outboxes = 13,          // the result of a service's outbox request
 };
-inline constexpr Level kNewestLevel = Level::canonical_bytes;
+inline constexpr Level kNewestLevel = Level::outboxes;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

@@ -26,6 +26,9 @@ class ServiceApplication final : public node::Application {
   void on_starting() override {
     observer_.log(io::Level::info, "starting " + std::string(name()) + " server",
                   {{"version", std::int64_t{schema_.definition().version}}, {"name", options_.config.name}});
+    if (schema_.definition().authenticator && options_.admins.empty()) {
+      observer_.log(io::Level::warn, "no client may change the cluster or take a backup; name the administrators with --admin-names");
+    }
     for (int i = 0; i < schema_.descriptor().method_count(); ++i) {
       const std::string method(schema_.descriptor().method(i)->name());
       if (!schema_.find_method(method))
@@ -39,7 +42,7 @@ class ServiceApplication final : public node::Application {
   }
 
   std::unique_ptr<node::RunningApplication> run(const node::MemberParts& parts) override {
-    return std::make_unique<RunningService>(parts, machine_, options_.admins, options_.has_log_api);
+    return std::make_unique<RunningService>(parts, machine_, options_);
   }
 
  private:

@@ -1,6 +1,7 @@
 // core/service/application.h: makes a user's service the application of a node. The daemon and the simulator run this same code.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,8 +15,10 @@ namespace service {
 struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
-  std::vector<std::string> admins;  // see admins.h
+  std::vector<std::string> admins;  // see callers.h
   bool has_log_api = false;         // see log_api.h
+  // A stream with this much unread output gets no further message.
+  std::size_t unread_bytes_max = 64U << 10U;
 
   // Without a quota, unless the operator sets one.
   static node::Tuning default_tuning();

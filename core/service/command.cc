@@ -1,5 +1,6 @@
 #include "core/service/command.h"
 
+#include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/varint.h"
 
@@ -13,7 +14,7 @@ constexpr char kFingerprintMarker = '\0';
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::set_version;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::outbox_result;
 }
 
 std::string encode(const Command& command) {
@@ -58,6 +59,46 @@ void write_stamp(std::span<char> bytes, const Stamp& stamp) {
   for (const std::int64_t number : {stamp.monotonic.since_start().count(), stamp.wall.nanoseconds}) {
     for (unsigned shift = 0; shift < 64; shift += 8) bytes[at++] = static_cast<char>(number >> shift);
   }
+}
+
+// Each of these payloads begins with a varint that is not zero, which is the marker of a fingerprint.
+
+std::string encode_hooks(const std::vector<NamedHook>& hooks) {
+  std::string payload;
+  for (const NamedHook& hook : hooks) {
+    ASSERT(hook.version > 0);
+    base::append_varint(payload, hook.version);
+    base::append_varint(payload, hook.name.size());
+    payload.append(hook.name);
+  }
+  return payload;
+}
+
+std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload) {
+  std::vector<NamedHook> hooks;
+  while (!payload.empty()) {
+    const std::optional<std::uint64_t> version = base::take_varint(payload);
+    const std::optional<std::uint64_t> size = base::take_varint(payload);
+    if (!version || *version > UINT32_MAX || !size || *size > payload.size()) return std::nullopt;
+    hooks.push_back({static_cast<std::uint32_t>(*version), payload.substr(0, *size)});
+    payload.remove_prefix(*size);
+  }
+  return hooks;
+}
+
+std::string encode_result(std::string_view outbox, const OutboxResult& result) {
+  ASSERT(!result.row.empty());
+  std::string bytes = encode({CommandKind::outbox_result, 0, 0, outbox});
+  base::append_varint(bytes, result.row.size());
+  bytes.append(result.row).append(result.response);
+  return bytes;
+}
+
+std::optional<OutboxResult> decode_result(const Command& command) {
+  std::string_view payload = command.payload;
+  const std::optional<std::uint64_t> size = base::take_varint(payload);
+  if (!size || *size > payload.size()) return std::nullopt;
+  return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size)};
 }
 
 }  // namespace service

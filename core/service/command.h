@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/time.h"
 
@@ -17,7 +18,8 @@ enum class CommandKind : std::uint8_t {
   tick = 65,           // records the time, and fires up to `number` timers that are due
   open_session = 66,   // `session` is a random ID, and `number` the timeout in milliseconds
   close_session = 67,  // of `session`
-  set_version = 68,    // all members run version `number` of the service `name`
+  set_version = 68,    // all members run version `number` of the service `name`; `payload` names the hooks to run
+  outbox_result = 69,  // of the outbox `name`, from feature level 13 on
 };
 
 // The leader's clocks when it appended the entry.
@@ -42,5 +44,23 @@ std::string encode(const Command& command);
 std::optional<Command> decode(std::string_view bytes);
 // Requires: decode() accepts the bytes.
 void write_stamp(std::span<char> bytes, const Stamp& stamp);
+
+// A handler of on_version(), or the start of an index. The leader's build decides which exist. So a hook that a later build adds for an
+// old version does not run when a member applies this command again.
+struct NamedHook {
+  std::uint32_t version = 0;
+  std::string_view name;
+};
+std::string encode_hooks(const std::vector<NamedHook>& hooks);
+// The result points into `payload`. nullopt: malformed.
+std::optional<std::vector<NamedHook>> decode_hooks(std::string_view payload);
+
+struct OutboxResult {
+  std::string row;  // the key of the request's row
+  std::string_view response;
+};
+std::string encode_result(std::string_view outbox, const OutboxResult& result);
+// The result points into the command. nullopt: malformed.
+std::optional<OutboxResult> decode_result(const Command& command);
 
 }  // namespace service

@@ -32,7 +32,9 @@ void DivergenceSearch::on_round_over(std::vector<node::PeerResponse> responses) 
     const ExcerptComparison comparison = compare_excerpts(own, *response.answer);
     if (const std::optional<Divergence>& first = comparison.first) {
       return context_.world.observer.log(
-          io::Level::error, "members applied a log entry differently: a handler is not deterministic, or changed without a new version",
+          io::Level::error,
+          "members applied a log entry differently: a handler is not deterministic, or changed without a new version, or depends on a flag "
+          "instead of a Value",
           {{"log-index", to_text(first->entry)},
            {"method", first->method.empty() ? "(a timer)" : first->method},
            {"table", first->table == "$sessions" ? "(the response)" : first->table},

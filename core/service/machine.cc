@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/base/log_text.h"
 #include "core/node/answer.h"
 #include "core/node/command.h"
 #include "core/node/level_list.h"
@@ -12,20 +11,23 @@
 #include "core/node/state/response_header.h"
 #include "core/service/protocol.h"
 #include "core/service/sessions.h"
-#include "io/work_list.h"
 #include "lockstep/sessions.pb.h"
 
 namespace service {
 
 using lockstep::detail::FieldOrder;
-using lockstep::detail::Outcome;
 
 Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood)
-    : node::Machine(world, std::move(options), bulk_of), schema_(schema), understood_(understood) {
+    : node::Machine(world, std::move(options), bulk_of),
+      schema_(schema),
+      understood_(understood),
+      reports_(world_, schema.definition()),
+      timer_costs_(schema.table_names().size(), io::kTurnShare) {
   for (const Method& method : schema.definition().methods) requests_.emplace_back(method.request->New());
 }
 
 node::Level Machine::level_of_command(std::uint8_t kind) const {
+  if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
   return kind == node::kAlarmCommand ? node::Level::alarms : node::Level::first;
 }
 
@@ -36,6 +38,7 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::open_session: return "SessionOpen";
     case CommandKind::close_session: return "SessionClose";
     case CommandKind::set_version: return "ServiceVersionSet";
+    case CommandKind::outbox_result: return "OutboxResult";
   }
   return kind == node::kPublishCommand ? "ClusterMemberAttrSet" : kind == node::kAlarmCommand ? "Alarm" : "FeatureLevelSet";
 }
@@ -54,154 +57,23 @@ std::optional<lockstep::Time> Machine::next_deadline() const {
 
 void Machine::on_store_replaced() {
   history_.restart(applied());
-  if (listener_ != nullptr) listener_->on_replaced();
+  if (listener_ != nullptr) listener_->on_all_changed();
   node::Machine::on_store_replaced();
 }
-
-// --- handlers ---------------------------------------------------------------------------------------
-
-void Machine::describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp) const {
-  at.caller = caller;
-  at.version = static_cast<std::uint32_t>(header().version);
-  at.now = header().now;
-  at.index = header().write_count + 1;
-  at.wall_time += base::Duration(stamp.wall.nanoseconds);
-}
-
-base::Status Machine::run_handler(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at,
-                                  std::string& answer) {
-  const Method& handler = schema_.definition().methods[method];
-  google::protobuf::Message& message = *requests_[method];
-  const base::Duration spent_before = world_.loop.budget().spent();
-  world_.loop.budget().pay(io::Work::kilobyte, request.size() / 1024);
-  node::begin_ok(answer);
-  const auto parse_and_run = [&]() -> Outcome {
-    if (lockstep::detail::parse_message(request, message)) return handler.handler(at, message, answer);
-    return lockstep::Error{lockstep::Code::invalid_argument, malformed(*message.GetDescriptor()).message};
-  };
-  const base::Result<Outcome> outcome = rows.run(std::cref(parse_and_run), handler.is_write);
-  if (!outcome) return base::fail(outcome.error());
-  if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) answer = static_cast<char>(error->code) + error->message;
-  if (const auto* const wait = std::get_if<lockstep::Wait>(&*outcome)) answer = kWaitAnswer + wait->condition;
-  if (outcome->index() != 0) notified_.clear();
-  world_.loop.budget().pay(io::Work::kilobyte, answer.size() / 1024);
-  warn_if_slow(handler.name, spent_before);
-  return {};
-}
-
-// A handler cannot be interrupted, so only its author can keep it short.
-void Machine::warn_if_slow(std::string_view handler, base::Duration spent_before) {
-  const base::Duration cost = world_.loop.budget().spent() - spent_before;
-  if (cost <= io::kTurnMax || (warned_at_ && world_.clock.now() < *warned_at_ + std::chrono::seconds(10))) return;
-  warned_at_ = world_.clock.now();
-  world_.observer.log(io::Level::warn, "a handler used so many rows that it delayed all other requests; split its work into several calls",
-                      {{"handler", handler}, {"estimated-time", base::duration_text(cost)}});
-}
-
-base::Result<std::string> Machine::read(std::size_t method, std::string_view request, std::string_view caller) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
-  lockstep::Write at(notified_);
-  describe(at, caller, {});
-  std::string answer;
-  if (base::Status ran = run_handler(rows, method, request, at, answer); !ran) return base::fail(ran.error());
-  return answer;
-}
-
-base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
-  double value = 0;
-  const auto get_value = [&]() -> Outcome {
-    value = gauge.value();
-    return {};
-  };
-  const base::Result<Outcome> outcome = rows.run(get_value, false);
-  if (!outcome) return base::fail(outcome.error());
-  return outcome->index() == 0 ? std::optional(value) : std::nullopt;
-}
-
-base::Status Machine::call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer) {
-  Sessions sessions(schema_, rows, caller, header().now);
-  std::optional<std::string> known = command.session == 0 ? std::nullopt : sessions.begin_write(command);
-  if (!known && alarms().is_active(etcdserverpb::CORRUPT)) known = answer_of(status_of(node::ErrorId::corrupt));
-  if (known) {
-    answer = std::move(*known);
-    return rows.status();
-  }
-  lockstep::Write at(notified_);
-  describe(at, caller, command.stamp);
-  if (base::Status ran = run_handler(rows, *schema_.find_method(command.name), command.payload, at, answer); !ran) return ran;
-  // Writes that free space must still work. The refusal is not the session's answer, so a retry can succeed later.
-  if (alarms().is_active(etcdserverpb::NOSPACE) && tables().growth(schema_.own_table_count()) > 0) {
-    store().tables().roll_back();
-    notified_.clear();
-    answer = answer_of(status_of(node::ErrorId::no_space));
-  } else if (command.session != 0 && answer.front() != kWaitAnswer) {
-    sessions.end_write(command, answer);
-  } else if (command.session != 0) {
-    sessions.renew_if_needed(command.session);
-  }
-  return {};
-}
-
-base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::string_view caller) {
-  Transaction rows(schema_, store().tables(), world_.loop.budget());
-  Command decoded = *decode(command);
-  decoded.stamp.wall = world_.clock.wall_now();
-  const bool renews = decoded.session != 0 && Sessions(schema_, rows, caller, header().now).needs_renewal(decoded.session);
-  std::string answer;
-  const base::Status called = call(rows, decoded, caller, answer);
-  notified_.clear();
-  if (!called) return base::fail(called.error());
-  if (answer.front() == kWaitAnswer) return renews ? Trial{} : Trial{answer.substr(1)};
-  return Trial{std::nullopt, tables().growth(schema_.own_table_count()) > 0};
-}
-
-// Each timer is atomic by itself. One whose handler fails is gone all the same, or it would hold up all later ones.
-base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
-  for (std::uint64_t fired = 0; fired < command.number && !alarms().is_active(etcdserverpb::CORRUPT); ++fired) {
-    const std::optional<Deadline> due = first_deadline(schema_, tables());
-    if (!due || due->at > header().now) break;
-    rows.remove(*due);
-    commit(ChangeHistory::kNoMethod);
-    const std::optional<TableId> table = tables().find(due->table);
-    if (table == schema_.session_timeouts()) {
-      const std::optional<std::uint64_t> expired = Sessions(schema_, rows, {}, header().now).on_timer(due->key);
-      if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
-    } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
-      lockstep::Write at(notified_);
-      describe(at, {}, command.stamp);
-      const base::Duration spent_before = world_.loop.budget().spent();
-      const auto fire = [&]() -> Outcome {
-        schema_.definition().tables[*table].on_timer(at, due->key);
-        return {};
-      };
-      const base::Result<Outcome> outcome = rows.run(std::cref(fire), true);
-      if (!outcome) return base::fail(outcome.error());
-      if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
-        notified_.clear();
-        world_.observer.log(io::Level::error, "a timer's handler failed, and its changes were dropped",
-                            {{"table", due->table}, {"error", error->message}});
-      }
-      warn_if_slow(due->table, spent_before);
-    }
-    commit(ChangeHistory::kNoMethod);
-  }
-  return {};
-}
-
-// --- applying ---------------------------------------------------------------------------------------
 
 void Machine::commit(std::uint16_t method) {
   Header& header = store().header();
   ++header.write_count;
-  store().tables().commit([&](TableId table, std::uint64_t hash) {
+  store().tables().commit([&](TableId table, std::string_view key, bool is_put, std::uint64_t hash) {
     header.changes = base::mix64(header.changes, hash);
     history_.add(applied().next(), method, table, hash);
+    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, is_put);
   });
-  for (const std::string& condition : notified_) {
+  for (const std::string& condition : effects_.notified) {
     if (listener_ != nullptr) listener_->on_notified(condition);
   }
-  notified_.clear();
+  reports_.report(effects_);
+  drop_effects();
 }
 
 base::Status Machine::execute(const Command& command, std::string_view caller, std::string& answer) {
@@ -230,8 +102,10 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
       break;
     case CommandKind::close_session: sessions.close(command.session); break;
     case CommandKind::set_version:
-      store().header().name = command.name;
-      store().header().version = std::max(header().version, command.number);
+      if (base::Status set = set_version(rows, command); !set) return set;
+      break;
+    case CommandKind::outbox_result:
+      if (base::Status taken = take_result(rows, command, answer); !taken) return taken;
       break;
   }
   if (!rows.status()) return rows.status();
@@ -245,13 +119,33 @@ base::Status Machine::check(const std::optional<Command>& command) const {
   const std::string& name = schema_.definition().name;
   if (!command)
     return base::fail(base::Code::invalid, "the log holds a command that is not for " + name + "; run the program that wrote it");
-  if (command->kind == CommandKind::set_version) return schema_.check_data("the cluster", command->name, command->number);
+  if (command->kind == CommandKind::set_version) {
+    const base::Status ours = schema_.check_data("the cluster", command->name, command->number);
+    return ours ? check_hooks(*command) : ours;
+  }
+  if (command->kind == CommandKind::outbox_result) {
+    if (find_outbox(schema_.definition(), command->name) != nullptr && decode_result(*command)) return {};
+    return base::fail(base::Code::invalid, "the log holds a result for the outbox \"" + std::string(command->name) +
+                                               "\", which this build lacks; run the build that wrote it, and raise the service's "
+                                               "version when you add an outbox");
+  }
   if (command->kind != CommandKind::call) return {};
   const std::optional<std::size_t> method = schema_.find_method(command->name);
   if (method && schema_.definition().methods[*method].is_write) return {};
   return base::fail(base::Code::invalid, "the log holds a call of " + name + "/" + std::string(command->name) +
                                              ", for which this build has no write handler; run the build that wrote it, and declare "
                                              "new methods with since()");
+}
+
+base::Status Machine::check_hooks(const Command& command) const {
+  const std::optional<std::vector<NamedHook>> hooks = decode_hooks(command.payload);
+  if (!hooks) return check(std::nullopt);
+  for (const NamedHook& hook : *hooks) {
+    if (hook.version <= header().version || find_hook(schema_.definition(), hook.name) != nullptr) continue;
+    return base::fail(base::Code::invalid, "the log runs `" + std::string(hook.name) + "` of " + schema_.definition().name +
+                                               ", which this build lacks; declare it as in the build that wrote the log");
+  }
+  return {};
 }
 
 bool Machine::is_applicable(std::string_view command) const {
@@ -284,7 +178,10 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
     const std::optional<Command> decoded = decode(command.bytes);
     if (base::Status known = check(decoded); !known) return base::fail(known.error());
     store().header().advance(decoded->stamp.monotonic);
-    if (base::Status executed = execute(*decoded, command.requester.user, answer); !executed) return base::fail(executed.error());
+    is_entry_reported_ = command.id.term == led_term_;
+    const base::Status executed = execute(*decoded, command.requester.user, answer);
+    is_entry_reported_ = false;
+    if (!executed) return base::fail(executed.error());
     store().write_header();
   } else if (base::Status executed = apply_for_node(command.bytes, &answer); !executed) {
     return base::fail(executed.error());

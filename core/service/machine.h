@@ -1,7 +1,10 @@
-// core/service/machine.h: a service as a node's state machine. It runs the handlers.
+// core/service/machine.h: a service as a node's state machine.
+//
+// machine.cc applies the entries, and machine_handlers.cc runs the user's handlers.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,23 +14,28 @@
 #include "core/node/state/machine.h"
 #include "core/service/change_history.h"
 #include "core/service/command.h"
+#include "core/service/handler_reports.h"
+#include "core/service/read_set.h"
 #include "core/service/store.h"
 #include "core/service/transaction.h"
 
 namespace service {
 
-// An answer (core/node/answer.h) that begins with this byte means that the handler waits for the condition that follows.
-inline constexpr char kWaitAnswer = '\xff';
+// An answer (core/node/answer.h) may also begin with one of these bytes.
+inline constexpr char kWaitAnswer = '\xff';  // an encoded ReadSet follows
+inline constexpr char kSkipAnswer = '\xfe';
+inline constexpr char kEndAnswer = '\xfd';
 
 // Called from within the machine, which is not reentrant.
 class MachineListener {
  public:
+  virtual void on_changed(TableId table, std::string_view key, bool is_put) = 0;
   virtual void on_notified(const std::string& condition) = 0;
   // The session has executed a write, or has ended.
   virtual void on_session_changed(std::uint64_t session) = 0;
   virtual void on_applied() = 0;
-  // A snapshot was installed, so the listener has missed calls.
-  virtual void on_replaced() = 0;
+  // Any handler may now have another result: a snapshot was installed, or the version has risen.
+  virtual void on_all_changed() = 0;
 
  protected:
   ~MachineListener() = default;
@@ -39,19 +47,29 @@ class Machine final : public node::Machine {
   Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood);
 
   void set_listener(MachineListener* listener) { listener_ = listener; }
+  // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
+  // leads no old term, so each entry is reported at most once.
+  void set_led_term(base::Term term) { led_term_ = term; }
+  const HandlerReports& reports() const { return reports_; }
   const Schema& schema() const { return schema_; }
   const Header& header() const { return store().header(); }
   const Tables& tables() const { return store().tables(); }
   // nullopt if no timer is set, or if an alarm keeps timers from firing.
   std::optional<lockstep::Time> next_deadline() const;
+  // The work that the table's timers have taken lately, each. Until one has fired on this member, it is a whole share of a turn.
+  base::Duration timer_cost(std::string_view table) const;
   std::string recent_changes(base::LogIndex after) const { return history_.excerpt(after, applied(), schema_, tables()); }
 
-  // Errors of the next three are the disk's, and the member must stop.
+  // Errors of the next four are the disk's, and the member must stop.
 
-  // Runs a read handler, and returns its answer.
-  base::Result<std::string> read(std::size_t method, std::string_view request, std::string_view caller);
+  // Runs a read handler, and returns its answer. A cursor also changes `request`.
+  base::Result<std::string> read(std::size_t method, std::string& request, std::string_view caller);
+  // The encoded ReadSet of the last read(), if that was of a stream.
+  std::string last_reads() { return reads_.encode(); }
+  // A view is valid until the next call.
+  base::Result<std::optional<std::string_view>> row(TableId table, std::string_view key) { return store().tables().get(table, key); }
   struct Trial {
-    std::optional<std::string> waits_for;
+    std::optional<std::string> waits_for;  // an encoded ReadSet
     bool adds_rows = false;
   };
   // Finds out what a call would do now, and changes nothing.
@@ -80,20 +98,34 @@ class Machine final : public node::Machine {
 
   base::Status apply_for_node(std::string_view command, std::string* response);
   base::Status check(const std::optional<Command>& command) const;
+  base::Status check_hooks(const Command& command) const;
   base::Status execute(const Command& command, std::string_view caller, std::string& answer);
-  // Leaves the changes in `rows`.
-  base::Status call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
-  base::Status run_handler(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
-  base::Status fire_timers(Transaction& rows, const Command& command);
-  void describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp) const;
   void commit(std::uint16_t method);
+
+  // These leave their last changes in `rows`.
+  base::Status call(Transaction& rows, const Command& command, std::string_view caller, std::string& answer);
+  base::Status fire_timers(Transaction& rows, const Command& command);
+  base::Status set_version(Transaction& rows, const Command& command);
+  base::Status take_result(Transaction& rows, const Command& command, std::string& answer);
+  base::Status run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
+  // Runs a handler that no client has called, and logs its failure. Returns whether it has succeeded, failed or must wait.
+  base::Result<lockstep::detail::Outcome> run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view kind, std::string_view name,
+                                                       const std::function<void(lockstep::Write&)>& handler);
+  // Also prepares `effects_` for one handler.
+  void describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp);
+  void drop_effects();
   void warn_if_slow(std::string_view handler, base::Duration spent_before);
 
   const Schema& schema_;
   const node::Level understood_;
   MachineListener* listener_ = nullptr;
   std::vector<std::unique_ptr<google::protobuf::Message>> requests_;  // one per method, reused
-  std::vector<std::string> notified_;                                 // by the running handler
+  lockstep::detail::Effects effects_;                                 // of the running handler
+  ReadSet reads_;                                                     // likewise, if it may wait
+  HandlerReports reports_;
+  base::Term led_term_;
+  bool is_entry_reported_ = false;
+  std::vector<base::Duration> timer_costs_;  // by table
   std::string unwanted_answer_;
   ChangeHistory history_;
   bool has_history_ = false;

@@ -5,16 +5,28 @@ subdir('reflection')
 
 service_deps = [node_dep, reflection_dep, service_protocol_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
-  'application.cc', 'backup.cc', 'change_history.cc', 'command.cc', 'divergence_search.cc', 'fingerprint.cc', 'header.cc', 'machine.cc',
-  'methods.cc', 'read_call.cc', 'running_service.cc', 'schema.cc', 'sessions.cc', 'store.cc', 'tables.cc', 'ticker.cc', 'transaction.cc',
+  'change_history.cc', 'command.cc', 'fingerprint.cc', 'handler_reports.cc', 'header.cc', 'machine.cc', 'machine_handlers.cc',
+  'read_set.cc', 'schema.cc', 'sessions.cc', 'store.cc', 'tables.cc', 'transaction.cc', 'validation.cc',
+  'call_context.cc', 'callers.cc', 'cursor_stream.cc', 'held_calls.cc', 'live_query.cc', 'methods.cc', 'read_call.cc', 'stream.cc',
   'waiters.cc', 'write_call.cc',
-  'log_api.cc', 'restore/backup_file.cc',
+  'application.cc', 'backup.cc', 'divergence_search.cc', 'log_api.cc', 'outbox_sender.cc', 'running_service.cc', 'ticker.cc',
+  'restore/backup_file.cc',
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
+
+features_proto = custom_target('features_proto', input: 'features.proto', output: ['features.pb.cc', 'features.pb.h'],
+  command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'features.proto'])
+features_dep = declare_dependency(sources: features_proto[1], include_directories: '.',
+  link_with: static_library('features', features_proto, dependencies: protobuf_dep, build_by_default: false))
 
 test('service', executable('service_test', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
   'releases_test.cc', 'restore/backup_file_test.cc', proto_code.process('script.proto', 'releases.proto'),
   implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)
 
+
 # After the test, so that clang-tidy reads testing/ with the flags of that test.
 subdir('client')
+
+test('service_features', executable('service_features_test', 'callers_test.cc', 'index_test.cc', 'outbox_sender_test.cc',
+  'read_call_test.cc', 'read_set_test.cc', 'stream_test.cc', implicit_include_directories: false,
+  dependencies: [features_dep, service_dep, service_client_dep, io_sim_dep, test_dep]), timeout: 120)

@@ -2,7 +2,20 @@
 
 #include <charconv>
 
+#include "core/base/text.h"
+
 namespace service {
+
+std::string to_text(const Position& position) { return base::hex(position.lineage) + "-" + std::to_string(position.index); }
+
+std::optional<Position> parse_position(std::string_view text) {
+  Position position;
+  const char* const end = text.data() + text.size();
+  const std::from_chars_result lineage = std::from_chars(text.data(), end, position.lineage, 16);
+  if (lineage.ec != std::errc() || lineage.ptr == end || *lineage.ptr != '-') return std::nullopt;
+  const std::from_chars_result index = std::from_chars(lineage.ptr + 1, end, position.index);
+  return index.ec == std::errc() && index.ptr == end ? std::optional(position) : std::nullopt;
+}
 
 std::string session_text(std::uint64_t session) {
   std::string text;
@@ -22,6 +35,11 @@ rpc::Status failure(rpc::StatusCode code, std::string_view text) { return {code,
 rpc::Status session_expired() {
   return failure(rpc::StatusCode::failed_precondition,
                  "the session has expired, or this client did not open it; call lockstep.Sessions/Open for a new one");
+}
+
+rpc::Status foreign_position() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "the position is from another cluster, or from before a restore; drop what you have read, and call again without it");
 }
 
 rpc::Status malformed(const google::protobuf::Descriptor& request) {

@@ -19,6 +19,22 @@ inline constexpr std::string_view kSequenceHeader = "lockstep-sequence";
 inline constexpr std::string_view kOpenSessionPath = "/lockstep.Sessions/Open";
 inline constexpr std::string_view kCloseSessionPath = "/lockstep.Sessions/Close";
 
+// A call asks for a stale read with the value `true`.
+inline constexpr std::string_view kStaleHeader = "lockstep-stale";
+// In the responses of a service that has stale reads. A stale read that sends one back sees no older state.
+inline constexpr std::string_view kPositionHeader = "lockstep-position";
+// In the response of a cursor: the name of its position field.
+inline constexpr std::string_view kCursorHeader = "lockstep-cursor";
+
+// Names a state of a cluster. Log indexes repeat after a restore, but the lineage is then another one.
+struct Position {
+  std::uint64_t lineage = 0;  // 0: the cluster has none yet
+  std::uint64_t index = 0;
+};
+// `9f3a0c-1042`: hexadecimal and decimal
+std::string to_text(const Position& position);
+std::optional<Position> parse_position(std::string_view text);
+
 // Sixteen hexadecimal digits.
 std::string session_text(std::uint64_t session);
 std::optional<std::uint64_t> parse_session(std::string_view text);
@@ -27,6 +43,7 @@ std::optional<std::uint64_t> parse_session(std::string_view text);
 rpc::Status failure(rpc::StatusCode code, std::string_view text);
 // This attempt had no effect. An earlier attempt of the same write may have had one.
 rpc::Status session_expired();
+rpc::Status foreign_position();
 rpc::Status malformed(const google::protobuf::Descriptor& request);
 // The node's errors, in words that do not mention etcd. Another member may serve a call that fails with UNAVAILABLE.
 rpc::Status status_of(node::ErrorId id);

@@ -14,11 +14,19 @@ namespace service {
 
 namespace {
 
+std::vector<NamedHook> hooks_up_to(const lockstep::detail::Definition& definition, std::uint32_t version) {
+  std::vector<NamedHook> hooks;
+  for (const lockstep::detail::Hook* const hook : hooks_in_order(definition)) {
+    if (hook->version <= version) hooks.push_back({hook->version, hook->name});
+  }
+  return hooks;
+}
+
 node::AgreedLevel service_version(const CallContext& context, std::string_view path) {
   const lockstep::detail::Definition& definition = context.machine.schema().definition();
   const auto current = [&context] { return static_cast<std::uint32_t>(context.machine.header().version); };
   const auto raise_command = [&definition](std::uint32_t version) {
-    return encode({CommandKind::set_version, 0, version, definition.name});
+    return encode({CommandKind::set_version, 0, version, definition.name, encode_hooks(hooks_up_to(definition, version))});
   };
   const auto log_raised = [&context, current] {
     context.world.observer.log(io::Level::info, "set the service's version: earlier builds cannot run in this cluster",
@@ -44,16 +52,29 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
 
 std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
 
-RunningService::RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins, bool has_log_api)
-    : has_log_api_(has_log_api),
-      admins_(std::move(admins)),
-      context_(parts, machine, admins_),
+RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
+    : has_log_api_(options.has_log_api),
+      callers_(parts.world, machine.schema().definition(), options.admins),
+      context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
       observer_(context_),
       ticker_(context_),
       search_(context_) {
+  for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
   machine.set_listener(this);
+}
+
+void RunningService::on_leader(base::MemberId leader) {
+  if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
+  ticker_.on_leader(leader);
+  for (OutboxSender& sender : senders_) sender.on_leader(leader);
+}
+
+void RunningService::on_applied() {
+  context_.waiters.on_entry_end();
+  ticker_.look();
+  for (OutboxSender& sender : senders_) sender.look();
 }
 
 void RunningService::add_to(node::ClientPort& port) {
@@ -73,12 +94,19 @@ void RunningService::add_metrics(node::MetricsText& text) {
   text.gauge("lockstep_service_info", "The service and the version that this member runs, in labels.", 1,
              {{"service", definition.name}, {"version", std::to_string(definition.version)}});
   text.gauge("lockstep_service_version", "The version of the service that all members run.", machine.header().version);
-  text.gauge("lockstep_service_waiting_calls", "Calls on this member that wait for a condition.", context_.waiters.size());
+  text.gauge("lockstep_service_waiting_calls", "Calls, cursors and distinct live queries on this member that wait for a change.",
+             context_.waiters.size());
   text.gauge("lockstep_service_sessions", "Open sessions.", machine.tables().size(machine.schema().sessions()));
   for (TableId table = 0; table < machine.tables().table_count(); ++table) {
     if (machine.tables().name(table).starts_with('$')) continue;
     text.gauge("lockstep_service_table_rows", "Rows in a table.", machine.tables().size(table), {{"table", machine.tables().name(table)}});
   }
+  for (const lockstep::detail::IndexDefinition& index : definition.indexes) {
+    text.gauge("lockstep_service_index_filling", "1 while an index is being filled.", machine.tables().size(index.fill),
+               {{"index", machine.tables().name(index.entries)}});
+  }
+  for (const OutboxSender& sender : senders_) sender.add_metrics(text);
+  machine.reports().add_to(text);
   for (const lockstep::detail::Gauge& gauge : definition.gauges) {
     if (context_.is_stopped) return;
     const base::Result<std::optional<double>> value = machine.measure(gauge);
@@ -89,11 +117,11 @@ void RunningService::add_metrics(node::MetricsText& text) {
 
 std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId applied) { return make_backup_source(applied); }
 
-// Parked calls would otherwise hold up a graceful stop. Each finds that the member is stopping when it tries to park again.
 void RunningService::stop() {
   ticker_.stop();
   search_.stop();
-  context_.waiters.wake_all();
+  for (OutboxSender& sender : senders_) sender.stop();
+  context_.held.stop();
 }
 
 node::RequestSummary RunningService::Observer::describe(std::string_view /*path*/, std::string_view /*bytes*/, std::size_t size,

@@ -1,6 +1,7 @@
 // core/service/running_service.h: a service's parts of a member that exist while its replica runs, and the methods and endpoints that it offers to clients.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,8 +9,10 @@
 #include "core/node/cluster/level_monitor.h"
 #include "core/node/request/running_application.h"
 #include "core/node/tracing/request_observer.h"
-#include "core/service/admins.h"
+#include "core/service/application.h"
+#include "core/service/callers.h"
 #include "core/service/divergence_search.h"
+#include "core/service/outbox_sender.h"
 #include "core/service/ticker.h"
 
 namespace service {
@@ -20,7 +23,7 @@ std::string version_path(const Schema& schema);
 class RunningService final : public node::RunningApplication, private MachineListener {
  public:
   // `machine` outlives it.
-  RunningService(const node::MemberParts& parts, Machine& machine, std::vector<std::string> admins, bool has_log_api);
+  RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
   ~RunningService() override { context_.machine.set_listener(nullptr); }
 
  private:
@@ -46,20 +49,22 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void add_metrics(node::MetricsText& text) override;
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
   void stop() override;
+  void on_leader(base::MemberId leader) override;
 
-  void on_notified(const std::string& condition) override { context_.waiters.notify(condition); }
+  void on_changed(TableId table, std::string_view key, bool is_put) override { context_.waiters.on_changed(table, key, is_put); }
+  void on_notified(const std::string& condition) override { context_.waiters.on_notified(condition); }
   void on_session_changed(std::uint64_t session) override { context_.waiters.wake_session(session); }
-  void on_applied() override { ticker_.look(); }
-  void on_replaced() override { context_.waiters.notify_all(); }
-  void on_leader(base::MemberId leader) override { ticker_.on_leader(leader); }
+  void on_applied() override;
+  void on_all_changed() override { context_.waiters.notify_all(); }
 
   const bool has_log_api_;
-  Admins admins_;
+  Callers callers_;
   CallContext context_;
   const std::string version_path_;
   const node::AgreedLevel version_;
   Observer observer_;
   Ticker ticker_;
+  std::list<OutboxSender> senders_;  // one for each outbox
   DivergenceSearch search_;
 };
 

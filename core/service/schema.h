@@ -1,4 +1,4 @@
-// core/service/schema.h: a service's definition, checked against its .proto file and completed with the framework's own tables.
+// core/service/schema.h: a service's definition, completed with the framework's own tables.
 #pragma once
 
 #include <google/protobuf/descriptor.h>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/service/validation.h"
 #include "lockstep/service.h"
 
 namespace service {
@@ -15,16 +16,16 @@ namespace service {
 using lockstep::detail::Method;
 using lockstep::detail::TableId;
 
-// `invalid` says what the service's author must change.
-base::Status validate(lockstep::Service& service);
-
 class Schema {
  public:
   // Requires: validate() accepts the service.
   explicit Schema(std::unique_ptr<lockstep::Service> service);
 
   lockstep::detail::Definition& definition() const { return definition_; }
+  // Keeps the definition alive.
+  const std::shared_ptr<lockstep::Service>& service() const { return service_; }
   const google::protobuf::ServiceDescriptor& descriptor() const;
+  bool has_stale_reads() const { return has_stale_reads_; }
   // The position in definition().methods.
   std::optional<std::size_t> find_method(std::string_view name) const;
 
@@ -39,8 +40,9 @@ class Schema {
   base::Status check_data(std::string_view where, std::string_view name, std::uint64_t version) const;
 
  private:
-  const std::unique_ptr<lockstep::Service> service_;
+  const std::shared_ptr<lockstep::Service> service_;
   lockstep::detail::Definition& definition_;
+  const bool has_stale_reads_;
 };
 
 }  // namespace service

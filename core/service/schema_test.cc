@@ -13,9 +13,24 @@ struct Draft : lockstep::Service {
   explicit Draft(std::string name = "script.Script", std::uint32_t version = 1) : Service(std::move(name), version) {}
   using Service::gauge;
   using Service::method;
+  using Service::on_version;
   using Service::session_timeout;
   script::Text echo(const script::Text& request) const { return request; }
   script::Other other(const script::Text& /*request*/) const { return {}; }
+  script::Text write(lockstep::Write& /*at*/, const script::Text& request) { return request; }
+  lockstep::Next<script::Text> cursor(const lockstep::Read& at, script::Text& /*request*/) const { return at.wait(); }
+  void hook(lockstep::Write& /*at*/) {}
+
+  static void add_outbox(Draft& draft, lockstep::OutboxOptions options) {
+    const auto deliver = [](int request, const lockstep::Delivery& /*delivery*/) { return request; };
+    const auto handle = [](Draft& /*draft*/, lockstep::Write& /*at*/, int /*request*/, int /*response*/) {};
+    const lockstep::Outbox<int, int> outbox(&draft, "o", deliver, handle, options);
+  }
+  static void add_foreign_index(Draft& draft) {
+    Draft other;
+    const lockstep::Table<int, int> table(&other, "t");
+    const lockstep::Index<int, int, int> index(&draft, "i", table, std::negate<>());
+  }
 };
 
 TEST_CASE("a wrong definition gets a message that says what to change") {
@@ -23,7 +38,21 @@ TEST_CASE("a wrong definition gets a message that says what to change") {
   const std::pair<std::function<void(Draft&)>, std::string_view> cases[] = {
       {[](Draft& d) { d.method("Raed", &Draft::echo); }, "Raed is not in script.proto, which declares Write, Read, Later"},
       {[](Draft& d) { d.method("Read", &Draft::echo); }, "Read has two handlers"},
-      {[](Draft& d) { d.method("Stream", &Draft::echo); }, "only unary methods"},
+      {[](Draft& d) { d.method("Stream", &Draft::write); }, "returns a stream, so its handler must be const"},
+      {[](Draft& d) { d.method("Write", &Draft::cursor); }, "declare it with `returns (stream"},
+      {[](Draft& d) { d.method("Stream", &Draft::cursor); }, "both need a field named `position`"},
+      {[](Draft& d) { d.method("Stream", &Draft::cursor).position_field("numbers"); }, "needs the same type in both messages"},
+      {[](Draft& d) { d.method("Write", &Draft::write).allow_stale(); }, "is not a unary read"},
+      {[](Draft& d) { d.on_version(2, &Draft::hook); }, "`on_version(2)` is new in version 2"},
+      {[](Draft& d) { d.on_version(1, &Draft::hook), d.on_version(1, &Draft::hook); }, "has two handlers"},
+      {[](Draft& d) { const lockstep::Counter<1> counter(&d, "a", "", "le"); }, "Prometheus reserves the label"},
+      {[](Draft& d) {
+         const lockstep::Histogram<> histogram(&d, "a", "", {2, 1});
+       },
+       "in ascending order"},
+      {[](Draft& d) { Draft::add_outbox(d, {.in_flight_max = 0}); }, "an in_flight_max from 1 to 1000"},
+      {[](Draft& d) { Draft::add_outbox(d, {.backoff_max = 1ms}); }, "a backoff_min that is not above"},
+      {[](Draft& d) { Draft::add_foreign_index(d); }, "declare the index \"i\" after its table"},
       {[](Draft& d) { d.method("Different", &Draft::echo); }, "takes script.Other, but its handler takes script.Text"},
       {[](Draft& d) { d.method("Write", &Draft::other); }, "returns script.Text, but its handler returns script.Other"},
       {[](Draft& d) { d.method("Later", &Draft::echo).since(2); }, "is new in version 2"},

@@ -115,10 +115,12 @@ std::int64_t Tables::growth(TableId end) const {
   return rows;
 }
 
+std::string_view Tables::key_of(const Change& change) { return decode_row(change.row)->key; }
+
 void Tables::roll_back() {
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
-    const std::string_view key = decode_row(change.row)->key;
+    const std::string_view key = key_of(change);
     if (change.before.row == 0) row_count_ -= tables_[change.table].keys.erase(key);
     else if (tables_[change.table].keys.insert_or_assign(std::string(key), change.before).second) ++row_count_;
   }

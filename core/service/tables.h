@@ -57,10 +57,12 @@ class Tables {
   // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
   std::int64_t growth(TableId end) const;
   void roll_back();
-  // Calls `visit(table, hash)` for each change, and passes the new rows to the store. Call it within an entry.
+  // Calls `visit(table, key, is_put, hash)` for each change, and passes the new rows to the store. Call it within an entry.
   template <typename Visit>
   void commit(const Visit& visit) {
-    for (const Change& change : changes_) visit(change.table, base::hash64(change.row, change.is_put ? 0 : 1));
+    for (const Change& change : changes_) {
+      visit(change.table, key_of(change), change.is_put, base::hash64(change.row, change.is_put ? 0 : 1));
+    }
     commit();
   }
   // Deletes the rows that commits have made obsolete. The entry must have put a row already: otherwise the store could make a deletion
@@ -83,6 +85,7 @@ class Tables {
     Place before;
   };
 
+  static std::string_view key_of(const Change& change);
   void commit();
 
   sqlite::Backend& backend_;

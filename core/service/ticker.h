@@ -2,6 +2,10 @@
 //
 // A new leader continues the clock from its predecessor's last entry (header.h). So while a timer is set, an idle leader also ticks after a
 // tenth of the time that remains, but at most once a second. A change of leader then delays a timer by that much, plus the election.
+//
+// The steps of tasks are timers too, so any amount of work may be due. The leader proposes it in *rounds*, one at a time. A round has as many
+// timers as fit into one share of a turn, by what their tables' timers have cost lately. If more is due, the leader first rests for as long
+// as the round took. So a client's write waits for at most one round.
 #pragma once
 
 #include <array>
@@ -34,13 +38,16 @@ class Ticker final : private io::Timer, private replica::Proposal {
   void on_applied(std::string response) override;
   void on_refused(const base::Error& error) override;
   std::optional<base::Instant> next_tick() const;
+  // Returns the number of timers, and sets `round_cost_`.
+  std::uint64_t plan_round();
   void arm(base::Instant at);
 
   CallContext& context_;
   std::optional<base::Term> term_;  // that this member leads
   bool is_stopped_ = false;
   bool is_proposed_ = false;
-  bool is_behind_ = false;  // the last tick left timers that were due
+  base::Duration round_cost_{};  // estimated, of the last round
+  base::Instant rests_until_;
   std::array<ExtraTick, 15> extra_ticks_;
   base::Instant armed_for_;
 };

@@ -24,8 +24,9 @@ std::string deadline_key(lockstep::Time at, std::string_view table, std::string_
 
 }  // namespace
 
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables) {
-  const std::optional<std::string_view> first = tables.seek(schema.deadlines(), {}, lockstep::detail::Seek::at_or_after);
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after) {
+  const std::string passed = after != nullptr ? deadline_key(after->at, after->table, after->key) : std::string();
+  const std::optional<std::string_view> first = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);
   DeadlineKey key;
   if (!first || !lockstep::detail::decode(*first, key)) return std::nullopt;
   return Deadline{std::get<0>(key), std::move(std::get<1>(key)), std::move(std::get<2>(key))};
@@ -41,12 +42,18 @@ Transaction::~Transaction() {
   schema_.definition().rows = nullptr;
 }
 
-base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, bool may_write) {
+base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, lockstep::Write& its_at, bool may_write, ReadSet* reads) {
+  at = &its_at;
   may_write_ = may_write;
+  reads_ = reads;
+  tracks_scans = reads != nullptr;
   Outcome outcome = lockstep::detail::catch_exceptions(handler);
+  at = nullptr;
   may_write_ = true;
+  reads_ = nullptr;
+  tracks_scans = false;
   if (!status_) return base::fail(status_.error());
-  if (refusal_) outcome = *std::exchange(refusal_, std::nullopt);
+  if (interruption_) outcome = *std::exchange(interruption_, std::nullopt);
   if (auto* const error = std::get_if<lockstep::Error>(&outcome)) {
     if (error->code < lockstep::Code::cancelled || error->code > lockstep::Code::unauthenticated) error->code = lockstep::Code::unknown;
     error->message = base::to_valid_utf8(std::string_view(error->message).substr(0, kErrorBytesMax));
@@ -55,12 +62,19 @@ base::Result<Outcome> Transaction::run(const std::function<Outcome()>& handler, 
   return outcome;
 }
 
+std::size_t Transaction::size(TableId table) {
+  if (reads_ != nullptr) reads_->add_range(table, {}, std::nullopt);
+  return tables_.size(table);
+}
+
 bool Transaction::contains(TableId table, std::string_view key) {
+  if (reads_ != nullptr) reads_->add_row(table, key);
   budget_.pay(io::Work::operation);
   return tables_.contains(table, key);
 }
 
 std::optional<std::string_view> Transaction::get(TableId table, std::string_view key) {
+  if (reads_ != nullptr) reads_->add_row(table, key);
   budget_.pay(io::Work::operation);
   const base::Result<std::optional<std::string_view>> value = tables_.get(table, key);
   if (value) return *value;
@@ -85,14 +99,15 @@ void Transaction::put(TableId table, std::string_view key, std::string_view valu
 
 bool Transaction::erase(TableId table, std::string_view key) {
   if (!may_write_) refuse(lockstep::Code::internal, table, "was changed by a read handler");
+  if (reads_ != nullptr) reads_->add_row(table, key);  // the result says whether the row existed
   budget_.pay(io::Work::row_added);
   return tables_.erase(table, key);
 }
 
 bool Transaction::set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) {
   const std::optional<std::string_view> before = get(table, key);
-  if (lockstep::Time at; before && lockstep::detail::decode(*before, at))
-    erase(schema_.deadlines(), deadline_key(at, tables_.name(table), key));
+  if (lockstep::Time old; before && lockstep::detail::decode(*before, old))
+    erase(schema_.deadlines(), deadline_key(old, tables_.name(table), key));
   if (!deadline) return erase(table, key);
   put(table, key, lockstep::detail::encode(*deadline));
   put(schema_.deadlines(), deadline_key(*deadline, tables_.name(table), key), {});
@@ -109,7 +124,11 @@ void Transaction::on_undecodable(TableId table) {
 }
 
 void Transaction::refuse(lockstep::Code code, TableId table, std::string_view why) {
-  if (!refusal_) refusal_ = {code, "lockstep: the table \"" + tables_.name(table) + "\" " + std::string(why)};
+  interrupt(lockstep::Error{code, "lockstep: the table \"" + tables_.name(table) + "\" " + std::string(why)});
+}
+
+void Transaction::interrupt(Outcome outcome) {
+  if (!interruption_) interruption_ = std::move(outcome);
 }
 
 }  // namespace service

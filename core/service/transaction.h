@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/service/read_set.h"
 #include "core/service/schema.h"
 #include "core/service/store.h"
 
@@ -17,7 +18,8 @@ struct Deadline {
   std::string table;
   std::string key;
 };
-std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables);
+// With `after`, the first one behind that.
+std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after = nullptr);
 
 class Transaction final : public lockstep::detail::Rows {
  public:
@@ -27,12 +29,14 @@ class Transaction final : public lockstep::detail::Rows {
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
-  // Runs a handler. Unless the result is a success, it drops the handler's changes. An error is the disk's, and the member must stop.
-  base::Result<lockstep::detail::Outcome> run(const std::function<lockstep::detail::Outcome()>& handler, bool may_write);
+  // Runs a handler. Unless the result is a success, it drops all changes. If `reads` is not null, it records what the handler reads. An
+  // error is the disk's, and the member must stop.
+  base::Result<lockstep::detail::Outcome> run(const std::function<lockstep::detail::Outcome()>& handler, lockstep::Write& its_at,
+                                              bool may_write, ReadSet* reads = nullptr);
   // Of the calls below, outside run().
   const base::Status& status() const { return status_; }
 
-  std::size_t size(TableId table) override { return tables_.size(table); }
+  std::size_t size(TableId table) override;
   bool contains(TableId table, std::string_view key) override;
   std::optional<std::string_view> get(TableId table, std::string_view key) override;
   std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) override;
@@ -40,6 +44,10 @@ class Transaction final : public lockstep::detail::Rows {
   bool erase(TableId table, std::string_view key) override;
   bool set_timer(TableId table, std::string_view key, std::optional<lockstep::Time> deadline) override;
   void on_undecodable(TableId table) override;
+  void interrupt(lockstep::detail::Outcome outcome) override;
+  void on_scanned(TableId table, const lockstep::detail::KeyRange& /*whole*/, const lockstep::detail::KeyRange& part) override {
+    reads_->add_range(table, part.first, part.end);
+  }
   // Removes a timer that is due, without reading the disk.
   void remove(const Deadline& deadline);
 
@@ -51,7 +59,8 @@ class Transaction final : public lockstep::detail::Rows {
   io::Budget& budget_;
   bool may_write_ = true;
   base::Status status_;
-  std::optional<lockstep::Error> refusal_;  // replaces the handler's result
+  ReadSet* reads_ = nullptr;
+  std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
 };
 
 }  // namespace service

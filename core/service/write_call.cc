@@ -12,15 +12,10 @@
 
 namespace service {
 
-namespace {
-
-constexpr std::uint64_t kParkedCallBytes = 1024;  // besides its command
-
-}  // namespace
-
-void WriteCall::start(rpc::UnaryCall& call, std::string command, std::uint64_t session, bool may_wait) {
+void WriteCall::start(rpc::UnaryCall& call, std::string caller, std::string command, std::uint64_t session, bool may_wait) {
   ASSERT(call_ == nullptr);
   call_ = &call;
+  caller_ = std::move(caller);
   command_ = std::move(command);
   session_ = session;
   may_wait_ = may_wait;
@@ -31,37 +26,30 @@ void WriteCall::start(rpc::UnaryCall& call, std::string command, std::uint64_t s
 }
 
 void WriteCall::attempt() {
-  holder_.unlink();
+  HeldCall::unlink();
   if (context_.is_stopped) return fail(node::ErrorId::stopped);
   // Only a trial tells whether a write adds rows, which matters only if there is no space for them.
   const bool has_room =
       context_.quota->has_room_for(command_.size()) && context_.machine.backend().has_room_for(context_.growing_bytes + command_.size());
   bool adds_rows = false;
   if (CommandKind(command_.front()) == CommandKind::call && (may_wait_ || !has_room)) {
-    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, call_->verified_identity());
+    base::Result<Machine::Trial> trial = context_.machine.try_call(command_, caller_);
     if (!trial) {
       fail(node::ErrorId::stopped);
       return context_.failure.on_read_failed(trial.error());
     }
-    if (trial->waits_for) return park(std::move(*trial->waits_for));
+    if (trial->waits_for) return park(*trial->waits_for);
     adds_rows = trial->adds_rows;
   }
   if (session_ != 0) context_.leadership.wait(*this);
   propose(*call_, command_, adds_rows ? command_.size() : 0);
 }
 
-void WriteCall::park(std::string condition) {
-  if (context_.is_stopping) return fail(node::ErrorId::stopped);
-  if (held_bytes_ == 0) {
-    held_bytes_ = kParkedCallBytes + command_.size();
-    context_.held_bytes += held_bytes_;
-    if (context_.held_bytes > context_.tuning.held_call_bytes) {
-      return finish().fail(failure(rpc::StatusCode::unavailable, "too many calls are waiting on this member; try again later"));
-    }
-  }
+void WriteCall::park(std::string_view reads) {
+  if (const std::optional<rpc::Status> refused = context_.held.hold(*this, command_.size())) return finish().fail(*refused);
+  may_wait_ = true;  // any handler waits for an index that is being filled
   call_->on_cancel(holder_);
-  context_.waiters.park(*this, std::move(condition), session_);
-  context_.leaderless.add(holder_);
+  context_.waiters.park(*this, Waiters::Kind::write, reads, session_);
 }
 
 void WriteCall::on_woken() { context_.slices.add(*this); }
@@ -80,10 +68,11 @@ void WriteCall::applied(rpc::UnaryCall& call, std::string answer) {
   LeaderWait::unlink();
   if (answer.front() == kWaitAnswer) {
     context_.world.observer.reached(base::Mark::service_wait_after_trial);
-    return park(answer.substr(1));
+    return park(std::string_view(answer).substr(1));
   }
   // The client would conclude that this attempt had no effect.
   if (was_withdrawn_ && answer == answer_of(session_expired())) return fail(node::ErrorId::timeout);
+  context_.send_position(call);
   if (large_.is_large(answer)) return large_.begin(stop(), std::move(answer));
   finish();
   node::respond(call, answer);
@@ -97,9 +86,8 @@ void WriteCall::fail(node::ErrorId id) {
 rpc::UnaryCall& WriteCall::stop() {
   Sliced::unlink();
   LeaderWait::unlink();
-  holder_.unlink();
   context_.waiters.leave(*this);
-  context_.held_bytes -= std::exchange(held_bytes_, 0);
+  context_.held.release(*this);
   base::release(command_);
   return *std::exchange(call_, nullptr);
 }

@@ -61,4 +61,20 @@ TEST_CASE("a call with a fingerprint, and the hash that its session stores, are 
   CHECK_FALSE(service::decode(golden.substr(0, golden.size() - call.payload.size() - 1)));
 }
 
+TEST_CASE("an outbox's result and the hooks of a version are those of feature level 13") {
+  const std::string hooks = service::encode_hooks({{1, "on_version(1)"}, {2, "index by_owner since(2)"}});
+  Pieces pieces("docs/formats/service.md, feature level 13");
+  pieces.add("outbox_result", service::encode_result("charges", {"row", "response"}));
+  pieces.add("set_version", service::encode({service::CommandKind::set_version, 0, 2, "shop.Orders", hooks}));
+  check_golden("service-level-13.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-13.txt"));
+  const auto result = service::decode_result(service::decode(golden["outbox_result"]).value());
+  REQUIRE(result);
+  CHECK(std::tie(result->row, result->response) == std::tuple("row", "response"));
+  const auto named = service::decode_hooks(service::decode(golden["set_version"]).value().payload);
+  REQUIRE(named);
+  CHECK(std::tie(named->at(1).version, named->at(1).name) == std::tuple(2U, "index by_owner since(2)"));
+}
+
 }  // namespace formats

@@ -21,14 +21,15 @@ void ProcessTools::set_log_level(io::Level level) {
   observer.set_level(level);
 }
 
-// The endpoint needs no authentication, so passwords are redacted.
+// The endpoint needs no authentication, so secrets are redacted.
 std::vector<std::string> ProcessTools::command_line() const {
   std::vector<std::string> words;
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   bool is_secret = false;
   for (std::string word; std::getline(file, word, '\0');) {
     const std::size_t equals = std::min(word.find('='), word.size());
-    const bool names_secret = word.starts_with('-') && std::string_view(word).substr(0, equals).ends_with("password");
+    const std::size_t dashes = std::min(word.find_first_not_of('-'), equals);
+    const bool names_secret = dashes > 0 && program_.is_secret(word.substr(dashes, equals - dashes));
     if (is_secret) word = "…";
     else if (names_secret && equals < word.size()) word.replace(equals + 1, std::string::npos, "…");
     is_secret = names_secret && equals == word.size();

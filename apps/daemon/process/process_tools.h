@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/daemon/settings/program.h"
 #include "core/node/debug/process_tools.h"
 #include "io/real/cpu_profiler.h"
 #include "io/real/world.h"
@@ -12,8 +13,8 @@ namespace shell {
 
 class ProcessTools final : public node::ProcessTools {
  public:
-  // `world` must outlive this object.
-  explicit ProcessTools(io::real::RealWorld& world) : world_(world) {}
+  // Both must outlive this object.
+  ProcessTools(io::real::RealWorld& world, const Program& program) : world_(world), program_(program) {}
 
   io::Level log_level() const override { return world_.observer().level(); }
   void set_log_level(io::Level level) override;
@@ -25,6 +26,7 @@ class ProcessTools final : public node::ProcessTools {
 
  private:
   io::real::RealWorld& world_;
+  const Program& program_;
   io::real::CpuProfiler profiler_;
 };
 

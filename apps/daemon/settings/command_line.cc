@@ -214,7 +214,8 @@ Parsed<Settings> add_environment(Settings settings, std::span<const std::string>
   add_renamed(ours, settings);
   ours.erase("ETCD_UNSUPPORTED_ARCH");  // there is no architecture that we refuse
   for (const auto& [variable, value] : ours) {
-    settings.warnings.push_back(("unrecognized environment variable " + variable + "=").append(value));
+    // etcd shows the value. In a service it may be a secret whose name is misspelled.
+    settings.warnings.push_back(("unrecognized environment variable " + variable).append(program.is_etcd() ? "=" + value : ""));
   }
   return settings;
 }

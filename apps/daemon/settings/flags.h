@@ -41,6 +41,7 @@ struct Flag {
   std::string_view fallback;  // the default, as text
   std::string_view help;
   std::string (*fault_in)(std::string_view value) = nullptr;  // if set, checks values instead of the kind; returns nothing for a valid one
+  bool is_secret = false;                                     // see Program::is_secret()
 };
 
 // The flag that replaces a renamed one.

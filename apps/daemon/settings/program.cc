@@ -15,6 +15,11 @@ const Flag* Program::find_flag(std::string_view name) const {
   return found == flags_.end() ? nullptr : &*found;
 }
 
+bool Program::is_secret(std::string_view name) const {
+  const Flag* const flag = find_flag(name);
+  return name.ends_with("password") || (flag != nullptr && flag->is_secret);
+}
+
 std::string Program::variable_of(const Flag& flag) const {
   std::string variable = variable_prefix();
   for (const char c : flag.name) variable += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
@@ -22,6 +27,11 @@ std::string Program::variable_of(const Flag& flag) const {
 }
 
 void Program::add_flags_after(std::string_view flag, std::initializer_list<Flag> flags) { flags_.insert(position_of(flag) + 1, flags); }
+
+void Program::add_own_flag(Flag flag) {
+  for (std::string_view* const text : {&flag.name, &flag.fallback, &flag.help}) *text = texts_.emplace_back(*text);
+  flags_.insert(flags_.begin() + own_flag_count_++, flag);
+}
 
 void Program::set_default(std::string_view flag, std::string value) { position_of(flag)->fallback = texts_.emplace_back(std::move(value)); }
 

@@ -5,6 +5,7 @@
 // a function `daemon`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <filesystem>
@@ -49,6 +50,8 @@ class Program {
   std::span<const Flag> flags() const { return flags_; }
   // Returns null if the program has no such flag.
   const Flag* find_flag(std::string_view name) const;
+  // Whether the flag's value must stay out of messages, /debug/ and flight recordings. The program need not have the flag.
+  bool is_secret(std::string_view name) const;
   std::string variable_prefix() const { return is_etcd() ? "ETCD_" : "LOCKSTEP_"; }
   // The prefix and the flag's name in upper case, with `_` for `-` (behaviour reference §11.3).
   std::string variable_of(const Flag& flag) const;
@@ -81,6 +84,8 @@ class Program {
   Program(std::string name, std::string service);
 
   void add_flags_after(std::string_view flag, std::initializer_list<Flag> flags);
+  // Copies the flag's texts, and shows it before the others.
+  void add_own_flag(Flag flag);
   void set_default(std::string_view flag, std::string value);
   void set_help(std::string_view flag, std::string help);
 
@@ -90,6 +95,7 @@ class Program {
   const std::string name_;
   const std::string service_;
   std::vector<Flag> flags_;
+  std::ptrdiff_t own_flag_count_ = 0;
   std::deque<std::string> texts_;  // flags_ points into these
 };
 

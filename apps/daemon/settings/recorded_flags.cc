@@ -27,7 +27,7 @@ flight::Head head_of(const Settings& settings, const Host& host) {
     }
   }
   for (auto& [name, value] : head.flags) {
-    if (name.ends_with("password") && !value.empty()) value = "blanked";
+    if (program.is_secret(name) && !value.empty()) value = "blanked";
     value = program.recorded_value(name, value);
   }
   return head;

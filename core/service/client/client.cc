@@ -1,59 +1,17 @@
 #include "core/service/client/client.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "core/service/protocol.h"
-#include "io/random.h"
 #include "lockstep/sessions.pb.h"
 
 namespace service {
 
-namespace {
-
 using rpc::StatusCode;
 
-// Both grow with each round in which all members fail.
-constexpr base::Duration kRetryPause = std::chrono::milliseconds(20);
-constexpr base::Duration kConnectTimeout = std::chrono::seconds(2);
-constexpr std::size_t kRoundsMax = 4;
-
-bool is_attempt_timeout(const rpc::Status& status) {
-  return status.code == StatusCode::deadline_exceeded && status.message == "context deadline exceeded";
-}
-
-// Whether another attempt may succeed. A handler may return any code, so only the text shows that the framework or core/rpc made the error.
-bool is_retryable(const rpc::Status& status) {
-  struct Known {
-    StatusCode code;
-    std::string_view prefix;
-  };
-  constexpr Known kKnown[] = {
-      {StatusCode::unavailable, "lockstep: "},
-      {StatusCode::resource_exhausted, "lockstep: this member is overloaded"},  // its memory limit for clients
-      {StatusCode::unavailable, "connection error: "},
-      {StatusCode::unavailable, "the connection is closed"},
-      {StatusCode::unavailable, "the connection cannot accept new calls"},
-      {StatusCode::unavailable, "the server sent GOAWAY"},
-      {StatusCode::unavailable, "not sent: "},
-      {StatusCode::unavailable, "unexpected HTTP status code"},
-      {StatusCode::unavailable, "stream terminated by RST_STREAM"},
-      {StatusCode::cancelled, "stream terminated by RST_STREAM"},
-      {StatusCode::internal, "stream terminated by RST_STREAM"},
-      {StatusCode::resource_exhausted, "stream terminated by RST_STREAM"},
-      {StatusCode::deadline_exceeded, "grpc: request timed out"},
-  };
-  return std::any_of(std::begin(kKnown), std::end(kKnown),
-                     [&](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); });
-}
-
-}  // namespace
-
-Client::Client(const io::World& world, std::vector<io::Address> members) : world_(world), members_(std::move(members)) {
-  ASSERT(!members_.empty());
-}
+Client::Client(const io::World& world, std::vector<io::Address> members) : world_(world), failover_(world, std::move(members)) {}
 
 Client::~Client() { world_.clock.disarm(*this); }
 
@@ -61,6 +19,7 @@ void Client::call(std::string_view path, std::string_view request, std::optional
   ASSERT(!is_busy());
   ASSERT(!path.empty());
   call_ = Call{std::string(path), std::string(request), deadline, std::move(done)};
+  failover_.forget_failures();
   // A session that expires during a call can leave the outcome unknown, so each call starts with one that has half of its time left. Reads
   // do not extend a session, and the client cannot tell them from writes, so it counts from the opening. It closes the old session, so
   // that a write that timed out cannot take effect after later ones.
@@ -70,9 +29,19 @@ void Client::call(std::string_view path, std::string_view request, std::optional
   pause({});
 }
 
+// It needs no session, which only a quorum could open.
+void Client::call_stale(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done) {
+  ASSERT(!is_busy());
+  ASSERT(!path.empty());
+  call_ = Call{std::string(path), std::string(request), deadline, std::move(done), Step::stale_read};
+  failover_.forget_failures();
+  pause({});
+}
+
 void Client::close(std::optional<base::Instant> deadline, Callback done) {
   ASSERT(!is_busy());
   call_ = Call{{}, {}, deadline, std::move(done), Step::close_session};
+  failover_.forget_failures();
   pause({});
 }
 
@@ -92,12 +61,7 @@ void Client::on_timer() {
 void Client::attempt() {
   if (call_->deadline) world_.clock.arm(*this, *call_->deadline);
   call_->attempt_began_at = world_.clock.now();
-  if (channel_ == nullptr || channel_->is_closed()) {
-    rpc::ChannelOptions options;
-    options.connect_timeout = kConnectTimeout * (1 + static_cast<int>(std::min(call_->failure_count / members_.size(), kRoundsMax)));
-    rpc::ChannelListener* const listener = this;
-    channel_ = std::make_unique<rpc::Channel>(world_, members_[member_], options, listener);
-  }
+  if (channel_ == nullptr || channel_->is_closed()) channel_ = failover_.connect({}, *this);
   // Nothing is sent before the member has responded, so a failure to connect leaves no doubt.
   call_->stage = Stage::connecting;
   if (channel_->is_connected()) send();
@@ -117,6 +81,7 @@ void Client::send() {
   // The attempts of a waiting call keep its session alive.
   if (session_) timeout = std::min(timeout, std::max<base::Duration>(session_->timeout / 4, std::chrono::seconds(1)));
   rpc::CallOptions options;
+  options.metadata = metadata_;
   options.deadline = world_.clock.now() + timeout;
   if (call_->deadline) options.deadline = std::min(options.deadline, call_->deadline);
   switch (call_->step) {
@@ -130,7 +95,16 @@ void Client::send() {
       options.metadata.emplace_back(kSessionHeader, session_->id);
       options.metadata.emplace_back(kSequenceHeader, std::to_string(session_->sequence));
       return channel_->unary(call_->path, call_->request, options, *this);
+    case Step::stale_read:
+      options.metadata.emplace_back(kStaleHeader, "true");
+      if (!position_.empty()) options.metadata.emplace_back(kPositionHeader, position_);
+      return channel_->unary(call_->path, call_->request, options, *this);
   }
+}
+
+void Client::on_metadata(std::string_view name, std::string_view value) {
+  // Calls follow each other, and none sees an older state than its predecessor.
+  if (name == kPositionHeader && parse_position(value)) position_ = value;
 }
 
 void Client::on_status(const rpc::Status& status) {
@@ -141,7 +115,7 @@ void Client::on_status(const rpc::Status& status) {
   // The member's clock may reach the deadline slightly before ours. The timer ends the call.
   if (call_->deadline && world_.clock.now() + kRetryPause >= *call_->deadline) return;
   call_->attempt_timeout = std::min(call_->attempt_timeout * 2, kAttemptTimeoutMax);
-  call_->failure_count = 0;
+  failover_.forget_failures();
   retry("no response");
 }
 
@@ -154,6 +128,9 @@ void Client::on_result(const rpc::Status& status) {
       call_->step = Step::open_session;
       return pause({});
     case Step::open_session: return on_session_opened(status);
+    case Step::stale_read:
+      if (status == foreign_position()) position_.clear();
+      return finish(status);
     case Step::request:
       if (status != session_expired()) return finish(status);
       session_.reset();
@@ -170,7 +147,7 @@ void Client::on_session_opened(const rpc::Status& status) {
   if (!is_ok && status.code != StatusCode::unimplemented) return finish(status);
   if (!is_ok || !response.ParseFromString(call_->response) || !parse_session(response.id())) {
     const rpc::Status wrong =
-        failure(StatusCode::unimplemented, io::to_text(members_[member_]) + " does not serve lockstep.Sessions; check the endpoint");
+        failure(StatusCode::unimplemented, io::to_text(failover_.member()) + " does not serve lockstep.Sessions; check the endpoint");
     leave_member();
     return finish(wrong);
   }
@@ -181,23 +158,22 @@ void Client::on_session_opened(const rpc::Status& status) {
 }
 
 void Client::retry(std::string_view failure) {
-  call_->last_failure = io::to_text(members_[member_]) + ": " + std::string(failure);
-  leave_member();
-  const base::Duration half = kRetryPause / 2 * (1 << std::min(call_->failure_count++ / members_.size(), kRoundsMax));
-  const std::uint64_t jitter = io::below(world_.random.draw("client retry", {++retry_count_}), static_cast<std::uint64_t>(half.count()));
-  pause(half + base::Duration(jitter));
+  call_->last_failure = io::to_text(failover_.member()) + ": " + std::string(failure);
+  channel_.reset();
+  silence_ = {};
+  pause(failover_.on_failure());
 }
 
 void Client::leave_member() {
   channel_.reset();
-  member_ = (member_ + 1) % members_.size();
+  failover_.move_on();
   silence_ = {};
 }
 
 void Client::on_deadline() {
   std::string text = "the deadline passed";
   if (call_->stage != Stage::pausing) {
-    text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + io::to_text(members_[member_]);
+    text += (call_->stage == Stage::sent ? " without a response from " : " while connecting to ") + io::to_text(failover_.member());
     channel_->cancel(*this);
     // Calls whose deadlines are shorter than an attempt must also leave a member that hangs.
     silence_ += world_.clock.now() - call_->attempt_began_at;

@@ -13,12 +13,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/rpc/client.h"
 #include "core/rpc/status.h"
+#include "core/service/client/failover.h"
+#include "core/service/client/metadata.h"
 #include "io/clock.h"
 #include "io/network.h"
 #include "io/world.h"
@@ -30,7 +33,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   // `response` is empty unless the status is OK. The callback may start another call, or destroy the client.
   using Callback = std::function<void(rpc::Status status, std::string response)>;
 
-  // A call that waits for a condition looks like a member that hangs, so each attempt has a timeout, and the next one goes to the next
+  // A call that waits looks like a member that hangs, so each attempt has a timeout, and the next one goes to the next
   // member. Each attempt that times out doubles the timeout for the rest of the call.
   static constexpr base::Duration kAttemptTimeoutMin = std::chrono::seconds(3);
   static constexpr base::Duration kAttemptTimeoutMax = std::chrono::seconds(12);
@@ -48,6 +51,10 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   //   DEADLINE_EXCEEDED  the deadline passed. The message has the last failure. The write may still take effect, but not after a later one.
   //   session_expired()  the session expired after an attempt with an unknown outcome.
   void call(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  // The same for a stale read, which sees no older state than this client's earlier responses.
+  void call_stale(std::string_view path, std::string_view request, std::optional<base::Instant> deadline, Callback done);
+  // For all later attempts.
+  void set_metadata(ClientMetadata metadata) { metadata_ = std::move(metadata); }
   // Closes the session, if there is one. A later call opens another. Requires: !is_busy().
   void close(std::optional<base::Instant> deadline, Callback done);
 
@@ -63,7 +70,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
     std::uint64_t sequence = 0;  // of the current call
   };
 
-  enum class Step : std::uint8_t { close_session, open_session, request };
+  enum class Step : std::uint8_t { close_session, open_session, request, stale_read };
   enum class Stage : std::uint8_t { pausing, connecting, sent };
 
   struct Call {
@@ -75,8 +82,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
     Stage stage = Stage::pausing;
     base::Instant attempt_began_at = {};
     base::Duration attempt_timeout = kAttemptTimeoutMin;
-    std::size_t failure_count = 0;  // since the last attempt that a member kept until its timeout
-    bool is_in_doubt = false;       // an earlier attempt of the request may have had an effect
+    bool is_in_doubt = false;  // an earlier attempt of the request may have had an effect
     std::string last_failure = {};
     std::string response = {};
   };
@@ -84,6 +90,7 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void on_connected() override;
   void on_disconnected(const base::Error& why) override;
   void on_message(std::string_view message) override { call_->response = message; }
+  void on_metadata(std::string_view name, std::string_view value) override;
   void on_status(const rpc::Status& status) override;
   void on_timer() override;
 
@@ -98,11 +105,11 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void finish(rpc::Status status);
 
   const io::World world_;
-  const std::vector<io::Address> members_;
-  std::size_t member_ = 0;
-  std::unique_ptr<rpc::Channel> channel_;  // to members_[member_], or null
+  Failover failover_;
+  std::unique_ptr<rpc::Channel> channel_;  // to the current member, or null
   base::Duration silence_{};               // how long calls have waited for this member since its last response
-  std::uint64_t retry_count_ = 0;          // names the random draws
+  ClientMetadata metadata_;
+  std::string position_;  // of the last response that had one
   std::optional<Session> session_;
   std::optional<Call> call_;
 };

@@ -1,0 +1,69 @@
+#include "core/service/client/failover.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "core/base/assert.h"
+#include "io/random.h"
+
+namespace service {
+
+using rpc::StatusCode;
+
+namespace {
+
+constexpr base::Duration kConnectTimeout = std::chrono::seconds(2);
+constexpr std::size_t kRoundsMax = 4;
+
+}  // namespace
+
+bool is_attempt_timeout(const rpc::Status& status) {
+  return status.code == StatusCode::deadline_exceeded && status.message == "context deadline exceeded";
+}
+
+bool is_retryable(const rpc::Status& status) {
+  struct Known {
+    StatusCode code;
+    std::string_view prefix;
+  };
+  constexpr Known kKnown[] = {
+      {StatusCode::unavailable, "lockstep: "},
+      {StatusCode::resource_exhausted, "lockstep: this member is overloaded"},  // its memory limit for clients
+      {StatusCode::unavailable, "connection error: "},
+      {StatusCode::unavailable, "the connection is closed"},
+      {StatusCode::unavailable, "the connection cannot accept new calls"},
+      {StatusCode::unavailable, "the server sent GOAWAY"},
+      {StatusCode::unavailable, "the server is restarting"},
+      {StatusCode::unavailable, "not sent: "},
+      {StatusCode::unavailable, "unexpected HTTP status code"},
+      {StatusCode::unavailable, "stream terminated by RST_STREAM"},
+      {StatusCode::cancelled, "stream terminated by RST_STREAM"},
+      {StatusCode::internal, "stream terminated by RST_STREAM"},
+      {StatusCode::resource_exhausted, "stream terminated by RST_STREAM"},
+      {StatusCode::deadline_exceeded, "grpc: request timed out"},
+  };
+  return std::any_of(std::begin(kKnown), std::end(kKnown),
+                     [&](const Known& known) { return known.code == status.code && status.message.starts_with(known.prefix); });
+}
+
+Failover::Failover(const io::World& world, std::vector<io::Address> members) : world_(world), members_(std::move(members)) {
+  ASSERT(!members_.empty());
+}
+
+int Failover::round() const { return static_cast<int>(std::min(failure_count_ / members_.size(), kRoundsMax)); }
+
+std::unique_ptr<rpc::Channel> Failover::connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const {
+  options.connect_timeout = kConnectTimeout * (1 + round());
+  return std::make_unique<rpc::Channel>(world_, member(), options, &listener);
+}
+
+base::Duration Failover::on_failure() {
+  const base::Duration half = kRetryPause / 2 * (1 << round());
+  ++failure_count_;
+  move_on();
+  return half + base::Duration(io::below(world_.random.draw("client retry", {++retry_count_}), static_cast<std::uint64_t>(half.count())));
+}
+
+}  // namespace service

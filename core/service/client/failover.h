@@ -1,0 +1,46 @@
+// core/service/client/failover.h: chooses the member for a client's next attempt, and how long to pause before it.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/rpc/client.h"
+#include "core/rpc/status.h"
+#include "io/world.h"
+
+namespace service {
+
+inline constexpr base::Duration kRetryPause = std::chrono::milliseconds(20);
+
+bool is_attempt_timeout(const rpc::Status& status);
+// Whether another attempt may succeed. A handler may return any code, so only the text shows that the framework or core/rpc made the error.
+bool is_retryable(const rpc::Status& status);
+
+class Failover {
+ public:
+  // Requires: `members` is not empty. It tries them in this order.
+  Failover(const io::World& world, std::vector<io::Address> members);
+
+  const io::Address& member() const { return members_[member_]; }
+  // The connect timeout and the pause grow with each round in which all members fail.
+  std::unique_ptr<rpc::Channel> connect(rpc::ChannelOptions options, rpc::ChannelListener& listener) const;
+  // Moves on to the next member, and returns the pause before the next attempt.
+  base::Duration on_failure();
+  void move_on() { member_ = (member_ + 1) % members_.size(); }
+  void forget_failures() { failure_count_ = 0; }
+
+ private:
+  int round() const;
+
+  const io::World world_;
+  const std::vector<io::Address> members_;
+  std::size_t member_ = 0;
+  std::size_t failure_count_ = 0;
+  std::uint64_t retry_count_ = 0;  // names the random draws
+};
+
+}  // namespace service

@@ -1,0 +1,109 @@
+#include "core/service/client/stream_client.h"
+
+#include <utility>
+
+#include "core/service/protocol.h"
+#include "lockstep/cursor.h"
+#include "lockstep/encoding.h"
+
+namespace service {
+
+namespace {
+
+constexpr std::size_t kMessageOverheadBytes = 5;  // gRPC's prefix, so that empty messages count too
+
+}  // namespace
+
+StreamClient::StreamClient(const io::World& world, std::vector<io::Address> members, Options options,
+                           const google::protobuf::Message& request, const google::protobuf::Message& response)
+    : world_(world),
+      options_(std::move(options)),
+      failover_(world, std::move(members)),
+      request_(request.New()),
+      response_(response.New()) {
+  request_->CopyFrom(request);
+  world_.clock.arm(*this, world_.clock.now());
+}
+
+StreamClient::~StreamClient() { world_.clock.disarm(*this); }
+
+std::optional<std::string> StreamClient::take() {
+  if (messages_.empty()) return std::nullopt;
+  std::string message = std::move(messages_.front());
+  messages_.pop_front();
+  buffered_bytes_ -= message.size() + kMessageOverheadBytes;
+  if (messages_.empty() && handle.is_open()) channel_->pause_receiving(*this, false);
+  return message;
+}
+
+// The timer ends a pause, or a silence.
+void StreamClient::on_timer() {
+  if (channel_ != nullptr) {
+    if (probe_.handle.is_open()) return;
+    return channel_->unary("/grpc.health.v1.Health/Check", {}, {world_.clock.now() + kProbeInterval, {}}, probe_);
+  }
+  rpc::ChannelOptions options;
+  options.stream_window_bytes = options_.window_bytes;
+  channel_ = failover_.connect(options, *this);
+}
+
+void StreamClient::on_connected() {
+  channel_->open_stream(options_.path, {std::nullopt, options_.metadata}, *this);
+  channel_->send(*this, lockstep::detail::encode(*request_));
+  channel_->half_close(*this);
+  if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
+  expect_sign_of_life();
+}
+
+void StreamClient::on_probed(const rpc::Status& status) {
+  if (is_attempt_timeout(status)) return retry("no response");
+  // A failed connection also ends the stream's own call.
+  if (status.code == rpc::StatusCode::ok) {
+    failover_.forget_failures();
+    last_failure_.clear();
+  }
+  expect_sign_of_life();
+}
+
+void StreamClient::on_metadata(std::string_view name, std::string_view value) {
+  if (name == kCursorHeader) position_field_ = value;
+}
+
+void StreamClient::on_message(std::string_view message) {
+  failover_.forget_failures();
+  last_failure_.clear();
+  expect_sign_of_life();
+  if (position_field_.empty()) {
+    // A resumed live query begins with its current response, which the client may have already.
+    const base::Hash128 hash = base::hash128(message);
+    if (std::exchange(last_hash_, hash) == hash) return;
+  } else {
+    const bool has_field =
+        lockstep::detail::check_position(*request_->GetDescriptor(), *response_->GetDescriptor(), position_field_).empty();
+    if (!has_field || !lockstep::detail::parse_message(message, *response_)) {
+      return end(failure(rpc::StatusCode::internal, "the stream's messages do not fit this program's .proto file; use the service's"));
+    }
+    lockstep::detail::copy_position(*response_, *request_, position_field_);
+  }
+  messages_.emplace_back(message);
+  buffered_bytes_ += message.size() + kMessageOverheadBytes;
+  if (buffered_bytes_ >= options_.window_bytes) channel_->pause_receiving(*this, true);
+  if (options_.on_ready) options_.on_ready();
+}
+
+void StreamClient::on_status(const rpc::Status& status) { is_retryable(status) ? retry(rpc::to_text(status)) : end(status); }
+
+void StreamClient::retry(std::string_view failure) {
+  last_failure_ = io::to_text(failover_.member()) + ": " + std::string(failure);
+  channel_.reset();
+  world_.clock.arm(*this, world_.clock.now() + failover_.on_failure());
+}
+
+void StreamClient::end(rpc::Status status) {
+  status_ = std::move(status);
+  channel_.reset();
+  world_.clock.disarm(*this);
+  if (options_.on_ready) options_.on_ready();
+}
+
+}  // namespace service

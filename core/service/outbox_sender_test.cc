@@ -1,0 +1,136 @@
+// The delivery of outbox requests.
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/node/level_list.h"
+#include "core/service/testing/features_cluster.h"
+
+namespace service::testing {
+namespace {
+
+// It records every attempt, and fails while it is down.
+struct OutsideSystem {
+  explicit OutsideSystem(std::size_t size, lockstep::OutboxOptions options = {})
+      : cluster(size, [this, options] { return std::make_unique<Features>(2, std::bind_front(&OutsideSystem::deliver, this), options); }) {}
+
+  lockstep::Result<std::string> deliver(const Row& request, const lockstep::Delivery& delivery) {
+    keys.push_back(delivery.key);
+    times.push_back(cluster.sim.now().since_start());
+    if (request.value() == "throw" && delivery.attempt == 1) static_cast<void>(std::stoi("x"));
+    if (request.value() == "huge") return std::string(2U << 20U, 'x');
+    if (is_down) return lockstep::Error{lockstep::Code::unavailable, "it is down"};
+    return std::string("done");
+  }
+  // Returns the request's key.
+  std::string send(std::size_t member, const Row& request) {
+    const auto call = cluster.open(member, "Send", request);
+    REQUIRE_EQ(cluster.outcome(*call), "");
+    return call->rows.front().key();
+  }
+
+  bool is_down = false;
+  Texts keys;
+  std::vector<base::Duration> times;
+  FeaturesCluster cluster;
+};
+
+TEST_CASE("the leader delivers a request once if nothing fails") {
+  OutsideSystem outside(3);
+  outside.cluster.start();
+  const std::string first = outside.send(0, row("a"));
+  const std::string second = outside.send(1, row("a"));
+  outside.cluster.sim.run_for(10s);
+  CHECK_EQ(outside.keys, Texts{first, second});
+  CHECK_NE(first, second);
+  CHECK_EQ(outside.cluster.get(2, "a"), "donedone");
+}
+
+TEST_CASE("a request keeps its key across attempts and leaders, with growing pauses") {
+  OutsideSystem outside(3);
+  FeaturesCluster& cluster = outside.cluster;
+  cluster.start();
+  outside.is_down = true;
+  const std::size_t leader = cluster.leader();
+  const std::string key = outside.send(leader, row("a"));
+  cluster.sim.run_for(120s);
+  CHECK(cluster[leader].has_logged("it is down"));
+  CHECK_LE(outside.times[1] - outside.times[0], 110ms);
+  CHECK_GE(outside.times.back() - outside.times[outside.times.size() - 2], 22s);
+  CHECK_LE(outside.times.back() - outside.times[outside.times.size() - 2], 31s);
+  cluster[leader].crash();
+  outside.is_down = false;
+  cluster.sim.run_for(10s);
+  CHECK_EQ(std::set(outside.keys.begin(), outside.keys.end()), std::set{key});
+  CHECK_EQ(cluster.get((leader + 1) % 3, "a"), "done");
+}
+
+TEST_CASE("a system that is down gets calls at a limited rate") {
+  OutsideSystem outside(1, {.in_flight_max = 2});
+  outside.cluster.start();
+  outside.is_down = true;
+  for (int i = 0; i < 100; ++i) outside.send(0, row("a"));
+  outside.keys.clear();
+  outside.cluster.sim.run_for(2s);
+  CHECK_LE(outside.keys.size(), 42);
+  outside.is_down = false;
+  outside.cluster.wait_while(0, "lockstep_service_table_rows{table=\"sends\"}");
+  CHECK_EQ(outside.cluster.get(0, "a").size(), 400);
+}
+
+TEST_CASE("a late response counts, and a second result of one request does not") {
+  // Each simulated call takes two milliseconds, so every attempt times out, and is repeated before its result is committed.
+  OutsideSystem outside(3, {.timeout = 1ms, .backoff_min = 1ms, .backoff_max = 1ms});
+  outside.cluster.start();
+  outside.send(0, row("a"));
+  outside.cluster.sim.run_for(5s);
+  CHECK_GT(outside.keys.size(), 1);
+  CHECK_EQ(outside.cluster.get(0, "a"), "done");
+}
+
+TEST_CASE("an exception and an oversized response are failed attempts") {
+  OutsideSystem outside(1);
+  outside.cluster.start();
+  outside.send(0, row("a", "throw"));
+  outside.cluster.sim.run_for(11s);
+  CHECK(outside.cluster[0].has_logged("the function threw an exception"));
+  CHECK_EQ(outside.cluster.get(0, "a"), "done");
+  outside.send(0, row("b", "huge"));
+  outside.cluster.sim.run_for(1s);
+  CHECK(outside.cluster[0].has_logged("the response is larger than --max-request-bytes"));
+}
+
+TEST_CASE("a delivery function that uses a table fails with a message") {
+  Features* made = nullptr;
+  FeaturesCluster cluster(1, [&made] {
+    auto service = std::make_unique<Features>(2, [&made](const Row& /*row*/, const lockstep::Delivery& /*delivery*/) {
+      return lockstep::Result<std::string>(std::to_string(made->rows.size()));
+    });
+    made = service.get();
+    return service;
+  });
+  cluster.start();
+  cluster.run(0, "Send", row("a"));
+  cluster.sim.run_for(1s);
+  CHECK(cluster[0].has_logged("only handlers may use the table"));
+}
+
+TEST_CASE("an outbox waits for its feature level") {
+  OutsideSystem outside(3);
+  FeaturesCluster& cluster = outside.cluster;
+  cluster[2].options.config.understood_level = node::Level::canonical_bytes;
+  cluster.start();
+  outside.send(0, row("a"));
+  cluster.sim.run_for(10s);
+  CHECK(outside.keys.empty());
+  CHECK(cluster[cluster.leader()].has_logged("an outbox waits for the cluster's feature level"));
+  cluster[2].options.config.understood_level = node::kNewestLevel;
+  cluster.restart(2, cluster[2].make_service);
+  cluster.sim.run_for(15s);
+  CHECK_EQ(cluster.get(0, "a"), "done");
+}
+
+}  // namespace
+}  // namespace service::testing

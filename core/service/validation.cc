@@ -1,0 +1,158 @@
+#include "core/service/validation.h"
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <google/protobuf/descriptor.h>
+
+#include "lockstep/cursor.h"
+
+namespace service {
+
+namespace {
+
+using lockstep::detail::Definition;
+using lockstep::detail::Method;
+
+// As Prometheus requires of a metric.
+bool is_identifier(std::string_view name) {
+  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; };
+  const auto is_allowed = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };
+  return !name.empty() && name.size() <= 100 && is_letter(name.front()) && std::all_of(name.begin(), name.end(), is_allowed);
+}
+
+std::string too_new(std::uint32_t version) {
+  return "is new in version " + std::to_string(version) + "; pass at least that version to the constructor of lockstep::Service";
+}
+
+// These return what is wrong, or an empty string.
+std::string check_method(const Definition& definition, const google::protobuf::ServiceDescriptor& descriptor, const Method& method) {
+  const google::protobuf::MethodDescriptor* const declared = descriptor.FindMethodByName(method.name);
+  if (declared == nullptr) {
+    std::string names;
+    for (int i = 0; i < descriptor.method_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(descriptor.method(i)->name());
+    return "is not in " + std::string(descriptor.file()->name()) + ", which declares " + names;
+  }
+  if (declared->client_streaming()) return "takes a stream of requests; only a stream of responses is supported";
+  if (method.is_stream && method.is_write) return "returns a stream, so its handler must be const: a live query or a cursor";
+  if (!method.is_stream && method.cursor) return "has a cursor as its handler; declare it with `returns (stream …)`";
+  if (method.allows_stale && (method.is_write || method.is_stream)) return "is not a unary read, so it cannot have allow_stale()";
+  if (declared->input_type() != method.request->GetDescriptor()) {
+    return "takes " + std::string(declared->input_type()->full_name()) + ", but its handler takes " +
+           std::string(method.request->GetTypeName());
+  }
+  if (declared->output_type() != method.response->GetDescriptor()) {
+    return "returns " + std::string(declared->output_type()->full_name()) + ", but its handler returns " +
+           std::string(method.response->GetTypeName());
+  }
+  if (method.since > definition.version) return too_new(method.since);
+  return method.cursor ? lockstep::detail::check_position(*declared->input_type(), *declared->output_type(), method.position_field) : "";
+}
+
+std::string check_name(std::string_view kind, const std::string& name, std::set<std::string>& seen) {
+  if (!is_identifier(name)) return "the " + std::string(kind) + " \"" + name + "\" needs a name of up to 100 letters, digits and `_`";
+  return seen.insert(name).second ? "" : "two " + std::string(kind) + "s are named \"" + name + "\"";
+}
+
+std::string check_metric_name(std::string_view kind, const std::string& name, const std::string& help, std::set<std::string>& seen) {
+  if (std::string wrong = check_name(kind, name, seen); !wrong.empty()) return wrong;
+  const std::string subject = "the " + std::string(kind) + " \"" + name + "\"";
+  for (const std::string_view prefix : {"etcd_", "go_", "grpc_", "lockstep_", "os_", "process_", "promhttp_"}) {
+    if (name.starts_with(prefix)) return subject + " has a prefix of the built-in metrics; choose another";
+  }
+  return help.find_first_of("\n\\") == std::string::npos ? "" : "the help of " + subject + " must be one line without `\\`";
+}
+
+std::string check_metrics(const Definition& definition) {
+  constexpr std::size_t kBoundsMax = 50;
+  std::set<std::string> names;
+  for (const lockstep::detail::Gauge& gauge : definition.gauges) {
+    if (std::string wrong = check_metric_name("gauge", gauge.name, gauge.help, names); !wrong.empty()) return wrong;
+  }
+  for (const lockstep::detail::MetricDefinition& metric : definition.metrics) {
+    if (std::string wrong = check_metric_name("metric", metric.name, metric.help, names); !wrong.empty()) return wrong;
+    std::set<std::string> labels;
+    for (const std::string& label : metric.labels) {
+      if (std::string wrong = check_name("label", label, labels); !wrong.empty()) return "in the metric \"" + metric.name + "\", " + wrong;
+      if (label == "le" || label.starts_with("__")) return "Prometheus reserves the label \"" + label + "\"; choose another";
+    }
+    if (!metric.bounds) continue;
+    const std::vector<double>& bounds = *metric.bounds;
+    const bool are_finite = std::all_of(bounds.begin(), bounds.end(), [](double bound) { return std::isfinite(bound); });
+    const bool ascend = std::adjacent_find(bounds.begin(), bounds.end(), std::greater_equal<>()) == bounds.end();
+    if (!are_finite || !ascend || bounds.size() > kBoundsMax) {
+      return "the histogram \"" + metric.name + "\" needs at most 50 finite bounds, in ascending order";
+    }
+  }
+  return {};
+}
+
+std::string check_hooks(const Definition& definition) {
+  std::set<std::string> names;
+  for (const lockstep::detail::Hook& hook : definition.hooks) {
+    if (hook.version == 0) return "`" + hook.name + "` names no version; versions begin at 1";
+    if (hook.version > definition.version) return "`" + hook.name + "` " + too_new(hook.version);
+    if (!names.insert(hook.name).second) return "`" + hook.name + "` has two handlers; call one from the other";
+  }
+  return {};
+}
+
+std::string check_outboxes(const Definition& definition) {
+  constexpr std::uint32_t kInFlightMax = 1000;
+  const auto is_in_range = [](lockstep::Duration time) { return time >= std::chrono::milliseconds(1) && time <= std::chrono::hours(24); };
+  for (const lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
+    const lockstep::OutboxOptions& options = outbox.options;
+    const std::string subject = "the outbox \"" + definition.tables[outbox.table].name + "\" needs ";
+    if (options.in_flight_max == 0 || options.in_flight_max > kInFlightMax) return subject + "an in_flight_max from 1 to 1000";
+    if (!is_in_range(options.timeout) || !is_in_range(options.backoff_min) || !is_in_range(options.backoff_max)) {
+      return subject + "a timeout and backoffs between a millisecond and a day";
+    }
+    if (options.backoff_min > options.backoff_max) return subject + "a backoff_min that is not above its backoff_max";
+  }
+  return {};
+}
+
+std::string check_definition(const Definition& definition) {
+  if (!definition.problem.empty()) return definition.problem;
+  const google::protobuf::ServiceDescriptor* const descriptor =
+      google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(definition.name);
+  if (descriptor == nullptr) return "no .proto file in this program declares it; write its name with its package, as in \"jobs.Queue\"";
+  for (const std::string_view own :
+       {"etcdserverpb.Cluster", "etcdserverpb.Maintenance", "grpc.health.v1.Health", "lockstep.Sessions", "v3", "v3beta"}) {
+    if (definition.name == own) return "every member already serves this name; choose another";
+  }
+  if (definition.version == 0) return "versions begin at 1";
+  if (definition.session_timeout < std::chrono::milliseconds(1) || definition.session_timeout > std::chrono::years(1)) {
+    return "the session timeout must be between a millisecond and a year";
+  }
+  if (definition.methods.empty()) return "it has no methods; call method() in its constructor";
+  std::set<std::string> methods;
+  for (const Method& method : definition.methods) {
+    if (const std::string wrong = check_method(definition, *descriptor, method); !wrong.empty())
+      return "the method " + method.name + " " + wrong;
+    if (!methods.insert(method.name).second) return "the method " + method.name + " has two handlers";
+  }
+  std::set<std::string> tables;
+  for (const lockstep::detail::TableDefinition& table : definition.tables) {
+    if (table.is_internal) continue;
+    if (std::string wrong = check_name("table", table.name, tables); !wrong.empty()) return wrong;
+  }
+  for (const auto check : {check_hooks, check_outboxes, check_metrics}) {
+    if (std::string wrong = check(definition); !wrong.empty()) return wrong;
+  }
+  return {};
+}
+
+}  // namespace
+
+base::Status validate(lockstep::Service& service) {
+  const Definition& definition = lockstep::detail::definition_of(service);
+  const std::string wrong = check_definition(definition);
+  return wrong.empty() ? base::Status() : base::fail(base::Code::invalid, "service \"" + definition.name + "\": " + wrong);
+}
+
+}  // namespace service
