@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/peer/bootstrap_check.h"
 #include "core/peer/seen_peers.h"
+#include "io/work_list.h"
 #include "sim/oracles/progress.h"
 #include "sim/recovery_watch.h"
 #include "sim/report/words.h"
@@ -176,6 +177,8 @@ void Member::tell(const Action& action) {
 void Member::look_at_turn() {
   const io::Budget& done = node_.host().last_turn();
   if (done.spent() <= io::kTurnMax || course_.is_inspecting) return;
+  const base::Duration waited(static_cast<std::int64_t>(done.count(io::Work::page_fetched)) * price_of(io::Work::page_fetched));
+  if (course_.tenant.has_long_handlers() && done.spent() - waited <= io::kTurnMax) return;
   course_.findings.safety("turns", "member " + name() + " worked for " + seconds_text(done.spent()) + " in one turn: " + io::to_text(done),
                           Subject{{}, name(), {}});
 }

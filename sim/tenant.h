@@ -104,6 +104,8 @@ class Tenant {
   virtual std::vector<io::sim::StoredFile> initial_files(std::uint32_t /*member*/) const { return {}; }
   // False: the members keep their Raft events from the engine, whose oracles can follow only a log that begins empty.
   virtual bool reports_raft_events() const { return true; }
+  // Its members run handlers that read many rows in one go. The limit of a turn then excludes their waits for the disk.
+  virtual bool has_long_handlers() const { return false; }
 
   // What a store of this generation consists of when it has come as a snapshot.
   virtual std::vector<std::string> store_files(base::StoreGeneration generation) const = 0;

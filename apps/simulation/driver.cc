@@ -8,6 +8,7 @@
 #include <deque>
 #include <fstream>
 #include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -26,6 +27,7 @@
 #include "sim/alarms.h"
 #include "sim/service/action_run.h"
 #include "sim/service/draw.h"
+#include "sim/service/stream_reader.h"
 
 namespace simulation {
 
@@ -68,7 +70,8 @@ class DriveClient {
         memory_{number, context.history.caller},
         next_line_(first_line),
         alarms_(context.world.clock),
-        client_(context.world, std::move(members)) {
+        members_(std::move(members)),
+        client_(context.world, members_) {
     go_on_after(context.options.call_interval / context.options.clients * number);
   }
 
@@ -92,12 +95,27 @@ class DriveClient {
       context_.is_stopping = true;
       return context_.record(CheckFailed{findings_.verdict().message});
     }
-    if (const auto* const call = std::get_if<sim::service::Call>(&step)) return send(*call);
+    if (const auto* const call = std::get_if<sim::service::Call>(&step)) return call->method->is_stream ? read(*call) : send(*call);
     if (const auto* const sleep = std::get_if<base::Duration>(&step)) return go_on_after(*sleep);
     run_.reset();
+    streams_.clear();
     go_on_after({});
   }
 
+  // The history has no streams, so only the action's own checks see their messages.
+  void read(const sim::service::Call& call) {
+    using Event = sim::service::StreamReader::Event;
+    const std::size_t window_bytes = service::StreamClient::Options().window_bytes;
+    sim::service::StreamReader& stream =
+        streams_.try_emplace(call.stream, context_.world, members_, context_.workload.definition().name, call, window_bytes).first->second;
+    stream.read({}, std::min(call.timeout, History::kDurationMax), [this](const Event& event) {
+      if (event.kind == Event::Kind::end && event.status.code == rpc::StatusCode::ok) run_->on_stream_end();
+      else run_->on_result(event.status, event.message, is_from_handler(event.status));
+      go_on_after({});
+    });
+  }
+
+  // A stale read is sent as a linearizable one, which the history can describe.
   void send(const sim::service::Call& call) {
     const base::Duration next_call_at = context_.elapsed() + context_.options.call_interval;
     const auto on_result = [this, next_call_at](const rpc::Status& status, const std::string& response) {
@@ -117,7 +135,9 @@ class DriveClient {
   sim::Findings findings_;
   std::optional<ActionRun> run_;
   sim::Alarms alarms_;
+  const std::vector<io::Address> members_;
   service::Client client_;
+  std::map<std::uint32_t, sim::service::StreamReader> streams_;  // of the running action
 };
 
 class Driver {
@@ -225,6 +245,9 @@ class Driver {
 }  // namespace
 
 base::Result<History> drive(const sim::service::Workload& workload, const DriveOptions& options) {
+  if (workload.definition().authenticator) {
+    return base::fail(base::Code::invalid, "a history has one caller, so `drive` cannot test a service with an authenticator; use `sim`");
+  }
   base::Result<client::Setup> setup = client::set_up(options.connection);
   if (!setup) return base::fail(setup.error());
   return Driver(workload, options, *setup).run();

@@ -35,7 +35,8 @@ sim::Plan plan_of_real_cluster() {
 
 class HistoryChecker {
  public:
-  HistoryChecker(const sim::service::Workload& workload, const History& history) : history_(history), oracle_(plan_, workload, findings_) {
+  HistoryChecker(const sim::service::Workload& workload, const History& history)
+      : history_(history), oracle_(plan_, workload, findings_, ServiceOracle::Members::real) {
     for (const Event& event : history.events) {
       if (const auto* const entry = std::get_if<base::Entry>(&event.what)) log_.push_back(entry);
     }

@@ -71,7 +71,7 @@ std::string find_counterexample(const Workload& given, int test_count) {
       return rc::gen::exec([&workload, mix] { return std::shared_ptr<const Command>(std::make_shared<StartAction>(*workload, mix)); });
     };
     const auto commands = *rc::state::gen::commands(NoState(), command);
-    LocalRun run(*workload, mix % 2 == 0);
+    LocalRun run(*workload, mix % 2 == 0, mix);
     rc::state::runAll(commands, NoState(), run);
     run.finish();
     if (run.verdict().is_failure()) failure = run.verdict().oracle + ": " + run.verdict().message + "\n" + run.history();

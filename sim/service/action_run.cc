@@ -18,6 +18,29 @@ constexpr std::size_t kStepsMax = 300;
 
 }  // namespace
 
+class ActionRun::Source final : public lockstep::detail::StreamSource {
+ public:
+  Source(ActionRun& run, Call call) : run_(run), call_(std::move(call)) {}
+  bool next(google::protobuf::Message& message, std::optional<lockstep::Duration> timeout, std::optional<lockstep::Error>& error) override {
+    if (!end_) {
+      const Past& past = run_.perform(call_, timeout, message);
+      if (!past.error && !past.is_end) return true;
+      error = past.error;
+      const bool has_timed_out = past.is_unknown && past.error->code == lockstep::Code::deadline_exceeded;
+      if (has_timed_out) return false;
+      end_ = past;
+    }
+    run_.is_unknown_ = end_->is_unknown;
+    error = end_->error;
+    return false;
+  }
+
+ private:
+  ActionRun& run_;
+  const Call call_;
+  std::optional<Past> end_;
+};
+
 ActionRun::ActionRun(const Workload& workload, Line line, std::uint32_t number, ClientMemory& memory, Findings& findings, Counts& counts)
     : workload_(workload), line_(std::move(line)), number_(number), memory_(memory), findings_(findings), counts_(counts) {}
 
@@ -26,11 +49,13 @@ ActionRun::Step ActionRun::next() {
     if (!past_.empty()) return {};
     past_.emplace_back();
     Call call = line_.call;
-    call.caller = memory_.caller;
+    call.caller = workload_.definition().authenticator ? std::string(kAdministrator) : memory_.caller;
     return call;
   }
   if (past_.size() == kStepsMax) return {};
   position_ = draw_count_ = unique_count_ = 0;
+  stream_count_ = 0;
+  metadata_.clear();
   is_unknown_ = false;
   objects_ = memory_.objects;
   left_at_.reset();
@@ -63,6 +88,8 @@ void ActionRun::on_result(const rpc::Status& status, std::string response, bool 
   last_call_ = call_text(made) + ": " + answer_text(made, {static_cast<std::uint8_t>(status.code), call.response});
 }
 
+void ActionRun::on_stream_end() { past_.back().is_end = true; }
+
 const ActionRun::Past& ActionRun::take_step(std::string what, Step step) {
   if (left_at_) leave_action();
   if (position_ == past_.size()) {
@@ -76,8 +103,8 @@ const ActionRun::Past& ActionRun::take_step(std::string what, Step step) {
   return past_[position_++];
 }
 
-std::optional<lockstep::Error> ActionRun::call_into(std::string_view method, const google::protobuf::Message& request,
-                                                    google::protobuf::Message& response, std::optional<lockstep::Duration> timeout) {
+Call ActionRun::make_call(std::string_view method, const google::protobuf::Message& request, const google::protobuf::Message& response,
+                          bool is_stream) {
   Call call = line_.call;
   call.method = find_method(workload_.definition(), method);
   const std::string name(method);
@@ -87,15 +114,45 @@ std::optional<lockstep::Error> ActionRun::call_into(std::string_view method, con
     fail("uses the wrong types: " + name + " takes " + std::string(call.method->request->GetTypeName()) + " and returns " +
          std::string(call.method->response->GetTypeName()));
   }
-  const std::string bytes = lockstep::detail::encode(request);
-  call.request = parse_as(request, bytes);
+  if (call.method->is_stream != is_stream) fail("must use " + std::string(is_stream ? "call()" : "stream()") + " for " + name);
+  call.request = parse_as(request, lockstep::detail::encode(request));
   if (call.request == nullptr) fail("sends a " + name + " request with a string that is not UTF-8; declare that field as bytes");
   call.caller = memory_.caller;
+  call.metadata = metadata_;
+  workload_.authenticate(call);
+  return call;
+}
+
+const ActionRun::Past& ActionRun::perform(Call call, std::optional<lockstep::Duration> timeout, google::protobuf::Message& response) {
   if (timeout) call.timeout = std::max<base::Duration>(*timeout, std::chrono::milliseconds(1));
-  const Past& past = take_step(name + " " + bytes, std::move(call));
+  const std::string name = call.method->name;
+  const std::string what = name + " " + lockstep::detail::encode(*call.request);
+  const Past& past = take_step(what, std::move(call));
   is_unknown_ = past.is_unknown;
-  if (past.error || lockstep::detail::parse_message(past.response, response)) return past.error;
+  if (past.error || lockstep::detail::parse_message(past.response, response)) return past;
   fail("received a response to " + name + " that cannot be parsed; a string field in it is probably not UTF-8");
+}
+
+std::optional<lockstep::Error> ActionRun::call_into(std::string_view method, const google::protobuf::Message& request,
+                                                    google::protobuf::Message& response, std::optional<lockstep::Duration> timeout,
+                                                    bool is_stale) {
+  Call call = make_call(method, request, response, false);
+  if (is_stale && call.method->is_write) fail("uses call_stale() for the write " + call.method->name);
+  call.is_stale = is_stale;
+  if (is_stale) call.member.reset();  // only the client of the sessions keeps a position
+  return perform(std::move(call), timeout, response).error;
+}
+
+std::unique_ptr<lockstep::detail::StreamSource> ActionRun::open_stream(std::string_view method, const google::protobuf::Message& request,
+                                                                       const google::protobuf::Message& response) {
+  Call call = make_call(method, request, response, true);
+  call.stream = stream_count_++;
+  return std::make_unique<Source>(*this, std::move(call));
+}
+
+void ActionRun::set_metadata(std::string name, std::string value) {
+  ::service::set_item(metadata_, std::move(name), std::move(value));
+  if (const std::string wrong = ::service::check_metadata(metadata_); !wrong.empty()) fail("sets bad metadata: " + wrong);
 }
 
 void ActionRun::sleep(lockstep::Duration time) { take_step({}, std::max(time, base::Duration())); }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,7 +36,7 @@ class ActionRun final : private lockstep::TestClient {
   static constexpr std::string_view kName = "actions";
   static constexpr std::string_view kPromise = "the checks in the workload's actions hold";
 
-  // The action has ended, or makes a call, or sleeps.
+  // The action has ended, or makes a call, or sleeps. Reading a message of a stream counts as a call.
   using Step = std::variant<std::monostate, Call, base::Duration>;
 
   // `number` is unique among this client's runs. All references outlive it. Requires: !line.is_noop().
@@ -45,6 +46,8 @@ class ActionRun final : private lockstep::TestClient {
   Step next();
   // `is_known`: the status is the handler's.
   void on_result(const rpc::Status& status, std::string response, bool is_known);
+  // Instead, for a stream that has ended with the status OK.
+  void on_stream_end();
 
   // The operation that a failed check refers to.
   std::optional<OperationName> subject;
@@ -55,10 +58,16 @@ class ActionRun final : private lockstep::TestClient {
     std::optional<lockstep::Error> error = {};
     std::string response = {};
     bool is_unknown = false;
+    bool is_end = false;
   };
+  class Source;
 
   std::optional<lockstep::Error> call_into(std::string_view method, const google::protobuf::Message& request,
-                                           google::protobuf::Message& response, std::optional<lockstep::Duration> timeout) override;
+                                           google::protobuf::Message& response, std::optional<lockstep::Duration> timeout,
+                                           bool is_stale) override;
+  std::unique_ptr<lockstep::detail::StreamSource> open_stream(std::string_view method, const google::protobuf::Message& request,
+                                                              const google::protobuf::Message& response) override;
+  void set_metadata(std::string name, std::string value) override;
   bool is_unknown() const override { return is_unknown_; }
   void sleep(lockstep::Duration time) override;
   std::uint64_t draw(std::optional<std::uint64_t> max) override;
@@ -68,6 +77,10 @@ class ActionRun final : private lockstep::TestClient {
   void check(bool holds, std::string_view what) override;
   void reached(std::string_view probe) override;
 
+  Call make_call(std::string_view method, const google::protobuf::Message& request, const google::protobuf::Message& response,
+                 bool is_stream);
+  // Sets `response` unless the result is an error or the end of a stream.
+  const Past& perform(Call call, std::optional<lockstep::Duration> timeout, google::protobuf::Message& response);
   // Returns the recorded step, or leaves the action with a new one.
   const Past& take_step(std::string what, Step step);
   void report(const std::string& problem);
@@ -86,6 +99,8 @@ class ActionRun final : private lockstep::TestClient {
   std::size_t position_ = 0;  // in `past_`
   std::uint64_t draw_count_ = 0;
   std::uint64_t unique_count_ = 0;
+  std::uint32_t stream_count_ = 0;
+  ::service::ClientMetadata metadata_;
   bool is_unknown_ = false;
   std::list<std::any> objects_;
   std::optional<Step> left_at_;

@@ -76,11 +76,14 @@ class ServiceRestoration final : public Restoration {
     return node::restore_rows(world.disk, world.random, rows, target, timeouts);
   }
 
-  // The handlers of timers do nothing here, so that the rows stay comparable.
+  // The handlers of timers, tasks and versions do nothing here, so that the rows stay comparable.
   std::unique_ptr<node::Application> make_application(const io::World& world, const node::Config& config,
                                                       const node::Tuning& tuning) const override {
     std::unique_ptr<lockstep::Service> service = workload_.make_service();
-    for (lockstep::detail::TableDefinition& table : lockstep::detail::definition_of(*service).tables) {
+    Definition& definition = lockstep::detail::definition_of(*service);
+    definition.authenticator.reset();
+    definition.hooks.clear();
+    for (lockstep::detail::TableDefinition& table : definition.tables) {
       if (table.on_timer) table.on_timer = [](lockstep::Write& /*at*/, std::string_view /*key*/) {};
     }
     ::service::Options options;

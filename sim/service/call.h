@@ -10,6 +10,7 @@
 #include <google/protobuf/message.h>
 
 #include "core/base/time.h"
+#include "core/service/client/metadata.h"
 #include "lockstep/definition.h"
 
 namespace sim::service {
@@ -21,6 +22,11 @@ struct Call {
   base::Duration timeout{};
   // With a member (counted from 0), the client behaves as a stock gRPC client: it makes one attempt, without a session.
   std::optional<std::uint32_t> member = {};
+  bool is_stale = false;
+  ::service::ClientMetadata metadata = {};
+  std::optional<lockstep::Code> rejection = {};  // by the service's authenticator
+  // For a streaming method the call reads the next message of this stream, numbered within its action.
+  std::uint32_t stream = 0;
 };
 
 // A response, or the code of an error.

@@ -38,7 +38,8 @@ ClientProgram::ClientProgram(io::sim::Node& node, std::uint32_t number, Library 
       alarms_(node.world().clock),
       network_(node.world().network, library),
       world_(io::with_network(node.world(), network_)),
-      client_(world_, endpoints_of(context.plan, number)) {
+      client_(world_, endpoints_of(context.plan, number)),
+      streams_(node, world_, endpoints_of(context.plan, number), context.plan, context.oracle) {
   state_.memory.number = number;
   arm_disturbances(state_.disturbances, now(), context_.plan.faults_until, number_, *context_.machines, alarms_);
   wait_for_line();
@@ -50,6 +51,7 @@ ClientProgram::~ClientProgram() {
 }
 
 void ClientProgram::wait_for_line() {
+  streams_.on_action_end();
   state_.current.reset();
   const auto is_overdue = [this](const Operation& line) { return line.at < context_.plan.faults_until && line.at + kOverdueAfter < now(); };
   while (!state_.lines.empty() && is_overdue(state_.lines.front())) state_.lines.pop_front();
@@ -84,22 +86,40 @@ void ClientProgram::go_on() {
   call_.timeout = std::min(call_.timeout, time_left);
   if (run_->subject) state_.current->number = new_number();
   run_->subject = state_.current;
-  context_.oracle.on_called(*state_.current, call_, now());
   const std::string action = line_.what.substr(0, line_.what.find(' '));
-  send("/" + context_.workload.definition().name + "/" + call_.method->name, lockstep::detail::encode(*call_.request),
-       context_.listener == nullptr ? "" : (action == call_.method->name ? "" : action + ": ") + call_text(call_));
+  const std::string text = context_.listener == nullptr ? "" : (action == call_.method->name ? "" : action + ": ") + call_text(call_);
+  if (call_.method->is_stream) return read_stream(text);
+  context_.oracle.on_called(*state_.current, call_, now());
+  send("/" + context_.workload.definition().name + "/" + call_.method->name, lockstep::detail::encode(*call_.request), text);
+}
+
+void ClientProgram::read_stream(const std::string& text) {
+  if (context_.listener != nullptr) context_.listener->on_asked(*state_.current, text + ", next message");
+  streams_.read(*state_.current, call_, [this](const StreamReader::Event& event, bool is_known) {
+    const bool is_message = event.kind == StreamReader::Event::Kind::message;
+    const bool is_ok = event.status.code == rpc::StatusCode::ok;
+    if (context_.listener != nullptr) {
+      const OperationEnd how = !is_known ? OperationEnd::unknown : is_ok ? OperationEnd::answered : OperationEnd::refused;
+      context_.listener->on_ended(*state_.current, how, is_message ? answer_text(call_, {0, event.message}) : to_text(event.status));
+    }
+    if (is_ok && !is_message) run_->on_stream_end();
+    else run_->on_result(event.status, event.message, is_known);
+    alarms_.after({}, [this] { go_on(); });
+  });
 }
 
 void ClientProgram::send(const std::string& path, const std::string& request, const std::string& text) {
   if (context_.listener != nullptr) context_.listener->on_asked(*state_.current, text);
   const bool must_end = line_.at >= context_.plan.faults_until && !call_.member && (!run_ || !call_.method->may_wait);
-  if (must_end && (!run_ || call_.method->is_write) && is_noticed_in_calm(context_.plan, now())) context_.has_written_after_faults = true;
+  if (must_end && (!run_ || (call_.method->is_write && !call_.rejection)) && is_noticed_in_calm(context_.plan, now()))
+    context_.has_written_after_faults = true;
   rpc::CallOptions options;
   if (!must_end) options.deadline = node_.world().clock.now() + call_.timeout;
-  if (!call_.member) {
-    return client_.call(path, request, options.deadline,
-                        [this](const rpc::Status& status, const std::string& out) { end_call(status, out); });
-  }
+  options.metadata = call_.metadata;
+  client_.set_metadata(call_.metadata);
+  const auto done = [this](const rpc::Status& status, const std::string& out) { end_call(status, out); };
+  if (call_.is_stale) return client_.call_stale(path, request, options.deadline, done);
+  if (!call_.member) return client_.call(path, request, options.deadline, done);
   channel_ = std::make_unique<rpc::Channel>(world_, client_address(*call_.member), rpc::ChannelOptions(), nullptr);
   channel_->unary(path, request, options, *this);
 }

@@ -20,6 +20,7 @@
 #include "sim/plan/draft.h"
 #include "sim/report/teller.h"
 #include "sim/service/action_run.h"
+#include "sim/service/client_streams.h"
 #include "sim/service/oracle.h"
 #include "sim/tenant.h"
 
@@ -57,6 +58,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   void begin_line();
   void go_on();
   void send(const std::string& path, const std::string& request, const std::string& text);
+  void read_stream(const std::string& text);
   void on_message(std::string_view message) override { response_ = message; }
   void on_status(const rpc::Status& status) override;
   void end_call(const rpc::Status& status, const std::string& response);
@@ -76,6 +78,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   StockNetwork network_;
   const io::World world_;
   ::service::Client client_;
+  ClientStreams streams_;
   std::unique_ptr<rpc::Channel> channel_;  // of a call for one member
 };
 

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <memory>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "lockstep/cursor.h"
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
 
@@ -32,6 +34,8 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     apply_changes(undo_, tables_);
     definition_.rows = nullptr;
   }
+
+  std::optional<Outcome> interruption;
 
  private:
   const std::string& name(TableId table) const { return definition_.tables[table].name; }
@@ -59,6 +63,12 @@ class MemoryTransaction final : public lockstep::detail::Rows {
     execution_.bug =
         "the table \"" + name(table) + "\" has a row that does not fit its types; a type has changed, or a string is not UTF-8";
   }
+  void interrupt(Outcome outcome) override {
+    if (!interruption) interruption = std::move(outcome);
+  }
+  void on_scanned(TableId table, const lockstep::detail::KeyRange& whole, const lockstep::detail::KeyRange& part) override {
+    if (!whole.is_reversed) execution_.scans.push_back({name(table), whole, part});
+  }
 
   // Returns whether the row existed.
   bool change(TableId table, std::string_view key, std::optional<std::string> value) {
@@ -84,28 +94,40 @@ class MemoryTransaction final : public lockstep::detail::Rows {
 Execution run_handler(Definition& definition, Tables& tables, const Moment& moment, std::string_view caller, bool may_write,
                       const std::function<Outcome(lockstep::Write&, std::string& response)>& handler) {
   Execution out;
-  lockstep::Write at(out.notified);
+  lockstep::detail::Effects effects;
+  effects.origin = moment.origin;
+  lockstep::Write at(effects);
   at.caller = caller;
   at.version = moment.version;
   at.now = moment.now;
   at.index = moment.index;
   at.wall_time += moment.wall_time;
   bool has_returned = false;
-  const MemoryTransaction transaction(definition, tables, may_write, out);
-  const Outcome outcome = lockstep::detail::catch_exceptions([&] {
+  MemoryTransaction transaction(definition, tables, may_write, out);
+  transaction.at = &at;
+  Outcome outcome = lockstep::detail::catch_exceptions([&] {
     Outcome returned = handler(at, out.answer.response);
     has_returned = true;
     return returned;
   });
+  if (transaction.interruption) {
+    outcome = std::move(*transaction.interruption);
+    has_returned = true;  // an exception after the interruption is its consequence
+  }
+  out.notified = std::move(effects.notified);
   if (outcome.index() == 0) return out;
   Execution failed;
   failed.bug = out.bug;
+  failed.scans = out.scans;
+  failed.is_skip = std::holds_alternative<lockstep::Skip>(outcome);
+  failed.is_end = std::holds_alternative<lockstep::End>(outcome);
   if (const auto* const wait = std::get_if<lockstep::Wait>(&outcome)) failed.waits_for = wait->condition;
   if (const auto* const error = std::get_if<lockstep::Error>(&outcome)) {
     const bool is_valid = error->code >= lockstep::Code::cancelled && error->code <= lockstep::Code::unauthenticated;
     failed.answer.code = static_cast<std::uint8_t>(is_valid ? error->code : lockstep::Code::unknown);
     failed.error_message = error->message;
-    if (!has_returned && failed.bug.empty()) failed.bug = error->message;
+    const bool is_misuse = error->code == lockstep::Code::internal && error->message.starts_with("lockstep: ");
+    if ((!has_returned || is_misuse) && failed.bug.empty()) failed.bug = error->message;
   }
   return failed;
 }
@@ -115,17 +137,31 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call) {
   Definition& definition = lockstep::detail::definition_of(service);
   const lockstep::detail::Method& method = *find_method(definition, call.method->name);
-  return run_handler(definition, tables, moment, call.caller, method.is_write,
-                     [&](lockstep::Write& at, std::string& response) { return method.handler(at, *call.request, response); });
+  if (!method.cursor) {
+    return run_handler(definition, tables, moment, call.caller, method.is_write,
+                       [&](lockstep::Write& at, std::string& response) { return method.handler(at, *call.request, response); });
+  }
+  const std::unique_ptr<google::protobuf::Message> request(call.request->New());
+  request->CopyFrom(*call.request);
+  Execution execution = run_handler(definition, tables, moment, call.caller, false, [&](lockstep::Write& at, std::string& response) {
+    definition.rows->tracks_scans = true;
+    return run_cursor(method, at, *request, response);
+  });
+  execution.next_request = lockstep::detail::encode(*request);
+  return execution;
 }
 
-Execution execute_timer(lockstep::Service& service, Tables& tables, const Moment& moment, const std::string& table,
-                        const std::string& key) {
-  Definition& definition = lockstep::detail::definition_of(service);
-  return run_handler(definition, tables, moment, {}, true, [&](lockstep::Write& at, std::string& /*response*/) {
-    find_table(definition, table)->on_timer(at, key);
-    return Outcome();
-  });
+Execution execute_uncalled(lockstep::Service& service, Tables& tables, const Moment& moment,
+                           const std::function<void(lockstep::Write&)>& handler) {
+  Execution execution =
+      run_handler(lockstep::detail::definition_of(service), tables, moment, {}, true, [&](lockstep::Write& at, std::string& /*response*/) {
+        handler(at);
+        return Outcome();
+      });
+  if (execution.answer.code != 0 && execution.bug.empty()) {
+    execution.bug = "a handler that no client has called fails, and loses its changes: " + execution.error_message;
+  }
+  return execution;
 }
 
 Execution execute_reader(lockstep::Service& service, Tables& tables, const Moment& moment,
@@ -139,6 +175,7 @@ Execution execute_reader(lockstep::Service& service, Tables& tables, const Momen
 
 std::string result_text(const Call& call, const Execution& execution) {
   if (execution.waits_for) return "waits";
+  if (execution.is_skip || execution.is_end) return execution.is_skip ? "skips" : "ends";
   const std::string text = answer_text(call, execution.answer);
   return execution.error_message.empty() ? text : text + " " + lockstep::detail::string_text(execution.error_message);
 }

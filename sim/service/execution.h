@@ -19,13 +19,27 @@ struct Moment {
   std::uint32_t version = 1;
   lockstep::Time now = {};
   lockstep::Duration wall_time{};
+  std::uint64_t origin = 0;  // lockstep::detail::Effects::origin
+};
+
+// The part of a forward scan that a handler has looked at.
+struct Scanned {
+  std::string table;
+  lockstep::detail::KeyRange whole;
+  lockstep::detail::KeyRange part;
 };
 
 struct Execution {
   Answer answer;
   std::string error_message;
-  std::optional<std::string> waits_for;  // the condition
+  std::optional<std::string> waits_for;  // the condition; empty for Read::wait()
   std::string bug;                       // not empty: the handler threw an exception, or misused a table
+
+  // Of a cursor.
+  bool is_skip = false;
+  bool is_end = false;
+  std::string next_request;  // serialized, after a message or a skip
+  std::vector<Scanned> scans;
 
   // Empty unless the handler succeeded.
   Changes changes;
@@ -33,14 +47,16 @@ struct Execution {
   std::int64_t added_rows = 0;  // minus the erased ones
 };
 
-// These leave `tables` as they were. Requires: the service has a method of that name, or such a table of timers.
+// These leave `tables` as they were. Requires: the service has a method of that name.
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call);
-Execution execute_timer(lockstep::Service& service, Tables& tables, const Moment& moment, const std::string& table, const std::string& key);
+// Runs a handler that no client has called.
+Execution execute_uncalled(lockstep::Service& service, Tables& tables, const Moment& moment,
+                           const std::function<void(lockstep::Write&)>& handler);
 // Runs a function that may read the tables.
 Execution execute_reader(lockstep::Service& service, Tables& tables, const Moment& moment,
                          const std::function<void(const lockstep::Read&)>& reader);
 
-// `{id: 7}`, `NOT_FOUND "there is no job 7"` or `waits`
+// `{id: 7}`, `NOT_FOUND "there is no job 7"`, `waits`, `skips` or `ends`
 std::string result_text(const Call& call, const Execution& execution);
 
 }  // namespace sim::service

@@ -19,6 +19,7 @@ class ServiceLineages final : public LineageApplication {
     options.config = config;
     options.tuning.log_segment_bytes = tuning.log_segment_bytes;
     options.tuning.state_check_interval = tuning.state_check_interval;
+    if (workload_.definition().authenticator) options.admins = {std::string(kAdministrator)};
     return ::service::make_application(world, workload_.make_service(), std::move(options));
   }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/hash.h"
 #include "core/rpc/status.h"
 #include "lockstep/text.h"
 
@@ -16,13 +17,30 @@ constexpr base::Duration kStepTimeMax = std::chrono::hours(24);  // of a sleep o
 constexpr base::Duration kFirstDate = std::chrono::years(56);
 // Timers that set themselves again could take any number of steps.
 constexpr int kTimersPerAdvanceMax = 1000;
+// Of a task's step, and of a delivery. Clients may act in between.
+constexpr base::Duration kBackgroundStepTime = std::chrono::milliseconds(7);
+constexpr std::size_t kFollowedCursorsMax = 8;
+constexpr int kFollowedMessagesMax = 1000;  // a cursor may be endless
 
 }  // namespace
 
-LocalRun::LocalRun(const Workload& workload, bool is_upgrading) : workload_(workload) {
+LocalRun::LocalRun(const Workload& workload, bool is_upgrading, std::uint64_t seed) : workload_(workload), seed_(seed) {
   const std::uint32_t version = workload.definition().version;
   const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : version - 1;
-  reference_.moment = {1, is_upgrading && previous > 0 ? previous : version, {}, kFirstDate};
+  reference_.moment = {1, 1, {}, kFirstDate};
+  reach_version(is_upgrading && previous > 0 ? previous : version);
+}
+
+void LocalRun::reach_version(std::uint32_t version) {
+  for (const lockstep::detail::Hook* const hook : hooks_in_order(workload_.definition())) {
+    if (hook->version <= version_ || hook->version > version) continue;
+    reference_.moment.version = hook->version;
+    ++reference_.moment.index;
+    note(hook->name + " runs");
+    reference_.run_hook(hook->name);
+  }
+  reference_.moment.version = version_ = version;
+  for (auto& [number, client] : clients_) client.is_notified = true;
 }
 
 void LocalRun::start(std::uint32_t number, Line line) {
@@ -44,46 +62,97 @@ void LocalRun::finish() {
   for (auto& [number, client] : clients_) {
     while (client.run != nullptr && findings_.is_clean()) run_until(client.wakes_at, false);
   }
+  follow_cursors();
   reference_.finish();
 }
 
 void LocalRun::go_on(Client& client) {
   while (findings_.is_clean()) {
     const ActionRun::Step step = client.run->next();
-    if (std::holds_alternative<std::monostate>(step)) return client.run.reset();
+    if (std::holds_alternative<std::monostate>(step)) return end_action(client);
     const Call* const call = std::get_if<Call>(&step);
     client.wakes_at = reference_.moment.now + std::min(call != nullptr ? call->timeout : std::get<base::Duration>(step), kStepTimeMax);
     if (call == nullptr || !attempt(client, *call)) return;
   }
 }
 
+void LocalRun::end_action(Client& client) {
+  client.run.reset();
+  for (auto& [number, stream] : client.streams) {
+    if (stream.call().method->cursor && cursors_.size() < kFollowedCursorsMax) cursors_.push_back(std::move(stream));
+  }
+  client.streams.clear();
+}
+
 // Returns false if the call waits.
 bool LocalRun::attempt(Client& client, const Call& call) {
+  const std::string who = "client " + std::to_string(client.memory.number) + ": ";
   reference_.end_waiting(client.memory.number);
-  if (call.method->since > reference_.moment.version) reference_.moment.version = workload_.definition().version;
+  if (call.rejection) {
+    note(who + call_text(call) + " -> rejected by the authenticator");
+    client.run->on_result({static_cast<rpc::StatusCode>(*call.rejection), "rejected"}, {}, true);
+    return true;
+  }
+  if (call.method->since > version_) reach_version(workload_.definition().version);
   if (call.method->is_write) ++reference_.moment.index;
-  const Execution execution = reference_.perform(call);
-  note("client " + std::to_string(client.memory.number) + ": " + call_text(call) + " -> " + result_text(call, execution));
-  notify(execution.notified);
+  const Execution execution =
+      call.method->is_stream ? read(client.streams.try_emplace(call.stream, reference_, call).first->second) : reference_.perform(call);
+  note(who + call_text(call) + " -> " + result_text(call, execution));
+  notify(execution);
   if (execution.waits_for) {
     client.waiting = call;
     client.condition = *execution.waits_for;
-    reference_.begin_waiting(client.memory.number, call);
+    client.is_notified = false;
+    if (!call.method->is_stream) reference_.begin_waiting(client.memory.number, call);
     return false;
   }
-  client.run->on_result({static_cast<rpc::StatusCode>(execution.answer.code), execution.error_message}, execution.answer.response, true);
+  if (execution.is_end) client.run->on_stream_end();
+  else
+    client.run->on_result({static_cast<rpc::StatusCode>(execution.answer.code), execution.error_message}, execution.answer.response, true);
   return true;
 }
 
-void LocalRun::notify(const std::vector<std::string>& conditions) {
+// A live query that has nothing new counts as waiting.
+Execution LocalRun::read(StreamCheck& stream) {
+  reference_.perform(stream.call());
+  Tables tables = reference_.tables();
+  const std::vector<Execution> steps = stream.next_steps(tables, reference_.moment);
+  if (!steps.empty() && !stream.is_quiet(steps.front())) {
+    if (steps.front().answer.code == 0 && !steps.front().is_end) stream.accept(steps.front(), tables);
+    return steps.front();
+  }
+  if (const std::string gap = stream.find_gap(workload_.definition(), tables, reference_.moment); !gap.empty()) {
+    findings_.safety(StreamCheck::kName, gap);
+  }
+  Execution waiting;
+  waiting.waits_for.emplace();
+  return waiting;
+}
+
+void LocalRun::follow_cursors() {
+  const auto has_ended = [this](StreamCheck& cursor) {
+    for (int count = 0; count < kFollowedMessagesMax && findings_.is_clean(); ++count) {
+      const Execution step = read(cursor);
+      if (step.waits_for) return false;
+      if (step.is_end || step.answer.code != 0) break;
+    }
+    return true;
+  };
+  cursors_.remove_if(has_ended);
+}
+
+void LocalRun::notify(const Execution& execution) {
+  if (!execution.changes.empty()) follow_cursors();
   for (auto& [number, client] : clients_) {
-    if (std::find(conditions.begin(), conditions.end(), client.condition) != conditions.end()) client.condition.clear();
+    const bool has_condition =
+        std::find(execution.notified.begin(), execution.notified.end(), client.condition) != execution.notified.end();
+    if (client.condition.empty() ? !execution.changes.empty() : has_condition) client.is_notified = true;
   }
 }
 
 void LocalRun::run_notified() {
   while (findings_.is_clean()) {
-    const auto is_notified = [](const auto& one) { return one.second.waiting && one.second.condition.empty(); };
+    const auto is_notified = [](const auto& one) { return one.second.waiting && one.second.is_notified; };
     const auto found = std::find_if(clients_.begin(), clients_.end(), is_notified);
     if (found == clients_.end()) return;
     if (attempt(found->second, *std::exchange(found->second.waiting, std::nullopt))) go_on(found->second);
@@ -96,15 +165,8 @@ void LocalRun::run_until(lockstep::Time end, bool are_timers_late) {
     for (auto& [number, client] : clients_) {
       if (client.run != nullptr && client.wakes_at <= end && (first == nullptr || client.wakes_at < first->wakes_at)) first = &client;
     }
-    const std::optional<Reference::Timer> timer =
-        are_timers_late || fired == kTimersPerAdvanceMax ? std::nullopt : reference_.first_timer();
-    if (timer && timer->deadline <= (first != nullptr ? first->wakes_at : end)) {
+    if (!are_timers_late && fired < kTimersPerAdvanceMax && run_background(first != nullptr ? first->wakes_at : end)) {
       ++fired;
-      set_time(timer->deadline);
-      ++reference_.moment.index;
-      const std::string late = timer->deadline < reference_.moment.now ? ", late for " + lockstep::detail::value_text(timer->deadline) : "";
-      note("the timer " + row_name(workload_.definition(), timer->table, timer->key) + " fires" + late);
-      notify(reference_.fire(timer->table, timer->key).notified);
       continue;
     }
     if (first == nullptr) return set_time(end);
@@ -116,6 +178,41 @@ void LocalRun::run_until(lockstep::Time end, bool are_timers_late) {
     }
     go_on(*first);
   }
+}
+
+// Runs the next timer, step of a task or delivery. Returns false if none is due by `until`.
+bool LocalRun::run_background(lockstep::Time until) {
+  const lockstep::Time next_step = reference_.moment.now + kBackgroundStepTime;
+  const std::optional<Reference::Timer> timer = reference_.first_timer();
+  const bool is_task = timer && find_table(workload_.definition(), timer->table)->has_tasks;
+  const lockstep::Time fires_at = !timer ? lockstep::Time::max() : is_task ? std::max(timer->deadline, next_step) : timer->deadline;
+  const std::optional<Reference::Request> request = reference_.next_request();
+  if (request && next_step <= until && next_step < fires_at) {
+    set_time(next_step);
+    deliver(*request);
+    return true;
+  }
+  if (!timer || fires_at > until) return false;
+  set_time(fires_at);
+  ++reference_.moment.index;
+  const std::string name = row_name(workload_.definition(), timer->table, timer->key);
+  const std::string late = timer->deadline < reference_.moment.now ? ", late for " + lockstep::detail::value_text(timer->deadline) : "";
+  note(is_task ? "the task " + name + " takes a step" : "the timer " + name + " fires" + late);
+  notify(reference_.fire(timer->table, timer->key));
+  return true;
+}
+
+void LocalRun::deliver(const Reference::Request& request) {
+  const Definition& definition = workload_.definition();
+  const std::string name = "the outbox delivers " + row_name(definition, request.outbox, request.row);
+  const bool is_first = reference_.fakes().call_count(request.value.key) == 0;
+  note(name);
+  const lockstep::Result<std::string> response = reference_.deliver(request);
+  if (!response) return note("the delivery fails: " + lockstep::detail::string_text(response.error().message));
+  if (is_first && base::hash64(request.value.key, seed_) % 2 == 0) return note("the response is lost");
+  note("the response is " + find_outbox(definition, request.outbox)->response_text(*response));
+  ++reference_.moment.index;
+  notify(reference_.take_result(request.outbox, request.row, *response));
 }
 
 void LocalRun::set_time(lockstep::Time now) {

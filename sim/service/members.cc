@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/service/callers.h"
 #include "core/service/command.h"
 #include "sim/node/scenario/simulated_tools.h"
 #include "sim/service/call.h"
@@ -15,8 +16,13 @@ namespace {
 
 class ServiceMember final : public MemberSetup {
  public:
-  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::function<void()> on_damaged)
-      : workload_(workload), settings_(std::move(settings)), version_(version), on_damaged_(std::move(on_damaged)) {}
+  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::unique_ptr<Outside> outside,
+                std::function<void()> on_damaged)
+      : workload_(workload),
+        settings_(std::move(settings)),
+        version_(version),
+        outside_(std::move(outside)),
+        on_damaged_(std::move(on_damaged)) {}
 
   std::unique_ptr<node::Application> make_application(const io::World& world) const override {
     const bool is_previous = version_ < workload_.definition().version && workload_.make_previous;
@@ -25,11 +31,17 @@ class ServiceMember final : public MemberSetup {
     definition.version = version_;
     std::erase_if(definition.methods, [this](const lockstep::detail::Method& method) { return method.since > version_; });
     definition.session_timeout = settings_.session_timeout.value_or(definition.session_timeout);
+    outside_->connect(definition);
     ::service::Options options = settings_.options;
+    if (definition.authenticator) options.admins = {std::string(kAdministrator)};
     options.config.tools = std::make_shared<SimulatedTools>();
     return ::service::make_application(world, std::move(service), std::move(options));
   }
 
+  const io::World& world(const io::World& machine) override { return outside_->wrap(machine); }
+  std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const override {
+    return workload_.definition().authenticator ? std::make_shared<::service::CredentialRedaction>() : nullptr;
+  }
   CertificateOf certificates() const override { return caller_name; }
   void on_damaged() override { on_damaged_(); }
 
@@ -37,6 +49,7 @@ class ServiceMember final : public MemberSetup {
   const Workload& workload_;
   const Settings settings_;
   const std::uint32_t version_;
+  const std::unique_ptr<Outside> outside_;
   const std::function<void()> on_damaged_;
 };
 
@@ -53,15 +66,16 @@ Levels versions_of(const Workload& workload) {
       const auto version = static_cast<std::uint32_t>(command->number);
       return {version, version};
     }
-    const lockstep::detail::Method* const method = find_method(definition, command->name);
+    const bool is_call = command->kind == ::service::CommandKind::call;
+    const lockstep::detail::Method* const method = is_call ? find_method(definition, command->name) : nullptr;
     return {method != nullptr ? method->since : 0};
   };
   return {oldest, definition.version, use_of, "run a later build"};
 }
 
 std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
-                                            std::function<void()> on_damaged) {
-  return std::make_unique<ServiceMember>(workload, std::move(settings), version, std::move(on_damaged));
+                                            std::unique_ptr<Outside> outside, std::function<void()> on_damaged) {
+  return std::make_unique<ServiceMember>(workload, std::move(settings), version, std::move(outside), std::move(on_damaged));
 }
 
 std::string caller_name(std::uint32_t client) { return "c" + std::to_string(client); }

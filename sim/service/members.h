@@ -8,6 +8,7 @@
 
 #include "sim/node/scenario/member_setup.h"
 #include "sim/node/scenario/upgrades.h"
+#include "sim/service/outside.h"
 #include "sim/service/sizes.h"
 #include "sim/service/workload.h"
 
@@ -19,7 +20,7 @@ Levels versions_of(const Workload& workload);
 
 // `version` is the oldest or the newest. Client N has a certificate with the name `cN`. `workload` outlives the result.
 std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
-                                            std::function<void()> on_damaged);
+                                            std::unique_ptr<Outside> outside, std::function<void()> on_damaged);
 
 std::string caller_name(std::uint32_t client);
 

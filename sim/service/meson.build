@@ -1,8 +1,10 @@
 # Runs any lockstep::Service in the simulator. It links nothing of core/etcd.
 sim_service_deps = [sim_node_dep, service_dep, service_client_dep]
 sim_service_lib = static_library('lockstep_sim_service',
-  'action_run.cc', 'call.cc', 'draw.cc', 'execution.cc', 'line.cc', 'lineages.cc', 'local_run.cc', 'reference.cc', 'rows.cc', 'workload.cc',
-  'client_program.cc', 'inspection.cc', 'oracle.cc', 'replay.cc', 'scenario.cc', 'sizes.cc', 'teller.cc',
+  'action_run.cc', 'call.cc', 'draw.cc', 'execution.cc', 'fakes.cc', 'index_check.cc', 'line.cc', 'lineages.cc', 'local_run.cc',
+  'reference.cc', 'reference_end.cc', 'rows.cc', 'stream_check.cc', 'workload.cc',
+  'client_program.cc', 'client_streams.cc', 'inspection.cc', 'oracle.cc', 'outbox_oracle.cc', 'outside.cc', 'replay.cc', 'scenario.cc',
+  'sizes.cc', 'stream_oracle.cc', 'teller.cc',
   'backups.cc', 'members.cc', 'service_run.cc',
   kwargs: judge_settings, dependencies: sim_service_deps)
 sim_service_dep = declare_dependency(link_with: sim_service_lib, include_directories: root_inc, dependencies: sim_service_deps)

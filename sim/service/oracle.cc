@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 
 #include "core/base/assert.h"
 #include "core/service/client/client.h"
@@ -14,6 +15,8 @@
 namespace sim::service {
 
 namespace {
+
+using lockstep::detail::Method;
 
 constexpr base::Duration kLeaderWithin = kBounds[static_cast<std::size_t>(Milestone::leader)].within;
 // A leader that has no faults needs one commit to fire a timer.
@@ -49,6 +52,8 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == kLinearizability) return "every response is that of a single copy of the service, at some moment during the call";
   if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
   if (oracle == kTimers) return "a timer fires, and never before its duration has passed";
+  if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
+  if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
   return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);
 }
 
@@ -62,6 +67,9 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now) {
   Committed& committed = log_.emplace_back(Committed{replay_.apply(entry), appended_after, now});
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
+  states_.add(effect.changes, reference_.moment, now);
+  if (is_simulated_) outboxes_.on_committed(index, effect, now);
+  if (effect.result) ++counts_["outbox_results"];
   had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
   if (!effect.problem.empty()) findings_.safety(kLinearizability, "entry " + base::to_text(index) + " " + effect.problem, subject);
   if (effect.fate == Replay::Fate::without_session) writes_[key_of(effect.call)].without_session = index;
@@ -80,7 +88,11 @@ void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now) {
 }
 
 void ServiceOracle::check_not_early(const Replay::Timer& timer, base::Duration now) {
-  ++counts_[timer.table.starts_with('$') ? "session_timers_fired" : "timers_fired"];
+  const lockstep::detail::TableDefinition* const table = find_table(definition_, timer.table);
+  ++counts_[table == nullptr     ? "session_timers_fired"
+            : table->is_internal ? "index_fill_steps"
+            : table->has_tasks   ? "task_steps"
+                                 : "timers_fired"];
   const base::Duration set_after = log_[timer.since.value() - 1].appended_after;
   if (now - set_after + drift_gain(plan_, set_after, now) >= timer.duration) return;
   findings_.safety(kTimers,
@@ -114,6 +126,7 @@ void ServiceOracle::on_called(OperationName name, const Call& call, base::Durati
   const auto [open, is_new] = calls_.emplace(name.client, OpenCall{name, call, now, base::LogIndex(log_.size())});
   ASSERT(is_new);
   ++counts_["sent"];
+  if (call.rejection) return;
   if (call.method->is_write) {
     EqualWrites& writes = writes_[key_of(call)];
     writes.began.insert(now);
@@ -123,13 +136,19 @@ void ServiceOracle::on_called(OperationName name, const Call& call, base::Durati
   note_reference(open->second, now);
 }
 
+// Its next process knows no position.
 void ServiceOracle::on_client_gone(std::uint32_t client) {
+  end_call(client);
+  seen_.erase(client);
+}
+
+void ServiceOracle::end_call(std::uint32_t client) {
   calls_.erase(client);
   reference_.end_waiting(client);
 }
 
 void ServiceOracle::note_reference(OpenCall& open, base::Duration now) {
-  if (open.call.method->since > replay_.version()) return;  // no member runs the handler yet
+  if (open.call.rejection || open.call.method->since > replay_.version()) return;  // no member runs the handler
   if (!open.call.method->is_write) open.readable.merge(reference_.read(open.call));
   if (!open.call.method->may_wait) return;
   open.ready_since = reference_.trial(open.call).waits_for ? std::nullopt : std::optional(open.ready_since.value_or(now));
@@ -145,27 +164,75 @@ bool ServiceOracle::explains(std::uint32_t client, const rpc::Status& status, co
 bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now) {
   check_progress(now);
   const OpenCall open = std::move(calls_.at(client));
-  on_client_gone(client);
+  end_call(client);
   if (is_unknown(open, status)) {
     ++counts_["unknown"];
     return false;
   }
   ++counts_[status.code == rpc::StatusCode::ok ? "acknowledged" : "refused"];
   const Answer answer{static_cast<std::uint8_t>(status.code), response};
-  if (status.message.starts_with("lockstep: ")) {
+  if (open.call.rejection) {
+    check_rejection(open.name, open.call, status);
+  } else if (status.message.starts_with("lockstep: ")) {
     reject(open, "an error that no fault explains (" + rpc::to_text(status) + ")");
   } else if (open.call.method->is_write) {
     check_write(open, answer);
-  } else if (!open.readable.contains(answer)) {
+  } else if (open.call.is_stale && open.call.method->allows_stale) {
+    check_stale_read(open, answer);
+  } else if (open.readable.contains(answer)) {
+    note_seen(open, open.committed_before);
+  } else {
     reject(open, "a response that the log gives at no moment during the read (" + answer_text(open.call, answer) + "; now it gives " +
                      result_text(open.call, reference_.trial(open.call)) + ")");
   }
   return true;
 }
 
+void ServiceOracle::check_rejection(OperationName name, const Call& call, const rpc::Status& status) {
+  ++counts_["calls_rejected_by_authentication"];
+  if (static_cast<lockstep::Code>(status.code) == call.rejection) return;
+  reject({name, call, {}, {}}, "another result than the error of the service's authenticator (" + rpc::to_text(status) + ")");
+}
+
+// A stock client keeps no position.
+void ServiceOracle::note_seen(const OpenCall& open, base::LogIndex index) {
+  const bool has_positions = std::any_of(definition_.methods.begin(), definition_.methods.end(), std::mem_fn(&Method::allows_stale));
+  if (has_positions && !open.call.member) states_.advance_to(seen_[open.name.client], index.value());
+}
+
+void ServiceOracle::check_stale_read(const OpenCall& open, const Answer& answer) {
+  ++counts_[open.readable.contains(answer) ? "stale_reads_that_were_current" : "stale_reads_that_were_old"];
+  PastState& state = seen_[open.name.client];
+  const std::size_t seen = state.index;
+  do {
+    for (const Execution& execution : reference_.read_at(state.tables, state.moment, open.call)) {
+      if (!execution.waits_for && execution.answer == answer) return;
+    }
+  } while (states_.advance(state));
+  reject(open, "a stale response that is older than its earlier responses (" + answer_text(open.call, answer) +
+                   ", although it has seen entry " + std::to_string(seen) + ")");
+}
+
+bool ServiceOracle::on_stream_ended(StreamOracle::Id id, const Call& call, const rpc::Status& status) {
+  const bool is_known = !is_unknown({{}, call, {}, {}}, status);
+  if (is_known && call.rejection) check_rejection(streams_.name_of(id), call, status);
+  else if (is_known) streams_.on_ended(id, status);
+  streams_.on_closed(id);
+  return is_known;
+}
+
+lockstep::Result<std::string> ServiceOracle::on_delivery(const std::string& outbox, std::string_view request,
+                                                         const lockstep::Delivery& delivery, bool reaches_fake, base::Duration now) {
+  ++counts_[reference_.fakes().call_count(delivery.key) == 0 ? "outbox_first_attempts" : "outbox_repeated_attempts"];
+  lockstep::Result<std::string> response = lockstep::Error{lockstep::Code::unavailable, "simulated: the request was lost"};
+  if (reaches_fake) response = reference_.fakes().deliver(outbox, request, delivery);
+  outboxes_.on_attempt(outbox, request, delivery, response, now);
+  return response;
+}
+
 bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) const {
   if (status == ::service::session_expired()) {
-    return open.call.method->is_write && writes_.at(key_of(open.call)).without_session > open.committed_before;
+    return open.call.method->is_write && !open.call.rejection && writes_.at(key_of(open.call)).without_session > open.committed_before;
   }
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
@@ -195,6 +262,7 @@ void ServiceOracle::check_write(const OpenCall& open, const Answer& answer) {
   const auto first = writes.unclaimed.upper_bound(open.committed_before);
   if (const std::optional<base::LogIndex> own = find_execution(open, answer)) {
     log_[own->value() - 1].asked_by = open.name;
+    note_seen(open, *own);
     writes.unclaimed.erase(*own);
     writes.began.erase(writes.began.find(open.began));
   } else if (first == writes.unclaimed.end()) {
@@ -249,6 +317,14 @@ void ServiceOracle::check_progress(base::Duration now) {
 
 void ServiceOracle::at_end(base::Duration now) {
   check_progress(now);
+  // A member that may hold only a few calls can refuse a stream for ever.
+  const bool has_room = !plan_.sizes.contains("held_call_bytes") && !plan_.sizes.contains("memory_limit_bytes");
+  const base::Duration settled_at = now - *wait_limit({});
+  const bool has_settled = settled_at >= faults_until_;
+  const std::optional<StreamOracle::Lag> lag = streams_.at_end(has_settled && has_room ? std::optional(settled_at) : std::nullopt);
+  if (lag && !stall_) stall_ = {StreamCheck::kName, lag->message, lag->subject};
+  const std::string neglected = has_settled && replay_.allows_outboxes() ? outboxes_.find_neglected(settled_at) : "";
+  if (!neglected.empty() && !stall_) stall_ = {OutboxOracle::kName, neglected, {}};
   if (stall_) findings_.report(VerdictKind::liveness, stall_->oracle, stall_->message, stall_->subject);
   reference_.finish();
 }

@@ -3,6 +3,8 @@
 // Under `linearizability`:
 //   - The response to a write is that of its own execution in the log, after the call began.
 //   - The response to a read is the reference's at some moment during the call.
+//   - The response to a stale read is the reference's at some moment that is not before the client's earlier responses.
+//   - A call fails exactly if the service's authenticator rejects it, and it is then not executed.
 //   - An error of the framework is one that the run's faults can explain.
 // Under `retries`:
 //   - A call is executed at most once.
@@ -11,6 +13,8 @@
 //   - After the faults, timers fire on time.
 // Under `waiting calls`:
 //   - After the faults, a call does not go on waiting while its handler would succeed.
+//
+// It also owns the oracles of streams and outboxes.
 #pragma once
 
 #include <algorithm>
@@ -27,9 +31,12 @@
 #include "core/rpc/status.h"
 #include "sim/plan/plan.h"
 #include "sim/service/call.h"
+#include "sim/service/outbox_oracle.h"
+#include "sim/service/past_states.h"
 #include "sim/service/reference.h"
 #include "sim/service/replay.h"
 #include "sim/service/rows.h"
+#include "sim/service/stream_oracle.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
 
@@ -44,9 +51,16 @@ class ServiceOracle {
   // What one of these oracles, the reference's or the actions' guarantees; empty for another name.
   static std::string_view promise(std::string_view oracle);
 
+  // A real cluster delivers its outbox requests to the real outside systems, which the oracle does not see.
+  enum class Members : bool { simulated, real };
+
   // All references outlive it.
-  ServiceOracle(const Plan& plan, const Workload& workload, Findings& findings)
-      : plan_(plan), definition_(workload.definition()), findings_(findings), reference_(workload, findings, counts_) {}
+  ServiceOracle(const Plan& plan, const Workload& workload, Findings& findings, Members members = Members::simulated)
+      : plan_(plan),
+        definition_(workload.definition()),
+        findings_(findings),
+        is_simulated_(members == Members::simulated),
+        reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_) {}
 
   void on_committed(const base::Entry& entry, base::Duration now);
   // A client makes one call at a time.
@@ -57,6 +71,12 @@ class ServiceOracle {
   bool on_ended(std::uint32_t client, const rpc::Status& status, const std::string& response, base::Duration now);
   // The client's process has ended, perhaps during a call.
   void on_client_gone(std::uint32_t client);
+  // Returns false if the error is one that faults can cause.
+  bool on_stream_ended(StreamOracle::Id id, const Call& call, const rpc::Status& status);
+  StreamOracle& streams() { return streams_; }
+  // A member calls an outbox's delivery function. With `reaches_fake`, the request arrives at the outside system.
+  lockstep::Result<std::string> on_delivery(const std::string& outbox, std::string_view request, const lockstep::Delivery& delivery,
+                                            bool reaches_fake, base::Duration now);
   // The member's process starts.
   void on_member_started(std::uint32_t member);
   // A fault has its effect now, perhaps in the recovery phase. The time limits count from here.
@@ -108,18 +128,27 @@ class ServiceOracle {
   void note_reference(OpenCall& open, base::Duration now);
   bool is_unknown(const OpenCall& open, const rpc::Status& status) const;
   std::optional<base::LogIndex> find_execution(const OpenCall& open, const Answer& answer) const;
+  void check_rejection(OperationName name, const Call& call, const rpc::Status& status);
+  void check_stale_read(const OpenCall& open, const Answer& answer);
+  void note_seen(const OpenCall& open, base::LogIndex index);
   void check_write(const OpenCall& open, const Answer& answer);
   void check_not_early(const Replay::Timer& timer, base::Duration now);
   void check_progress(base::Duration now);
   std::optional<base::Duration> wait_limit(const Call& call) const;
+  void end_call(std::uint32_t client);
   void reject(const OpenCall& open, const std::string& what, base::LogIndex index = {});
 
   const Plan& plan_;
   const Definition& definition_;
   Findings& findings_;
+  const bool is_simulated_;
   Counts counts_;
   Reference reference_;
   Replay replay_{definition_, reference_};
+  PastStates states_;
+  StreamOracle streams_{definition_, reference_, states_, findings_, counts_};
+  OutboxOracle outboxes_{definition_, findings_};
+  std::map<std::uint32_t, PastState> seen_;  // by client: the earliest state that can have given its last response
   std::vector<Committed> log_;               // from index 1
   std::map<std::uint32_t, OpenCall> calls_;  // by client
   std::map<WriteKey, EqualWrites> writes_;

@@ -1,12 +1,13 @@
 #include "sim/service/reference.h"
 
 #include <algorithm>
-#include <tuple>
+#include <chrono>
 #include <utility>
 #include <vector>
 
 #include "lockstep/encoding.h"
 #include "lockstep/text.h"
+#include "sim/service/index_check.h"
 
 namespace sim::service {
 
@@ -14,9 +15,6 @@ namespace {
 
 using lockstep::detail::Check;
 using lockstep::detail::definition_of;
-
-// Timers that set themselves again never end.
-constexpr int kLastTimersMax = 2000;
 
 // Two copies of a map with two entries have the same order about every second time.
 constexpr std::size_t kRepetitionsWithMaps = 8;
@@ -46,10 +44,15 @@ Call with_copied_request(Call call) {
   return call;
 }
 
+bool result_differs(const Execution& one, const Execution& other) {
+  return one.answer != other.answer || one.waits_for.has_value() != other.waits_for.has_value() || one.is_skip != other.is_skip ||
+         one.is_end != other.is_end;
+}
+
 // Members hash the changes in their order, and sessions store the error's message.
 bool is_same_effect(const Execution& one, const Execution& other) {
-  return one.answer == other.answer && one.error_message == other.error_message && one.changes == other.changes &&
-         one.waits_for.has_value() == other.waits_for.has_value();
+  return !result_differs(one, other) && one.error_message == other.error_message && one.changes == other.changes &&
+         one.next_request == other.next_request;
 }
 
 }  // namespace
@@ -60,15 +63,20 @@ std::string_view Reference::promise(std::string_view oracle) {
   if (oracle == kVersions) return "a new release behaves like the previous one until the cluster has adopted its version";
   if (oracle == kModel) return "the service behaves like its model";
   if (oracle == kWaitingCalls) return "a waiting call continues once its handler can succeed";
+  if (oracle == kTasks) return "each step of a task makes progress, and each task ends";
+  if (oracle == kIndexes) return "an index has exactly one entry for each of its table's rows";
+  if (oracle == Fakes::kName) return Fakes::kPromise;
   if (oracle == kInvariants) return "the service's invariants hold after every write and every timer";
   if (oracle == kConditions) return "the service's liveness conditions become true once the clients have stopped";
   return {};
 }
 
-Reference::Reference(const Workload& workload, Findings& findings, Counts& counts)
+Reference::Reference(const Workload& workload, std::optional<std::uint64_t> seed, Findings& findings, Counts& counts)
     : workload_(workload),
       findings_(findings),
       counts_(counts),
+      is_simulated_(seed.has_value()),
+      fakes_(workload, seed.value_or(0), findings, counts),
       service_(workload.make_service()),
       previous_(workload.make_previous ? workload.make_previous() : nullptr),
       model_(workload.make_model ? workload.make_model() : nullptr),
@@ -76,12 +84,46 @@ Reference::Reference(const Workload& workload, Findings& findings, Counts& count
   counts_.merge(workload.probes());
 }
 
-Execution Reference::fire(const std::string& table, const std::string& key) { return perform(Step{nullptr, table, key}); }
+Execution Reference::fire(const std::string& table, const std::string& key) {
+  return perform(Step{Step::Kind::timer, nullptr, table, key});
+}
 
 std::set<Answer> Reference::read(const Call& call) {
-  std::set<Answer> answers = {perform(call).answer};
-  if (const std::optional<Execution> old = runs_previous() ? run(*previous_, tables_, {&call}) : std::nullopt) answers.insert(old->answer);
+  std::set<Answer> answers;
+  if (const Execution own = perform(call); !own.waits_for) answers.insert(own.answer);
+  const std::optional<Execution> old = runs_previous(moment) ? run(*previous_, tables_, {Step::Kind::call, &call}) : std::nullopt;
+  if (old && !old->waits_for) answers.insert(old->answer);
   return answers;
+}
+
+std::vector<Execution> Reference::read_at(Tables& tables, const Moment& then, const Call& call) {
+  std::vector<Execution> executions;
+  if (call.method->since <= then.version) executions.push_back(execute(*service_, tables, then, call));
+  if (runs_previous(then) && find_method(definition_of(*previous_), call.method->name) != nullptr) {
+    executions.push_back(execute(*previous_, tables, then, call));
+  }
+  return executions;
+}
+
+std::optional<Reference::Request> Reference::next_request() const {
+  constexpr std::uint32_t kFakeCallsMax = 50;
+  std::optional<Request> next;
+  std::uint32_t fewest_calls = kFakeCallsMax;
+  for (const lockstep::detail::OutboxDefinition& outbox : workload_.definition().outboxes) {
+    const auto rows = tables_.find(workload_.definition().tables[outbox.table].name);
+    if (rows == tables_.end()) continue;
+    for (const auto& [row, value] : rows->second) {
+      lockstep::detail::OutboxRow request = *lockstep::detail::decode_outbox_row(value);
+      if (fakes_.call_count(request.key) >= fewest_calls) continue;
+      fewest_calls = fakes_.call_count(request.key);
+      next = {rows->first, row, std::move(request)};
+    }
+  }
+  return next;
+}
+
+lockstep::Result<std::string> Reference::deliver(const Request& request) {
+  return fakes_.deliver(request.outbox, request.value.request, {request.value.key, fakes_.call_count(request.value.key) + 1});
 }
 
 std::optional<Reference::Timer> Reference::first_timer() const {
@@ -100,16 +142,47 @@ std::optional<Reference::Timer> Reference::first_timer() const {
 // nullopt: this implementation has no handler for the step.
 std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tables, const Step& step) {
   const Definition& definition = definition_of(service);
-  if (step.call != nullptr) {
-    if (find_method(definition, step.call->method->name) == nullptr) return std::nullopt;
-    return execute(service, tables, moment, *step.call);
+  switch (step.kind) {
+    case Step::Kind::call:
+      if (find_method(definition, step.call->method->name) == nullptr) break;
+      return execute(service, tables, moment, *step.call);
+    case Step::Kind::timer: {
+      const lockstep::detail::TableDefinition* const timers = find_table(definition, step.name);
+      if (timers == nullptr) break;
+      Execution execution = run_without_row(service, tables, step, [&](lockstep::Write& at) { timers->on_timer(at, step.key); });
+      const lockstep::Time retry = moment.now + lockstep::detail::kTimerRetryDelay;
+      if (execution.waits_for) execution.changes.push_back({step.name, step.key, lockstep::detail::encode(retry)});
+      return execution;
+    }
+    case Step::Kind::hook: {
+      const lockstep::detail::Hook* const hook = find_hook(definition, step.name);
+      if (hook == nullptr) break;
+      Execution execution = execute_uncalled(service, tables, moment, hook->run);
+      if (execution.waits_for) execution.bug = "a version's handler uses an index that is being filled; start a task instead";
+      return execution;
+    }
+    case Step::Kind::result: {
+      const lockstep::detail::OutboxDefinition* const outbox = find_outbox(definition, step.name);
+      const std::optional<std::string> row = find_row(tables, step.name, step.key);
+      if (outbox == nullptr || !row) break;
+      const std::string request = lockstep::detail::decode_outbox_row(*row)->request;
+      Execution execution =
+          run_without_row(service, tables, step, [&](lockstep::Write& at) { outbox->on_result(at, request, step.response); });
+      if (execution.waits_for) execution.changes.clear();
+      return execution;
+    }
   }
-  if (find_table(definition, step.table) == nullptr) return std::nullopt;
-  const Change timer{step.table, step.key, find_row(tables, step.table, step.key)};
-  const Change removal{step.table, step.key, std::nullopt};
+  return std::nullopt;
+}
+
+// The removal of the step's row is the first change, even if the handler fails.
+Execution Reference::run_without_row(lockstep::Service& service, Tables& tables, const Step& step,
+                                     const std::function<void(lockstep::Write&)>& handler) {
+  const Change row{step.name, step.key, find_row(tables, step.name, step.key)};
+  const Change removal{step.name, step.key, std::nullopt};
   apply_changes({removal}, tables);
-  Execution execution = execute_timer(service, tables, moment, step.table, step.key);
-  apply_changes({timer}, tables);
+  Execution execution = execute_uncalled(service, tables, moment, handler);
+  apply_changes({row}, tables);
   execution.changes.insert(execution.changes.begin(), removal);
   return execution;
 }
@@ -119,13 +192,15 @@ Execution Reference::perform(const Step& step) {
   if (!own.bug.empty()) report(kHandlers, own.bug + " (in " + step_text(step) + ")");
   check_determinism(step, own);
   compare_with_previous(step, own);
-  if (step.call != nullptr && own.answer.code == 0 && !own.waits_for) ++counts_[success_count(*step.call->method)];
+  check_progress(step, own);
+  if (step.call != nullptr && own.answer.code == 0 && !own.waits_for && !own.is_skip) ++counts_[success_count(*step.call->method)];
 
   // The calls that wait before this step, and that it does not wake. Both trials see the same time, so only the rows make a difference.
   std::vector<const Call*> sleepers;
   for (const auto& [client, call] : waiting_) {
     const std::optional<std::string> condition = own.changes.empty() ? std::nullopt : trial(call).waits_for;
-    if (condition && std::find(own.notified.begin(), own.notified.end(), *condition) == own.notified.end()) sleepers.push_back(&call);
+    if (!condition || condition->empty()) continue;  // Read::wait() needs no notification
+    if (std::find(own.notified.begin(), own.notified.end(), *condition) == own.notified.end()) sleepers.push_back(&call);
   }
   apply_changes(own.changes, tables_);
   compare_with_model(step, own);
@@ -140,7 +215,25 @@ Execution Reference::perform(const Step& step) {
   return own;
 }
 
-bool Reference::runs_previous() const { return previous_ != nullptr && moment.version <= definition_of(*previous_).version; }
+bool Reference::runs_previous(const Moment& then) const {
+  return previous_ != nullptr && then.version <= definition_of(*previous_).version;
+}
+
+void Reference::check_progress(const Step& step, const Execution& own) {
+  if (step.call != nullptr && own.waits_for == "" && !first_timer()) {
+    Moment later = moment;
+    later.now += std::chrono::years(10);
+    if (execute(*service_, tables_, later, *step.call).waits_for) return;
+    report(kWaitingCalls, "a call (" + call_text(*step.call) +
+                              ") waits for `at.now`, which wakes nothing; set a timer that changes a row which the handler reads");
+  }
+  // A step's first change removes its task, and the last one starts it again.
+  const bool is_task = step.kind == Step::Kind::timer && find_table(workload_.definition(), step.name)->has_tasks;
+  if (!is_task || own.waits_for || own.changes.size() != 2) return;
+  if (own.changes.back().table != step.name || own.changes.back().key != step.key) return;
+  report(kTasks, "a step of a task returns Step::again without changing any row, so it would fill the log (" + step_text(step) +
+                     "); store its progress with put(), or use a timer to wait");
+}
 
 // Each member parses the request and the rows for itself, and protobuf gives each copy of a map another order. Current protobuf derives that
 // order from the address of the map's hash table, so each repetition keeps blocks of those sizes, and the next one gets other addresses.
@@ -149,17 +242,19 @@ void Reference::check_determinism(const Step& step, const Execution& own) {
   for (std::size_t repetition = 0; repetition < (has_maps_ ? kRepetitionsWithMaps : 1); ++repetition) {
     for (std::size_t size = 2; has_maps_ && size <= 64; size *= 2) kept_blocks.emplace_back(size);
     const Call call = step.call != nullptr ? with_copied_request(*step.call) : Call();
-    const Execution again = *run(*workload_.make_service(), tables_, {step.call != nullptr ? &call : nullptr, step.table, step.key});
+    Step copy = step;
+    if (step.call != nullptr) copy.call = &call;
+    const Execution again = *run(*workload_.make_service(), tables_, copy);
     if (is_same_effect(own, again)) continue;
     return report(kDeterminism, "a handler did something else in a new object of the service, with the same tables and arguments (" +
                                     contrast_text(step, again, own) +
-                                    "); it must not use clocks, random numbers or variables outside the tables" +
+                                    "); it must not use clocks, random numbers, flags or variables outside the tables" +
                                     (has_maps_ ? ", and must iterate over a protobuf map with lockstep::sorted_map" : ""));
   }
 }
 
 void Reference::compare_with_previous(const Step& step, const Execution& own) {
-  if (!runs_previous() || (step.call != nullptr && !step.call->method->is_write)) return;
+  if (!runs_previous(moment) || (step.call != nullptr && !step.call->method->is_write)) return;
   const std::optional<Execution> old = run(*previous_, tables_, step);
   if (!old || is_same_effect(own, *old)) return;
   report(kVersions, "a handler differs from the previous release before the cluster has adopted the new version (" +
@@ -169,9 +264,11 @@ void Reference::compare_with_previous(const Step& step, const Execution& own) {
 // Requires: the service's changes are applied.
 void Reference::compare_with_model(const Step& step, const Execution& own) {
   if (model_ == nullptr) return;
+  // Only the service has the index that this step waits for.
+  if (own.waits_for && own.waits_for->starts_with('$')) return;
   const std::optional<Execution> expected = run(*model_, model_tables_, step);
   if (expected && !expected->bug.empty()) return report(kModel, "in the model, " + expected->bug + " (in " + step_text(step) + ")");
-  if (expected && (own.answer != expected->answer || own.waits_for.has_value() != expected->waits_for.has_value())) {
+  if (expected && step.call != nullptr && result_differs(own, *expected)) {
     return report(kModel, "the service's result differs from the model's (" + step_text(step) + ": " + result_text(*step.call, own) +
                               " instead of " + result_text(*step.call, *expected) + ")");
   }
@@ -191,7 +288,11 @@ void Reference::compare_with_model(const Step& step, const Execution& own) {
 }
 
 void Reference::check_state(const Step& step, const Execution& own) {
+  if (const std::string wrong = check_indexes(workload_.definition(), tables_, own.changes); !wrong.empty()) {
+    return report(kIndexes, wrong + " (after " + step_text(step) + ")");
+  }
   for (const Check& check : workload_.checks) {
+    if (check.uses_fakes && !is_simulated_) continue;
     if (check.kind == Check::Kind::sometimes && check.holds && holds(check)) ++counts_[probe_count(check.name)];
     if (check.kind != Check::Kind::always || holds(check)) continue;
     report(kInvariants,
@@ -202,46 +303,23 @@ void Reference::check_state(const Step& step, const Execution& own) {
 bool Reference::holds(const Check& check) {
   bool result = false;
   const Execution execution =
-      execute_reader(*service_, tables_, moment, [&](const lockstep::Read& at) { result = check.holds(*service_, at); });
+      execute_reader(*service_, tables_, moment, [&](const lockstep::Read& at) { result = check.holds(*service_, at, fakes_); });
   if (!execution.bug.empty()) report(kInvariants, "the predicate \"" + check.name + "\" failed: " + execution.bug);
   return result;
 }
 
-void Reference::finish() {
-  // The model's members cannot be restored, so it takes no part.
-  auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
-  check_conditions();
-  std::tie(tables_, moment, waiting_, model_) = std::move(present);
-}
-
-void Reference::check_conditions() {
-  std::vector<const Check*> open;
-  for (const Check& check : workload_.checks) {
-    if (check.kind == Check::Kind::eventually) open.push_back(&check);
-  }
-  for (int fired = 0; findings_.is_clean(); ++fired) {
-    std::erase_if(open, [this](const Check* check) { return holds(*check); });
-    if (open.empty()) return;
-    const std::optional<Timer> timer = first_timer();
-    if (!timer || fired == kLastTimersMax) break;
-    const lockstep::Duration passed = std::max(timer->deadline, moment.now) - moment.now;
-    moment = {moment.index + 2, moment.version, moment.now + passed, moment.wall_time + passed};
-    fire(timer->table, timer->key);
-  }
-  if (!findings_.is_clean()) return;
-  Changes rows;
-  for (const auto& [table, all] : tables_) {
-    for (const auto& [key, value] : all) rows.push_back({table, key, value});
-  }
-  const std::string why = first_timer() ? std::to_string(kLastTimersMax) + " more timers have fired" : "no timer is left";
-  // This does not depend on the cluster's recovery, so it is not a liveness verdict, which lost disks would excuse.
-  findings_.safety(kConditions, "the condition \"" + open.front()->name +
-                                    "\" does not become true, although the clients have stopped and " + why + " (" +
-                                    (rows.empty() ? "no rows" : changes_text(workload_.definition(), rows)) + ")");
-}
-
 std::string Reference::step_text(const Step& step) const {
-  return step.call != nullptr ? call_text(*step.call) : "the timer " + row_name(workload_.definition(), step.table, step.key);
+  const Definition& definition = workload_.definition();
+  switch (step.kind) {
+    case Step::Kind::call: break;
+    case Step::Kind::timer:
+      return (find_table(definition, step.name)->has_tasks ? "the task " : "the timer ") + row_name(definition, step.name, step.key);
+    case Step::Kind::hook: return step.name;
+    case Step::Kind::result:
+      return "the result " + find_outbox(definition, step.name)->response_text(step.response) + " of " +
+             row_name(definition, step.name, step.key);
+  }
+  return call_text(*step.call);
 }
 
 // Names only the first difference.

@@ -6,7 +6,9 @@
 //   determinism    A new object of the service does the same as this one, which has seen all earlier calls, whatever the order of maps.
 //   versions       So does the previous release, until the cluster has adopted the new version.
 //   model          The model gives the same result, and has the same rows in the tables that it shares.
-//   waiting calls  When a waiting call could go on, its condition is notified.
+//   waiting calls  When a waiting call could go on, its condition is notified. It does not wait for time alone.
+//   tasks          Each step of a task makes progress, and each task ends.
+//   indexes        Each index equals its table.
 //   invariants     The user's invariants hold.
 //   eventually     The user's liveness conditions become true.
 #pragma once
@@ -19,10 +21,12 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "lockstep/service.h"
 #include "sim/service/call.h"
 #include "sim/service/execution.h"
+#include "sim/service/fakes.h"
 #include "sim/service/rows.h"
 #include "sim/service/workload.h"
 #include "sim/verdict.h"
@@ -36,6 +40,8 @@ class Reference {
   static constexpr std::string_view kVersions = "versions";
   static constexpr std::string_view kModel = "model";
   static constexpr std::string_view kWaitingCalls = "waiting calls";
+  static constexpr std::string_view kTasks = "tasks";
+  static constexpr std::string_view kIndexes = "indexes";
   static constexpr std::string_view kInvariants = "invariants";
   static constexpr std::string_view kConditions = "eventually";
   // What one of these oracles guarantees; empty for another name.
@@ -48,8 +54,9 @@ class Reference {
     friend auto operator<=>(const Timer&, const Timer&) = default;  // the order of firing
   };
 
-  // All references outlive it. It counts the probes in `counts`.
-  Reference(const Workload& workload, Findings& findings, Counts& counts);
+  // All references outlive it. It counts the probes in `counts`. `seed` is for the fakes; without one the log is a real cluster's, whose
+  // requests the fakes have not seen.
+  Reference(const Workload& workload, std::optional<std::uint64_t> seed, Findings& findings, Counts& counts);
 
   // The caller sets these before each step.
   Moment moment;
@@ -58,36 +65,62 @@ class Reference {
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
   // Runs a write or a read, with all checks.
-  Execution perform(const Call& call) { return perform(Step{&call}); }
+  Execution perform(const Call& call) { return perform(Step{Step::Kind::call, &call}); }
   // The answers that a member may give now. There are two if the previous release reads differently.
   std::set<Answer> read(const Call& call);
+  // What a read may do on a member that has these rows; no checks. It leaves them as they were.
+  std::vector<Execution> read_at(Tables& tables, const Moment& then, const Call& call);
   std::optional<Timer> first_timer() const;
   // Removes the timer and runs its handler. The result has the removal as its first change.
   Execution fire(const std::string& table, const std::string& key);
+  Execution run_hook(const std::string& name) { return perform(Step{Step::Kind::hook, nullptr, name}); }
+  // Removes the outbox's row and runs the result handler. Requires: the row exists.
+  Execution take_result(const std::string& outbox, const std::string& row, const std::string& response) {
+    return perform(Step{Step::Kind::result, nullptr, outbox, row, response});
+  }
+
+  struct Request {
+    std::string outbox;
+    std::string row;
+    lockstep::detail::OutboxRow value;
+  };
+  // The outbox request that the fakes have seen least often. It omits those that they keep failing.
+  std::optional<Request> next_request() const;
+  Fakes& fakes() { return fakes_; }
+  // Calls the request's fake, as a leader would.
+  lockstep::Result<std::string> deliver(const Request& request);
 
   // A client is in a call that may wait, until it ends or the client begins another.
   void begin_waiting(std::uint32_t client, Call call) { waiting_[client] = std::move(call); }
   void end_waiting(std::uint32_t client) { waiting_.erase(client); }
 
-  // Fires the remaining timers until each liveness condition has held, and then returns to the present rows.
+  // Lets the remaining tasks, outbox requests and timers run until each liveness condition has held, and then returns to the present rows.
   void finish();
 
   const Tables& tables() const { return tables_; }
 
  private:
   struct Step {
-    const Call* call = nullptr;  // null: a timer
-    std::string table = {};
-    std::string key = {};
+    enum class Kind : std::uint8_t { call, timer, hook, result };
+    Kind kind = Kind::call;
+    const Call* call = nullptr;
+    std::string name = {};      // of the table, the hook or the outbox
+    std::string key = {};       // of the timer's or the request's row
+    std::string response = {};  // of a result
   };
 
   std::optional<Execution> run(lockstep::Service& service, Tables& tables, const Step& step);
+  Execution run_without_row(lockstep::Service& service, Tables& tables, const Step& step,
+                            const std::function<void(lockstep::Write&)>& handler);
   Execution perform(const Step& step);
-  bool runs_previous() const;
+  bool runs_previous(const Moment& then) const;
+  void check_progress(const Step& step, const Execution& own);
   void check_determinism(const Step& step, const Execution& own);
   void compare_with_previous(const Step& step, const Execution& own);
   void compare_with_model(const Step& step, const Execution& own);
   void check_state(const Step& step, const Execution& own);
+  bool go_on();
+  void check_tasks_end();
   void check_conditions();
   bool holds(const lockstep::detail::Check& check);
   std::string step_text(const Step& step) const;
@@ -98,6 +131,8 @@ class Reference {
   const Workload& workload_;
   Findings& findings_;
   Counts& counts_;
+  const bool is_simulated_;
+  Fakes fakes_;
   const std::unique_ptr<lockstep::Service> service_;
   const std::unique_ptr<lockstep::Service> previous_;  // may be null
   std::unique_ptr<lockstep::Service> model_;           // may be null

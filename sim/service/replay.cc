@@ -4,7 +4,10 @@
 #include <chrono>
 #include <tuple>
 
+#include "core/api/level.pb.h"
+#include "core/base/hash.h"
 #include "core/node/command.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "core/replica/command.h"
 #include "lockstep/encoding.h"
@@ -33,6 +36,8 @@ Replay::Effect Replay::apply(const base::Entry& entry) {
   return std::exchange(effect_, {});
 }
 
+bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level::outboxes; }
+
 void Replay::apply_for_node(std::string_view command) {
   const auto kind = static_cast<std::uint8_t>(command.front());
   etcdserverpb::AlarmRequest alarm;
@@ -40,6 +45,9 @@ void Replay::apply_for_node(std::string_view command) {
     effect_.what = "publish a member's name and URLs";
   } else if (kind == node::kRaiseLevelCommand) {
     effect_.what = "raise the feature level";
+    lockstep::FeatureLevel raised;
+    if (node::parse(raised, command.substr(1))) level_ = std::max(level_, raised.level());
+    if (raised.lineage().id() != 0 && raised.lineage().previous() == lineage_) lineage_ = raised.lineage().id();
   } else if (kind != node::kAlarmCommand || !node::parse(alarm, command.substr(1))) {
     effect_.problem = "is not a command of a service";
   } else {
@@ -54,6 +62,7 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
   if (stamp < last_stamp_.value_or(stamp)) effect_.problem = "has an earlier time than the previous entry of its leader";
   moment.now += stamp - last_stamp_.value_or(stamp);
   moment.wall_time = base::Duration(command.stamp.wall.nanoseconds);
+  moment.origin = base::mix64(lineage_, static_cast<std::uint64_t>(command.stamp.wall.nanoseconds));
   last_stamp_ = stamp;
   ++moment.index;
   switch (command.kind) {
@@ -70,24 +79,59 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       break;
     case ::service::CommandKind::open_session:
       effect_.what = "open a session";
-      open_session(command.session, std::chrono::milliseconds(command.number));
+      open_session(command.session, caller, std::chrono::milliseconds(command.number));
       break;
     case ::service::CommandKind::close_session:
       effect_.what = "close a session";
-      close_session(encode(command.session));
+      if (const auto own = sessions_.find(encode(command.session)); own != sessions_.end() && own->second.owner == caller) {
+        close_session(encode(command.session));
+      }
       break;
     case ::service::CommandKind::set_version:
       effect_.what = "set the service's version";
-      moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
-      if (first_version_ == 0) first_version_ = version_;
+      set_version(command);
       break;
+    case ::service::CommandKind::outbox_result: take_result(command); break;
   }
+}
+
+void Replay::set_version(const ::service::Command& command) {
+  Moment& moment = reference_.moment;
+  const std::optional<std::vector<::service::NamedHook>> hooks = ::service::decode_hooks(command.payload);
+  for (const ::service::NamedHook& hook : hooks.value_or(std::vector<::service::NamedHook>())) {
+    if (hook.version <= version_) continue;
+    if (hook.version > command.number || find_hook(definition_, hook.name) == nullptr) {
+      effect_.problem = "runs a handler that this version of the service lacks";
+      return;
+    }
+    moment.version = hook.version;
+    note(reference_.run_hook(std::string(hook.name)).changes);
+    ++moment.index;
+  }
+  moment.version = version_ = std::max(version_, static_cast<std::uint32_t>(command.number));
+  if (first_version_ == 0) first_version_ = version_;
+}
+
+void Replay::take_result(const ::service::Command& command) {
+  const std::optional<::service::OutboxResult> result = ::service::decode_result(command);
+  if (!result || find_outbox(definition_, command.name) == nullptr || !allows_outboxes()) {
+    effect_.problem = "is not a valid result of an outbox at this feature level";
+    return;
+  }
+  const std::string outbox(command.name);
+  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row)) {
+    effect_.what = "an outbox's result that has no effect";
+    return;
+  }
+  effect_.what = "an outbox's result";
+  effect_.result = {outbox, result->row, std::string(result->response)};
+  note(reference_.take_result(outbox, result->row, effect_.result->response).changes);
 }
 
 Replay::Fate Replay::call(const ::service::Command& command) {
   const auto session = sessions_.find(encode(command.session));
   if (command.session != 0) {
-    if (session == sessions_.end()) return Fate::without_session;
+    if (session == sessions_.end() || session->second.owner != effect_.call.caller) return Fate::without_session;
     if (command.number == session->second.sequence) return Fate::repeated;
     if (command.number < session->second.sequence) return Fate::superseded;
   }
@@ -98,7 +142,9 @@ Replay::Fate Replay::call(const ::service::Command& command) {
   if (command.session != 0) {
     // A call that waits renews its session only in the second half of the timeout.
     Session& own = session->second;
-    if (!waits || now() - own.used_at > own.timeout / 2) own = {own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
+    if (!waits || now() - own.used_at > own.timeout / 2) {
+      own = {own.owner, own.timeout, entry_.index, now(), waits ? own.sequence : command.number};
+    }
   }
   note(execution.changes);
   effect_.answer = execution.answer;
@@ -140,9 +186,9 @@ void Replay::set_timer(const std::string& table, const std::string& key, std::op
   timers_[{table, key}] = {table, key, entry_.index, std::clamp(*deadline, now(), now() + kForever) - now(), *deadline};
 }
 
-void Replay::open_session(std::uint64_t id, lockstep::Duration timeout) {
+void Replay::open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout) {
   while (id == 0 || sessions_.contains(encode(id))) ++id;
-  sessions_[encode(id)] = {timeout, entry_.index, now(), 0};
+  sessions_[encode(id)] = {std::string(owner), timeout, entry_.index, now(), 0};
   effect_.changes.push_back({"$sessions", encode(id), std::string()});
   set_session_timer(encode(id));
 }

@@ -33,12 +33,18 @@ class Replay {
   using Timers = std::map<std::pair<std::string, std::string>, Timer>;  // by table and key
 
   enum class Fate : std::uint8_t { other_entry, executed, repeated, superseded, waited, without_session, refused_by_alarm };
+  struct Result {
+    std::string outbox;
+    std::string row;
+    std::string response;
+  };
   struct Effect {
     Fate fate = Fate::other_entry;
     std::string_view what = {};  // if it is not a call
     Call call = {};
     Answer answer = {};  // if it was executed
     std::vector<Timer> fired = {};
+    std::optional<Result> result = {};
     Changes changes = {};      // of all tables, also the framework's. Rows of sessions have no values
     std::string problem = {};  // not empty: no correct cluster commits this entry
   };
@@ -55,9 +61,11 @@ class Replay {
   // The first version of the service that the log has set, and the current one; zero before that.
   std::uint32_t first_version() const { return first_version_; }
   std::uint32_t version() const { return version_; }
+  bool allows_outboxes() const;
 
  private:
   struct Session {
+    std::string owner;
     lockstep::Duration timeout{};
     base::LogIndex used_by;
     lockstep::Time used_at;
@@ -68,9 +76,11 @@ class Replay {
   void apply_for_service(const ::service::Command& command, std::string_view caller);
   Fate call(const ::service::Command& command);
   void tick(std::uint64_t count_max);
+  void set_version(const ::service::Command& command);
+  void take_result(const ::service::Command& command);
   void note(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
-  void open_session(std::uint64_t id, lockstep::Duration timeout);
+  void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
   void close_session(const std::string& key);
   void set_session_timer(const std::string& key);
   lockstep::Time now() const { return reference_.moment.now; }
@@ -82,6 +92,8 @@ class Replay {
   std::optional<base::Instant> last_stamp_;  // in its term
   std::uint32_t first_version_ = 0;
   std::uint32_t version_ = 0;
+  std::uint32_t level_ = 1;
+  std::uint64_t lineage_ = 0;
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
   AlarmLog alarms_;

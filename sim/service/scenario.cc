@@ -126,6 +126,7 @@ class ServiceScenario final : public Scenario {
  private:
   void draw_actions(Decisions& decisions, std::uint32_t operations, const WorkloadTimes& times, Plan& plan) const {
     draw_sizes(decisions, plan);
+    draw_feature_sizes(decisions, workload_.definition(), plan);
     plan.duration = std::max(plan.duration, plan.faults_until + kRecoveryMin);
     if (plan.scenario == "cluster") draw_last_pause(decisions, plan);
     if (plan.faults_until > times.until) draw_short_log(decisions, plan);  // so that the paused member needs a snapshot

@@ -1,5 +1,7 @@
 #include "sim/service/service_run.h"
 
+#include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -123,6 +125,11 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
                                                      Findings& findings) override {
     return std::make_unique<Inspection>(node, oracle_, findings, host);
   }
+  // A handler cannot be interrupted, and a step of a task is meant to read more rows than a cold disk gives in one turn.
+  bool has_long_handlers() const override {
+    const auto& tables = workload_.definition().tables;
+    return std::any_of(tables.begin(), tables.end(), std::mem_fn(&lockstep::detail::TableDefinition::has_tasks));
+  }
   Teller* teller() override { return &teller_; }
   bool has_written_in_calm() const override { return clients_->has_written_after_faults(); }
 
@@ -146,7 +153,8 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config = config;
     settings.options.config.tracing = spans_->tracing_of(member);
     settings.options.tuning.peer.further_fields = further_fields_of(plan_, member);
-    return set_up_service(workload_, std::move(settings), level, [this] { oracle_.on_late_fault(now()); });
+    auto outside = std::make_unique<Outside>(plan_, oracle_, [this] { return now(); });
+    return set_up_service(workload_, std::move(settings), level, std::move(outside), [this] { oracle_.on_late_fault(now()); });
   }
 
   std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {

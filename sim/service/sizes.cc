@@ -1,7 +1,10 @@
 #include "sim/service/sizes.h"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -15,8 +18,45 @@ namespace {
 constexpr std::string_view kSessionTimeout = "session_timeout_ms";
 constexpr std::uint64_t kSessionTimeoutMin = 200;
 constexpr std::uint64_t kSessionTimeoutMax = 6000;
+constexpr std::string_view kUnreadBytes = "unread_bytes_max";
+
+struct OwnSize {
+  std::string_view name;
+  std::uint64_t min;
+  std::uint64_t max;
+};
+constexpr std::array kOwnSizes = {
+    OwnSize{kSessionTimeout, kSessionTimeoutMin, kSessionTimeoutMax},
+    OwnSize{kStreamWindowSize, 32, 256},
+    OwnSize{kUnreadBytes, 1, 128},
+    OwnSize{kOutboxInFlightSize, 1, 3},
+    OwnSize{kOutboxFaultsSize, 5, 80},
+};
+
+const OwnSize* find_own_size(std::string_view name) {
+  const auto* const found = std::find_if(kOwnSizes.begin(), kOwnSizes.end(), [name](const OwnSize& size) { return size.name == name; });
+  return found == kOwnSizes.end() ? nullptr : found;
+}
+
+void draw_own_size(io::sim::Decisions& decisions, std::string_view name, Plan& plan) {
+  const OwnSize& size = *find_own_size(name);
+  plan.sizes[std::string(name)] = size.min + decisions.below("plan-service-size", {io::sim::key(name)}, size.max - size.min + 1);
+}
 
 }  // namespace
+
+void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::Definition& definition, Plan& plan) {
+  const bool has_streams =
+      std::any_of(definition.methods.begin(), definition.methods.end(), std::mem_fn(&lockstep::detail::Method::is_stream));
+  // Only with both does a slow client block a stream of a few small messages.
+  if (has_streams && decisions.happens("plan-small-stream-buffers", {}, 500'000)) {
+    draw_own_size(decisions, kStreamWindowSize, plan);
+    draw_own_size(decisions, kUnreadBytes, plan);
+  }
+  if (definition.outboxes.empty()) return;
+  if (decisions.happens("plan-few-deliveries", {}, 300'000)) draw_own_size(decisions, kOutboxInFlightSize, plan);
+  if (decisions.happens("plan-outside-faults", {}, 750'000)) draw_own_size(decisions, kOutboxFaultsSize, plan);
+}
 
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
   if (decisions.happens("plan-short-sessions", {}, 400'000)) {
@@ -31,14 +71,18 @@ void draw_sizes(io::sim::Decisions& decisions, Plan& plan) {
 base::Result<Settings> settings_of(const Plan& plan) {
   Settings settings;
   prepare_members(plan, settings.options.config, settings.options.tuning);
-  const auto is_own = [](std::string_view name, std::uint64_t /*value*/) { return name == kSessionTimeout; };
+  const auto is_own = [](std::string_view name, std::uint64_t /*value*/) { return find_own_size(name) != nullptr; };
   if (base::Status used = use_node_sizes(plan, settings.options.config, settings.options.tuning, is_own); !used)
     return base::fail(used.error());
-  const auto timeout = plan.sizes.find(std::string(kSessionTimeout));
-  if (timeout == plan.sizes.end()) return settings;
-  if (timeout->second < kSessionTimeoutMin || timeout->second > kSessionTimeoutMax)
-    return base::fail(base::Code::invalid, "`session_timeout_ms` must be in [200, 6000]");
-  settings.session_timeout = std::chrono::milliseconds(timeout->second);
+  for (const auto& [name, value] : plan.sizes) {
+    const OwnSize* const size = find_own_size(name);
+    if (size != nullptr && (value < size->min || value > size->max)) {
+      return base::fail(base::Code::invalid,
+                        "`" + name + "` must be in [" + std::to_string(size->min) + ", " + std::to_string(size->max) + "]");
+    }
+    if (name == kSessionTimeout) settings.session_timeout = std::chrono::milliseconds(value);
+    if (name == kUnreadBytes) settings.options.unread_bytes_max = value;
+  }
   return settings;
 }
 

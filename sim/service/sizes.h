@@ -1,15 +1,21 @@
-// sim/service/sizes.h: the settings of a service's members: those of every node (sim/node/sizes/sizes.h), and the session timeout.
+// sim/service/sizes.h: the settings of a service's members: those of every node (sim/node/sizes/sizes.h), and those of sessions, streams and outboxes.
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/service/application.h"
 #include "io/sim/decisions.h"
+#include "lockstep/definition.h"
 #include "sim/plan/plan.h"
 
 namespace sim::service {
+
+inline constexpr std::string_view kStreamWindowSize = "stream_window_bytes";  // of the clients
+inline constexpr std::string_view kOutboxInFlightSize = "outbox_in_flight_max";
+inline constexpr std::string_view kOutboxFaultsSize = "outbox_fault_percent";
 
 struct Settings {
   ::service::Options options;                     // that all members share
@@ -18,6 +24,8 @@ struct Settings {
 
 // Adds the service's size to plan.sizes, and adapts some of the node's if they are drawn already.
 void draw_sizes(io::sim::Decisions& decisions, Plan& plan);
+// Adds the sizes of streams and outboxes, if the service has any.
+void draw_feature_sizes(io::sim::Decisions& decisions, const lockstep::detail::Definition& definition, Plan& plan);
 // A setting that the plan does not name has its default. `invalid` if a size is unknown or out of range.
 base::Result<Settings> settings_of(const Plan& plan);
 

@@ -15,7 +15,9 @@ std::string ServiceTeller::message_words(std::string_view path, bool is_answer, 
   std::string name(path.substr(std::min<std::size_t>(path.size(), 1)));
   std::replace(name.begin(), name.end(), '/', '.');
   const google::protobuf::MethodDescriptor* const method = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(name);
-  if (method == nullptr || method->server_streaming()) return {};
+  if (method == nullptr) return {};
+  // The messages of other streams, such as backups, are large.
+  if (method->server_streaming() && method->service()->full_name() != oracle_.definition().name) return {};
   const google::protobuf::Descriptor* const type = is_answer ? method->output_type() : method->input_type();
   const auto parsed = parse_as(*google::protobuf::MessageFactory::generated_factory()->GetPrototype(type), message);
   if (parsed == nullptr) return {};
@@ -46,7 +48,9 @@ std::string ServiceTeller::entry_words(base::LogIndex index) const {
   }
   std::string text(effect->what);
   for (const Replay::Timer& timer : effect->fired) {
-    text += ", " + (timer.table.starts_with('$') ? "a session's timer" : row_name(oracle_.definition(), timer.table, timer.key)) + " fires";
+    const lockstep::detail::TableDefinition* const table = find_table(oracle_.definition(), timer.table);
+    if (table == nullptr) text += ", a session's timer fires";
+    else text += ", " + row_name(oracle_.definition(), timer.table, timer.key) + (table->has_tasks ? " takes a step" : " fires");
   }
   return text;
 }

@@ -1,15 +1,37 @@
 #include "sim/service/workload.h"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
+#include <utility>
 
-#include "core/service/schema.h"
+#include "core/service/validation.h"
 #include "sim/probes.h"
 #include "sim/service/call.h"
 
 namespace sim::service {
 
 namespace {
+
+// The members' clocks jump, so a token would expire at moments that no oracle can know.
+constexpr lockstep::Duration kAuthenticationDate = std::chrono::years(56);
+
+std::unique_ptr<lockstep::Service> isolated(std::unique_ptr<lockstep::Service> service) {
+  Definition& definition = lockstep::detail::definition_of(*service);
+  for (lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
+    outbox.deliver = [](std::string_view /*request*/, const lockstep::Delivery& /*delivery*/) -> lockstep::Result<std::string> {
+      return lockstep::Error{lockstep::Code::unavailable, "this simulated cluster has no outside system"};
+    };
+  }
+  if (!definition.authenticator || !*definition.authenticator || !**definition.authenticator) return service;
+  lockstep::Authenticator& authenticator = **definition.authenticator;
+  authenticator = [own = std::move(authenticator)](lockstep::Metadata metadata) -> lockstep::Result<std::string> {
+    if (!metadata.get(kActionHeader)) return std::string(kAdministrator);
+    metadata.wall_time = std::chrono::sys_time<lockstep::Duration>(kAuthenticationDate);
+    return own(metadata);
+  };
+  return service;
+}
 
 // These return what is wrong, or an empty string.
 std::string check_actions(const Workload& workload) {
@@ -31,6 +53,21 @@ std::string check_actions(const Workload& workload) {
   return "the simulation has no action with a weight above zero; add one with Simulation::action()";
 }
 
+std::string check_outside(const Workload& workload) {
+  const Definition& definition = workload.definition();
+  if (definition.authenticator && (!*definition.authenticator || !**definition.authenticator)) {
+    return "the service's authenticator does not work in the simulation" +
+           (*definition.authenticator ? "" : " (" + definition.authenticator->error().message + ")") + "; pass it one for tests";
+  }
+  for (const lockstep::detail::OutboxDefinition& outbox : definition.outboxes) {
+    const std::string& name = definition.tables[outbox.table].name;
+    const auto is_its_fake = [&name](const lockstep::detail::Fake& fake) { return fake.outbox == name; };
+    if (std::count_if(workload.fakes.begin(), workload.fakes.end(), is_its_fake) == 1) continue;
+    return "the outbox \"" + name + "\" needs exactly one fake of its outside system; add it with Simulation::fake()";
+  }
+  return {};
+}
+
 std::string check_other(const Definition& own, lockstep::Service& service, const std::string& what) {
   if (const base::Status valid = ::service::validate(service); !valid) return what + ": " + valid.error().detail;
   const Definition& other = lockstep::detail::definition_of(service);
@@ -38,6 +75,9 @@ std::string check_other(const Definition& own, lockstep::Service& service, const
   for (const lockstep::detail::Method& method : other.methods) {
     const lockstep::detail::Method* const same = find_method(own, method.name);
     if (same == nullptr) return what + " has the method " + method.name + ", which the service lacks";
+    if ((same->cursor != nullptr) != (method.cursor != nullptr)) {
+      return what + " must implement " + method.name + " as a " + (same->cursor ? "cursor" : "live query") + ", like the service";
+    }
     if (same->is_write != method.is_write) {
       return what + " must implement " + method.name + " as a " + (same->is_write ? "write" : "read") + ", like the service";
     }
@@ -62,15 +102,45 @@ std::string check_previous(const Definition& own, lockstep::Service& service) {
     return "the previous release lacks the method " + method.name + ", so the service must declare it with .since(" +
            std::to_string(own.version) + ")";
   }
+  for (const lockstep::detail::Hook& hook : own.hooks) {
+    if (hook.version > previous.version || find_hook(previous, hook.name) != nullptr) continue;
+    return "the previous release lacks `" + hook.name + "`, which would never run in its clusters; use version " +
+           std::to_string(own.version);
+  }
+  for (const lockstep::detail::Hook& hook : previous.hooks) {
+    if (find_hook(own, hook.name) == nullptr) return "the service must keep `" + hook.name + "` of the previous release";
+  }
   return check_other(own, service, "the previous release");
 }
 
 }  // namespace
 
+Workload::Workload(const lockstep::detail::Workload& given) : lockstep::detail::Workload(given) {
+  for (lockstep::ServiceFactory* const factory : {&make_service, &make_previous}) {
+    if (*factory) *factory = [own = *factory] { return isolated(own()); };
+  }
+  service_ = make_service();
+}
+
+void Workload::authenticate(Call& call) const {
+  if (!definition().authenticator) return;
+  ::service::set_item(call.metadata, std::string(kActionHeader), "1");
+  lockstep::Metadata metadata([&call](std::string_view name) -> std::optional<std::string_view> {
+    const auto found = std::find_if(call.metadata.begin(), call.metadata.end(), [name](const auto& item) { return item.first == name; });
+    return found == call.metadata.end() ? std::nullopt : std::optional<std::string_view>(found->second);
+  });
+  metadata.certificate_name = call.caller;
+  const lockstep::Result<std::string> caller =
+      lockstep::detail::run_outside_handlers([&] { return (**definition().authenticator)(metadata); });
+  if (caller) call.caller = *caller;
+  else call.rejection = caller.error().code;
+}
+
 base::Result<Workload> Workload::make(const lockstep::detail::Workload& given) {
   Workload workload(given);
   if (const base::Status valid = ::service::validate(*workload.service_); !valid) return base::fail(valid.error());
   std::string wrong = check_actions(workload);
+  if (wrong.empty()) wrong = check_outside(workload);
   if (wrong.empty() && given.make_model) wrong = check_other(workload.definition(), *given.make_model(), "the model");
   if (wrong.empty() && given.make_previous) wrong = check_previous(workload.definition(), *given.make_previous());
   if (!wrong.empty()) return base::fail(base::Code::invalid, wrong);

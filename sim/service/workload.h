@@ -9,12 +9,18 @@
 
 #include "core/base/result.h"
 #include "lockstep/simulation.h"
+#include "sim/service/call.h"
 #include "sim/service/rows.h"
 
 namespace sim::service {
 
 using Counts = std::map<std::string, std::uint64_t>;
 
+// The calls of actions have this metadata. For a service with an authenticator, all others are an administrator's.
+inline constexpr std::string_view kActionHeader = "x-lockstep-action";
+inline constexpr std::string_view kAdministrator = "$administrator";
+
+// Its services never call their own delivery functions, and their authenticators accept the simulator's own clients.
 class Workload : public lockstep::detail::Workload {
  public:
   // `invalid` says what the author must change.
@@ -24,9 +30,11 @@ class Workload : public lockstep::detail::Workload {
   const Definition& definition() const { return lockstep::detail::definition_of(*service_); }
   // Every coverage probe, with the count zero: the user's, and one for each method.
   Counts probes() const;
+  // Lets the service's authenticator decide the call's caller, or its rejection. Before, `caller` is the name in the client's certificate.
+  void authenticate(Call& call) const;
 
  private:
-  explicit Workload(const lockstep::detail::Workload& given) : lockstep::detail::Workload(given), service_(make_service()) {}
+  explicit Workload(const lockstep::detail::Workload& given);
 
   std::shared_ptr<lockstep::Service> service_;
 };

@@ -1,0 +1,13 @@
+// sim/service/index_check.h: computes each index anew from its table, and compares it with the stored one.
+#pragma once
+
+#include <string>
+
+#include "sim/service/rows.h"
+
+namespace sim::service {
+
+// Checks the indexes that the changes may affect, which are applied to `tables`. Returns what is wrong, or an empty string.
+std::string check_indexes(const Definition& definition, const Tables& tables, const Changes& changes);
+
+}  // namespace sim::service

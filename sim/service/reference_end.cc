@@ -1,0 +1,86 @@
+// The part of the reference (reference.h) that checks liveness at the end of a run.
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "sim/service/reference.h"
+
+namespace sim::service {
+
+namespace {
+
+// Timers that set themselves again never end.
+constexpr int kLastStepsMax = 2000;
+
+}  // namespace
+
+void Reference::finish() {
+  // The model's members cannot be restored, so it takes no part.
+  auto present = std::tuple(tables_, moment, std::exchange(waiting_, {}), std::move(model_));
+  check_tasks_end();
+  check_conditions();
+  std::tie(tables_, moment, waiting_, model_) = std::move(present);
+}
+
+// Delivers one outbox request or fires one timer, whichever is due first. Returns false if there is neither.
+bool Reference::go_on() {
+  const std::optional<Timer> timer = first_timer();
+  const std::optional<Request> request = timer && timer->deadline <= moment.now ? std::nullopt : next_request();
+  if (!timer && !request) return false;
+  const lockstep::Duration passed = request ? std::chrono::milliseconds(1) : std::max(timer->deadline, moment.now) - moment.now;
+  moment.index += 2;
+  moment.now += passed;
+  moment.wall_time += passed;
+  if (!request) fire(timer->table, timer->key);
+  else if (const lockstep::Result<std::string> response = deliver(*request)) take_result(request->outbox, request->row, *response);
+  return true;
+}
+
+void Reference::check_tasks_end() {
+  const auto has_tasks = [this](const auto& table) {
+    const lockstep::detail::TableDefinition* const definition = find_table(workload_.definition(), table.first);
+    return definition != nullptr && definition->has_tasks && !table.second.empty();
+  };
+  for (int steps = 0; findings_.is_clean(); ++steps) {
+    const auto running = std::find_if(tables_.begin(), tables_.end(), has_tasks);
+    if (running == tables_.end()) return;
+    if (steps == kLastStepsMax) {
+      return findings_.safety(kTasks, "a task does not end, although the clients have stopped (" +
+                                          row_name(workload_.definition(), running->first, running->second.begin()->first) +
+                                          " still runs after " + std::to_string(kLastStepsMax) + " more steps)");
+    }
+    go_on();
+  }
+}
+
+void Reference::check_conditions() {
+  std::vector<const lockstep::detail::Check*> open;
+  for (const lockstep::detail::Check& check : workload_.checks) {
+    if (check.kind == lockstep::detail::Check::Kind::eventually && (is_simulated_ || !check.uses_fakes)) open.push_back(&check);
+  }
+  for (int steps = 0; findings_.is_clean(); ++steps) {
+    std::erase_if(open, [this](const lockstep::detail::Check* check) { return holds(*check); });
+    if (open.empty()) return;
+    if (steps == kLastStepsMax || !go_on()) break;
+  }
+  if (!findings_.is_clean()) return;
+  Changes rows;
+  for (const auto& [table, all] : tables_) {
+    for (const auto& [key, value] : all) rows.push_back({table, key, value});
+  }
+  const auto has_requests = [this](const lockstep::detail::OutboxDefinition& outbox) {
+    return !tables_[workload_.definition().tables[outbox.table].name].empty();
+  };
+  std::string why = first_timer() ? std::to_string(kLastStepsMax) + " more timers have fired" : "no timer is left";
+  if (std::any_of(workload_.definition().outboxes.begin(), workload_.definition().outboxes.end(), has_requests)) {
+    why = "the fakes keep failing the remaining outbox requests";
+  }
+  // This does not depend on the cluster's recovery, so it is not a liveness verdict, which lost disks would excuse.
+  findings_.safety(kConditions, "the condition \"" + open.front()->name +
+                                    "\" does not become true, although the clients have stopped and " + why + " (" +
+                                    (rows.empty() ? "no rows" : changes_text(workload_.definition(), rows)) + ")");
+}
+
+}  // namespace sim::service

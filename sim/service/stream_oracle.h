@@ -1,0 +1,65 @@
+// sim/service/stream_oracle.h: checks the messages of streams against the committed log, under the name `streams`.
+//
+//   - The first message is the reference's at some moment after the stream was opened.
+//   - Each later message is the reference's at the same or a later moment. A cursor's follows from the position of the one before.
+//   - A cursor has no gap (stream_check.h).
+//   - At the end of the run, an open stream has caught up.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/rpc/status.h"
+#include "sim/service/past_states.h"
+#include "sim/service/stream_check.h"
+#include "sim/verdict.h"
+
+namespace sim::service {
+
+class StreamOracle {
+ public:
+  using Id = std::uint64_t;
+
+  // All references outlive it.
+  StreamOracle(const Definition& definition, Reference& reference, const PastStates& states, Findings& findings, Counts& counts)
+      : definition_(definition), reference_(reference), states_(states), findings_(findings), counts_(counts) {}
+
+  Id on_opened(OperationName name, const Call& call, base::Duration now);
+  void on_message(Id id, const std::string& message);
+  // With the status OK, or an error that no fault explains.
+  void on_ended(Id id, const rpc::Status& status);
+  OperationName name_of(Id id) const { return streams_.at(id).name; }
+  // Call it last for each stream. May be called twice.
+  void on_closed(Id id) { streams_.erase(id); }
+  void check_gap(Id id);
+  // The open streams must have all that was committed by `caught_up_to`. Returns the first one that has not.
+  struct Lag {
+    std::string message;
+    Subject subject;
+  };
+  std::optional<Lag> at_end(std::optional<base::Duration> caught_up_to);
+
+ private:
+  struct Stream {
+    OperationName name;
+    StreamCheck check;
+    base::Duration opened_at{};
+    PastState state;  // the earliest that can have given the last message
+  };
+
+  bool find_step(Stream& stream, const Answer& answer, bool is_end);
+  bool lags(const Stream& stream, base::Duration since);
+  void reject(Stream& stream, const std::string& what);
+
+  const Definition& definition_;
+  Reference& reference_;
+  const PastStates& states_;
+  Findings& findings_;
+  Counts& counts_;
+  Id opened_count_ = 0;
+  std::map<Id, Stream> streams_;
+};
+
+}  // namespace sim::service
