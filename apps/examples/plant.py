@@ -4,9 +4,9 @@
 usage: plant.py NAME SOURCE OUTPUT
        plant.py --switched ROOT OUTPUT DEPFILE
 
-The first form plants one bug of BUGS in a copy of SOURCE. The second joins the sources of core/service, the queue and the bank
-in one program that has every bug of SWITCHED. The environment variable LOCKSTEP_BUG selects one of them when the program
-runs, so they share one build. A bug whose name begins with `bank-` selects the bank's simulation, and any other the queue's.
+The first form plants one bug of BUGS in a copy of SOURCE. The second joins the sources of the framework and of four services in
+one program that has every bug of SWITCHED. The environment variable LOCKSTEP_BUG selects one of them when the program runs,
+so they share one build. A bug's name selects the simulation: `bank-`, `orders-`, `features-`, or otherwise the queue's.
 
 A bug's line must occur exactly once, so the build fails if a bug no longer fits the code.
 """
@@ -25,6 +25,7 @@ BUGS = {
 }
 
 QUEUE, BANK = 'apps/examples/queue/queue.h', 'apps/examples/bank/bank.cc'
+ORDERS = 'apps/examples/orders/orders.h'
 # The file, the correct text, and a text that is wrong only if `BUG` is true.
 SWITCHED = {
     # The cluster's clock compares a new leader's first stamp with its predecessor's last one.
@@ -43,8 +44,8 @@ SWITCHED = {
     'new-session': ('core/service/client/client.cc', 'if (call_->is_in_doubt) return finish(status);',
                     'if (!BUG && call_->is_in_doubt) return finish(status);'),
     # Waiting calls miss the notifications of the entries that a snapshot replaces.
-    'snapshot-wakes-none': ('core/service/machine.cc', 'if (listener_ != nullptr) listener_->on_replaced();',
-                            'if (!BUG && listener_ != nullptr) listener_->on_replaced();'),
+    'snapshot-wakes-none': ('core/service/machine.cc', 'if (listener_ != nullptr) listener_->on_all_changed();',
+                            'if (!BUG && listener_ != nullptr) listener_->on_all_changed();'),
     # Erasing a key leaves its garbage row, so the key returns after a restart.
     'garbage-stays': ('core/service/tables.cc', 'if (garbage_.erase(change.before.previous) > 0)',
                       'if ((change.is_put || !BUG) && garbage_.erase(change.before.previous) > 0)'),
@@ -54,6 +55,50 @@ SWITCHED = {
     'bank-no-rollback': ('core/service/transaction.cc', 'if (outcome.index() != 0) tables_.roll_back();',
                          'if (!BUG && outcome.index() != 0) tables_.roll_back();'),
 
+    # A scan that finds no row does not record its range, so a new row wakes nothing.
+    'features-empty-scan': ('lockstep/scan.cc', 'if (!rows.tracks_scans) return next;',
+                            'if (!rows.tracks_scans || (BUG && !next)) return next;'),
+    # Erasing a row wakes nothing.
+    'features-erase-wakes-none': ('core/service/waiters.cc', '  set_wake_key(key_, table, key);',
+                                  '  if (BUG && !is_put) return;\n  set_wake_key(key_, table, key);'),
+    # A stream begins without a read index.
+    'features-no-read-index': ('core/service/stream.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
+    # A live query does not notice that its slow client has caught up.
+    'features-blocked-for-ever': ('core/service/live_query.cc', '{ query_->join(*this); }', '{ if (!BUG) query_->join(*this); }'),
+    # A cursor runs its handler before it knows that there is room for the message.
+    'features-dropped-message': ('core/service/cursor_stream.cc', '    if (!has_room()) return context_.waiters.leave(*this);',
+                                 '    if (BUG && !call_->has_room(context_.unread_bytes_max)) context_.read(method_, request_, caller_);\n'
+                                 '    if (!has_room()) return context_.waiters.leave(*this);'),
+    # The client resumes a cursor from its first position.
+    'features-resumes-from-start': ('core/service/client/stream_client.cc', '    lockstep::detail::copy_position(',
+                                    '    if (!BUG) lockstep::detail::copy_position('),
+    # A stale read ignores the client's position.
+    'features-ignores-position': ('core/service/read_call.cc', '(!oldest_ || has_reached(*oldest_))',
+                                  '(BUG || !oldest_ || has_reached(*oldest_))'),
+    # A member that leads again continues behind the requests of its earlier term.
+    'features-old-outbox-cursor': ('core/service/outbox_sender.cc', '  newest_.clear();', '  if (!BUG) newest_.clear();'),
+    # A failed request is never tried again.
+    'features-no-retry': ('core/service/outbox_sender.cc', '  retries_.emplace(', '  if (!BUG) retries_.emplace('),
+    # Each attempt has a key of its own.
+    'features-key-per-attempt': ('core/service/outbox_sender.cc', '  attempt.key = row->key;',
+                                 '  attempt.key = row->key + (BUG && attempt.request.attempt > 1 ? "-again" : "");'),
+    # A result leaves its request in the outbox, so the next leader delivers it again and its handler runs twice.
+    'features-request-stays': ('core/service/machine_handlers.cc', '  if (!request) return {};\n  rows.erase(',
+                               '  if (!request) return {};\n  if (!BUG) rows.erase('),
+    # A row whose index key changes keeps its old entry.
+    'features-old-entry-stays': ('lockstep/index.cc', 'if (before) rows.erase(', 'if (before && !(BUG && after)) rows.erase('),
+    # Each step that fills an index begins one row too late.
+    'features-fill-skips-row': ('lockstep/index.cc', 'duplicates, *key}', 'duplicates, BUG ? *key + \'\\0\' : *key}'),
+    # A unique index admits duplicates.
+    'features-not-unique': ('lockstep/index.cc', 'if (index.is_unique && require_complete(',
+                            'if (!BUG && index.is_unique && require_complete('),
+    # An upgrade runs the handlers of the earlier versions again.
+    'features-hook-runs-again': ('core/service/machine_handlers.cc', 'if (hook.version <= before) continue;',
+                                 'if (!BUG && hook.version <= before) continue;'),
+    # A stream opens although the authenticator has rejected it.
+    'orders-stream-let-in': ('core/service/methods.cc', '  if (!caller) {\n    call.finish(',
+                             '  if (BUG && !caller) caller = std::string();\n  if (!caller) {\n    call.finish('),
+
     # Bugs of the services themselves. Timers:
     # An acknowledgement leaves the job's timer, which later makes the erased job ready.
     'timer-stays': (QUEUE, '!taken_.cancel(request.id())', '!(BUG ? taken_.contains(request.id()) : taken_.cancel(request.id()))'),
@@ -61,8 +106,9 @@ SWITCHED = {
     'one-timer': (QUEUE, '    taken_.set(*id,', '    if (!BUG || job.attempts() == 1) taken_.set(*id,'),
     # The visibility timeout counts from the start of cluster time.
     'timer-from-zero': (QUEUE, 'at.now + std::chrono', '(BUG ? lockstep::Time() : at.now) + std::chrono'),
-    # A job that returns after its timeout wakes no waiting worker.
-    'timer-wakes-none': (QUEUE, '    at.notify(has_work_);', '    if (!BUG || id == at.index) at.notify(has_work_);'),
+    # Jobs are handed out only after a certain time, for which no timer is set.
+    'waits-for-time': (QUEUE, 'if (!id) return at.wait();',
+                       'if (!id || (BUG && at.now.time_since_epoch() < std::chrono::hours(1))) return at.wait();'),
     # Retries:
     # A worker can acknowledge a job that has timed out and gone to another worker.
     'late-ack': (QUEUE, 'job->attempts() != request.attempt()', '(!BUG && job->attempts() != request.attempt())'),
@@ -81,6 +127,21 @@ SWITCHED = {
                    '  const bool is_cached = BUG && debited_.first == request.source();\n'
                    '  const std::optional<std::uint64_t> funds = is_cached ? debited_.second : balances_.get(request.source());\n'
                    '  if (funds && *funds >= request.amount()) debited_ = {request.source(), *funds - request.amount()};'),
+    # Outboxes, streams and tasks:
+    # The delivery function does not send the request's key, but one for each attempt.
+    'orders-no-key': (ORDERS, 'post(delivery.key, form)', 'post(BUG ? form + std::to_string(delivery.attempt) : delivery.key, form)'),
+    # A declined payment counts as a failure, so it is tried for ever.
+    'orders-declined-for-ever': (ORDERS, 'if (*status == 402)', 'if (!BUG && *status == 402)'),
+    # The result handler changes only a copy of the row.
+    'orders-changes-copy': (ORDERS, '    order.set_status(status);',
+                            '    if (BUG) return orders_.get(order.id())->set_status(status);\n    order.set_status(status);'),
+    # Events are sorted by their order, so the payment of an earlier order lands behind a cursor.
+    'orders-event-behind-cursor': (ORDERS, '{order.customer(), at.index}',
+                                   '{order.customer(), BUG ? 2 * order.id() + (order.status() == PENDING ? 0 : 1) : at.index}'),
+    # The task never finds its end.
+    'orders-endless-task': (ORDERS, 'else return lockstep::Step::done;', 'else if (!BUG) return lockstep::Step::done;'),
+    # A method uses the new index without waiting for the new version.
+    'orders-index-too-early': (ORDERS, '&Orders::forget).since(2)', '&Orders::forget).since(BUG ? 1 : 2)'),
     # Others:
     # A transfer to the same account credits it without debiting it.
     'bank-oneself': (BANK, '  balances_.put(request.source(),',
@@ -101,8 +162,11 @@ static bool is_planted(std::string_view bug) { return kPlantedBug != nullptr && 
 
 # With LOCKSTEP_CHECKS=none the simulation has no model and no predicates. The command `property` runs find_counterexample().
 MAIN = '''int main(int argc, char** argv) {
-  const bool is_bank = kPlantedBug != nullptr && std::string_view(kPlantedBug).starts_with("bank-");
-  lockstep::detail::Workload workload = is_bank ? bank::BankSimulation().workload() : jobs::QueueSimulation().workload();
+  const std::string_view bug = kPlantedBug != nullptr ? kPlantedBug : "";
+  lockstep::detail::Workload workload = bug.starts_with("bank-")       ? bank::BankSimulation().workload()
+                                        : bug.starts_with("orders-")   ? shop::OrdersSimulation().workload()
+                                        : bug.starts_with("features-") ? service::testing::FeaturesSimulation().workload()
+                                                                       : jobs::QueueSimulation().workload();
   if (const char* const checks = std::getenv("LOCKSTEP_CHECKS"); checks != nullptr && std::string_view(checks) == "none") {
     workload.make_model = nullptr;
     std::erase_if(workload.checks, [](const auto& check) { return check.kind != lockstep::detail::Check::Kind::sometimes; });
@@ -122,9 +186,10 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    sources = sorted(path for path in root.glob('core/service/*.cc') if not path.name.endswith('_test.cc'))
-    sources += [root / name for name in ('core/service/restore/backup_file.cc', 'core/service/client/client.cc', *VARIABLES, BANK, 'apps/examples/bank/simulation.h',
-                                         'apps/examples/queue/simulation.h')]
+    patterns = ('lockstep/*.cc', 'core/service/*.cc', 'core/service/restore/*.cc', 'core/service/client/*.cc')
+    sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
+    sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
+                                         'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h')]
     # The examples' headers are part of the text.
     texts = {path: re.sub(r'#pragma once|#include "apps/examples/.*"', '', path.read_text(encoding='utf-8')) for path in sources}
     for file, variable in VARIABLES.items():
@@ -133,7 +198,8 @@ def plant_switched(root: Path, output: Path, depfile: Path) -> None:
         texts[root / file] = planted(name, root / file, texts[root / file], right, wrong.replace('BUG', f'is_planted("{name}")'))
     joined = ''.join(f'#line 1 "{path.relative_to(root)}"\n{text}' for path, text in texts.items())
     output.write_text(SWITCH + joined + MAIN, encoding='utf-8')
-    inputs = [*texts, root / 'core/service/meson.build']  # the last one changes when a source is added
+    # A meson.build changes when a source is added.
+    inputs = [*texts, *(root / folder / 'meson.build' for folder in ('lockstep', 'core/service', 'core/service/client'))]
     depfile.write_text(f'{output}: ' + ' '.join(str(path).replace(' ', '\\ ') for path in inputs) + '\n', encoding='utf-8')
 
 

@@ -3,6 +3,18 @@ test('service_compile_errors', python, args: [files('compile_errors_test.py'), m
 test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', script_code.process('../../core/service/script.proto'),
   dependencies: [jobs_dep, simulation_dep, test_dep]))
 
+# Streams, outboxes, tasks, indexes and authentication.
+featuresd_exe = executable('featuresd', 'featuresd.cc', dependencies: [features_dep, daemon_dep])
+features_sim_exe = executable('features_sim', 'features_sim.cc', dependencies: [features_dep, simulation_dep],
+  override_options: light_optimization)
+features_client_exe = executable('features_client', 'features_client.cc', dependencies: [features_dep, client_dep])
+test('features', python, args: [files('features_test.py'), featuresd_exe, features_client_exe], suite: 'process', timeout: 300)
+test('orders', python, args: [files('orders_test.py'), ordersd_exe, lockstep_exe], suite: 'process', timeout: 300)
+test('features_sim', features_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+  args: ['sim', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('features_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
+
 queue2 = custom_target('queue2', output: ['queue2.cc', 'jobs2.proto', 'queue2_sim.cc'],
   command: [python, files('next_release.py'), meson.project_source_root() / 'apps/examples/queue', '@OUTDIR@'],
   depend_files: files('../../apps/examples/queue/queue.h', '../../apps/examples/queue/jobs.proto'))

@@ -1,8 +1,8 @@
-# One program has all the bugs of plant.py's SWITCHED. Its own copy of core/service and of bank.cc takes the place of the libraries'.
+# One program has all the bugs of plant.py's SWITCHED. Its own copy of the framework and of bank.cc takes the place of the libraries'.
 planted_source = custom_target('planted_source', output: 'planted.cc', depfile: 'planted.d',
   command: [bank_python, files('../plant.py'), '--switched', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
 planted_sim_exe = executable('planted_sim', planted_source, implicit_include_directories: false,
-  dependencies: [jobs_dep, bank_dep, simulation_dep], override_options: light_optimization)
+  dependencies: [jobs_dep, bank_dep, orders_dep, features_dep, simulation_dep], override_options: light_optimization)
 
 # Bugs of the framework. For each: the oracle that must find it, and the suite.
 foreach bug, expected : {
@@ -15,6 +15,22 @@ foreach bug, expected : {
   'garbage-stays': ['store', 'long'],
   'no-read-index': ['linearizability', 'long'],
   'bank-no-rollback': ['linearizability', 'long'],
+  'features-empty-scan': ['streams', 'sim'],
+  'features-erase-wakes-none': ['streams', 'long'],
+  'features-no-read-index': ['streams', 'long'],
+  'features-blocked-for-ever': ['streams', 'long'],
+  'features-dropped-message': ['streams', 'long'],
+  'features-resumes-from-start': ['streams', 'long'],
+  'features-ignores-position': ['linearizability', 'long'],
+  'features-old-outbox-cursor': ['outboxes', 'long'],
+  'features-no-retry': ['outboxes', 'long'],
+  'features-key-per-attempt': ['outboxes', 'sim'],
+  'features-request-stays': ['store', 'long'],
+  'features-old-entry-stays': ['indexes', 'long'],
+  'features-fill-skips-row': ['indexes', 'long'],
+  'features-not-unique': ['indexes', 'long'],
+  'features-hook-runs-again': ['linearizability', 'long'],
+  'orders-stream-let-in': ['streams', 'long'],
 }
   test('planted_' + bug, bank_python, suite: expected[1], timeout: 900, env: {'LOCKSTEP_BUG': bug},
     args: [files('../mistakes_test.py'), planted_sim_exe, expected[0], 'cluster'])

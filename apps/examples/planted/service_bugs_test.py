@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each bug that plant.py plants in the queue or the bank is found by the expected oracle, and shrunk to a few operations.
+"""Each bug that plant.py plants in the queue, the bank or the orders is found by the expected oracle, and shrunk to a few operations.
 
 usage: service_bugs_test.py PLANTED_SIM [TEST...]
 """
@@ -18,7 +18,7 @@ BUGS = {
     'timer-stays': ('handlers', False),
     'one-timer': ('model', True),
     'timer-from-zero': ('model', True),
-    'timer-wakes-none': ('waiting calls', False),
+    'waits-for-time': ('waiting calls', False),
     'late-ack': ('model', True),
     'bank-reopen': ('invariants', True),
     'id-in-memory': ('determinism', False),
@@ -27,6 +27,12 @@ BUGS = {
     'bank-cache': ('determinism', False),
     'bank-oneself': ('invariants', True),
     'bank-overdraft': ('invariants', True),
+    'orders-no-key': ('fakes', False),
+    'orders-declined-for-ever': ('eventually', True),
+    'orders-changes-copy': ('eventually', True),
+    'orders-event-behind-cursor': ('streams', False),
+    'orders-endless-task': ('tasks', False),
+    'orders-index-too-early': ('handlers', False),
 }
 
 

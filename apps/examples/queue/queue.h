@@ -30,7 +30,7 @@ class Queue : public lockstep::Service {
     Job job;
     job.set_body(request.body());
     jobs_.put(at.index, job);
-    make_ready(at, at.index);
+    ready_.insert(at.index);
     PutResponse response;
     response.set_id(at.index);
     return response;
@@ -38,7 +38,7 @@ class Queue : public lockstep::Service {
 
   lockstep::OrWait<TakeResponse> take(lockstep::Write& at, const TakeRequest& request) {
     const std::optional<Id> id = ready_.pop_first();
-    if (!id) return at.wait_for(has_work_);
+    if (!id) return at.wait();
     Job job = jobs_.get(*id).value();
     job.set_attempts(job.attempts() + 1);
     jobs_.put(*id, job);
@@ -68,15 +68,11 @@ class Queue : public lockstep::Service {
     return response;
   }
 
-  void make_ready(lockstep::Write& at, Id id) {
-    ready_.insert(id);
-    at.notify(has_work_);
-  }
+  void make_ready(lockstep::Write& /*at*/, Id id) { ready_.insert(id); }
 
   lockstep::Table<Id, Job> jobs_{this, "jobs"};
   lockstep::Set<Id> ready_{this, "ready"};
   lockstep::Timers<Id> taken_{this, "taken", &Queue::make_ready};
-  lockstep::Condition has_work_{this};
 };
 
 }  // namespace jobs

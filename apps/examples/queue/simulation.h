@@ -31,7 +31,7 @@ class Model : public lockstep::Service {
   }
   lockstep::OrWait<TakeResponse> take(lockstep::Write& at, const TakeRequest& request) {
     const auto job = std::find_if(jobs_.begin(), jobs_.end(), [this](const auto& one) { return !taken_.contains(one.first); });
-    if (job == jobs_.end()) return lockstep::Wait();
+    if (job == jobs_.end()) return at.wait();
     taken_.set(job->first, at.now + std::chrono::milliseconds(request.visibility_timeout_ms()));
     job->second.set_attempt(job->second.attempt() + 1);
     return job->second;
