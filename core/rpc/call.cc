@@ -496,7 +496,7 @@ void Call::stop_building() {
 }
 
 bool Call::has_room(std::size_t queued_bytes_max) const {
-  return queue_.size() < queued_bytes_max && connection_->memory().admits_to_stream(queue_.size());
+  return queue_.size() < queued_bytes_max && connection_->memory().admits_to_stream(queue_.size()) && !connection_->exceeds_stream_share();
 }
 
 void Call::send(std::initializer_list<std::string_view> parts) {
@@ -638,6 +638,7 @@ void Call::give_room() {
     connection_->core().world.observer.reached(base::Mark::stream_waits_for_memory);
     return memory.wait_for_stream(*this);
   }
+  if (connection_->exceeds_stream_share()) return connection_->wait_for_stream_share(*this);
   wants_room_ = false;
   receiver_->on_room();
 }

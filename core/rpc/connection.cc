@@ -322,6 +322,10 @@ bool Connection::has_too_much_output() const {
          queued_for(io::MemoryUse::output) + queued_for(io::MemoryUse::answers) > memory_->connection_bytes_max();
 }
 
+bool Connection::exceeds_stream_share() const {
+  return call_count_ > kFreeExchanges && queued_for(io::MemoryUse::streams) / kFreeExchanges > memory_->stream_bytes_max();
+}
+
 bool Connection::makes_requests_wait() const { return has_too_much_output() || (feeding_ != nullptr && feeding_->is_over()); }
 
 void Connection::note_queued(io::MemoryUse use, std::size_t size) {
@@ -335,6 +339,9 @@ void Connection::note_dequeued(io::MemoryUse use, std::size_t size) {
   queued_bytes_ -= size;
   queued_for_[static_cast<std::size_t>(use)] -= size;
   memory_->give_back(use, size);
+  if (wanting_share_.empty() || exceeds_stream_share()) return;
+  wanting_room_.insert(wanting_room_.end(), wanting_share_.begin(), wanting_share_.end());
+  wanting_share_.clear();
 }
 
 void Connection::change_backlog(HttpBacklog& counted, HttpBacklog backlog) {
@@ -376,6 +383,7 @@ void Connection::on_unread() {
 }
 
 bool Connection::is_in_the_way() const {
+  if (!wanting_share_.empty()) return true;  // the client may be waiting for one of its other streams
   const io::MemoryLedger& memory = *memory_;
   const bool has_answer = queued_for(io::MemoryUse::answers) > compression_bytes_;
   return (has_answer && (memory.has_waiting_answer() || memory.is_exceeded())) || memory.has_waiting_stream() || memory.is_full();

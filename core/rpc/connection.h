@@ -77,6 +77,10 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   void note_deadline(Exchange& call) { new_deadlines_.push_back(call.stream_id()); }
   void ask_room(Exchange& call);  // give_room() on a later turn
   bool has_too_much_output() const;
+  // Each stream that has nothing unread gets one more message. So near the memory limit, a client with thousands of streams could take all
+  // that is left. Its streams therefore get no more together than a few dozen would.
+  bool exceeds_stream_share() const;
+  void wait_for_stream_share(Exchange& call) { wanting_share_.push_back(call.stream_id()); }  // ask_room() follows when the client reads
   // A request that comes now is served later: there is no room for its answer, or no time in this turn.
   bool makes_requests_wait() const;
   // Clients cannot send, or not all that they would like to, until they have taken what waits for them.
@@ -164,6 +168,7 @@ class Connection final : public io::StreamHandler, private UnreadOutput, private
   std::size_t kept_bytes_ = 0;     // as the ledger has it: what the stream did not take
   std::vector<std::int32_t> new_deadlines_;
   std::vector<std::int32_t> wanting_room_;
+  std::vector<std::int32_t> wanting_share_;
   std::vector<std::int32_t> parked_;
   UnfinishedRequests unfinished_;
   std::int32_t newest_stream_id_ = 0;  // of the calls that earlier reads have opened

@@ -190,6 +190,43 @@ TEST_CASE("unread streams get smaller buffers, and other streams still receive t
   CHECK_EQ(limited.ledger.held(), 0);
 }
 
+TEST_CASE("many unread streams of one connection leave memory for other clients, and continue when they are read") {
+  constexpr std::size_t kStreams = 200;
+  LimitedServer limited(8'000'000);
+  std::deque<TestCall> calls(kStreams + 1);
+  Channel& lazy = limited.dial();
+  for (std::size_t i = 0; i < kStreams; ++i) {
+    lazy.open_stream("/test.Echo/Stream", {}, calls[i]);
+    lazy.pause_receiving(calls[i], true);
+  }
+  REQUIRE(limited.until([&] { return limited.streams.receivers.size() == kStreams; }));
+  limited.dial().open_stream("/test.Echo/Stream", {}, calls.back());
+  REQUIRE(limited.until([&] { return limited.streams.receivers.size() == calls.size(); }));
+  const std::string event(100'000, 'x');
+  for (int round = 0; round < 50; ++round) {
+    for (EchoStreams::Receiver& receiver : limited.streams.receivers) {
+      if (receiver.call->has_room(1U << 20U)) receiver.call->send(event);
+    }
+    limited.sim.run_for(100ms);
+  }
+  CHECK_EQ(calls.back().messages.size(), 50);
+  EchoStreams::Receiver& waiting = limited.streams.receivers[kStreams - 1];
+  REQUIRE_EQ(waiting.call->queued_bytes(), 0);
+  CHECK_FALSE(waiting.call->has_room(1U << 20U));
+  waiting.call->want_room();
+  limited.sim.run_for(1s);
+  CHECK_EQ(waiting.rooms, 0);
+  SUBCASE("the client reads") {
+    for (std::size_t i = 0; i < kStreams; ++i) lazy.pause_receiving(calls[i], false);
+    CHECK(limited.until([&] { return waiting.rooms == 1; }));
+  }
+  SUBCASE("it never does, and loses its connection") {
+    CHECK(limited.until([&] { return calls.front().done(); }, 70s));
+    CHECK_FALSE(calls.back().done());
+  }
+  limited.channels.clear();
+}
+
 TEST_CASE("a stream with no unread output waits for memory until another client has gone") {
   ServerOptions options;
   options.take_timeout = 30s;
