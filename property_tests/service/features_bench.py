@@ -136,31 +136,33 @@ def stalled() -> None:
                 reader.receive(1)
                 latencies.append(time.monotonic() - began)
             held = cluster.metric('m0', 'lockstep_client_memory_bytes{') / 2**20
-            print(f'{count} stalled streams with windows of {window} bytes: {percentiles(latencies)}; {held:.0f} MiB held of 64, '
+            print(f'{count} stalled streams with windows of {window} bytes: {percentiles(latencies)}; {held:.0f} MiB held, '
                   f'{memory_bytes(cluster) / 2**20:.0f} MiB resident')
 
 
 @contextlib.contextmanager
-def other_writes(title: str, writer: Connection) -> Iterator[None]:
-    """Makes 200 writes a second meanwhile. A latency counts from the time at which the write was due, and includes retries."""
+def other_writes(title: str, cluster: ServiceCluster, name: str) -> Iterator[None]:
+    """Twenty clients make 200 writes a second meanwhile. A latency counts from the time at which the write was due, with its retries."""
     latencies: list[float] = []
     has_ended = threading.Event()
     began = time.monotonic()
 
-    def write() -> None:
-        while not has_ended.is_set():
-            due = began + len(latencies) / 200
-            time.sleep(max(0.0, due - time.monotonic()))
+    def write(due: float) -> None:
+        writer = connect(cluster, name)
+        while not has_ended.wait(due - time.monotonic()):
             while not writer.call(ROWS + 'Put', row(key='other', value='x' * 100)):
                 time.sleep(0.001)
             latencies.append(time.monotonic() - due)
-    thread = threading.Thread(target=write, daemon=True)
-    thread.start()
+            due += 0.1
+    threads = [threading.Thread(target=write, args=[began + number / 200], daemon=True) for number in range(1, 21)]
+    for thread in threads:
+        thread.start()
     yield
-    assert thread.is_alive()
+    assert all(thread.is_alive() for thread in threads)
     has_ended.set()
-    thread.join()
-    print(f'{title}: {time.monotonic() - began:.0f} s; other writes {percentiles(latencies)}')
+    for thread in threads:
+        thread.join()
+    print(f'{title}: {time.monotonic() - began:.0f} s; other writes {percentiles(latencies)}', flush=True)
 
 
 def long() -> None:
@@ -177,8 +179,9 @@ def long() -> None:
         loader = connect(cluster, cluster.leader())
         for part in range(1000):
             assert loader.call(ROWS + 'Load', row(key=f'k{part:03}/', value='x' * 100, owner='owner', count=1000))
-        with other_writes('no other work', loader):
-            time.sleep(5)
+        time.sleep(3)
+        with other_writes('no other work', cluster, next(name for name in cluster.names if name != cluster.leader())):
+            time.sleep(10)
         del os.environ['FEATURES_VERSION']
         for name in cluster.names:
             stop(name)
@@ -186,7 +189,7 @@ def long() -> None:
         leader = cluster.leader()
         follower = next(name for name in cluster.names if name != leader)
         wait_until(lambda: cluster.metric(follower, 'lockstep_service_index_filling'), 'the upgrade')
-        with other_writes('two indexes are filled', connect(cluster, follower)):
+        with other_writes('two indexes are filled', cluster, follower):
             time.sleep(3)
             assert cluster.metric(follower, 'lockstep_service_index_filling')
             stop(leader)
@@ -194,7 +197,7 @@ def long() -> None:
         cluster.start_all(leader)
         wait_for(lambda: connect(cluster, leader).call(ROWS + 'Get', row(key='other')))
         client = connect(cluster, follower)
-        with other_writes('a task deletes the rows', connect(cluster, follower)):
+        with other_writes('a task deletes the rows', cluster, follower):
             assert client.call(ROWS + 'Purge', row(key='k', count=200))
             wait_for(lambda: cluster.post(follower, ROWS + 'Get', {'key': 'k999/999'}).get('code') == 5)
 
