@@ -159,6 +159,10 @@ class OrdersTest(unittest.TestCase):
         save = [LOCKSTEP, 'snapshot', 'save', str(self.folder / 'backup'), '--endpoints', cluster.client_url(name), '--auth-jwt-token']
         self.assertIn('permission denied', run(*save, self.token).stderr)
         self.assertEqual(run(*save, root).returncode, 0)
+        doctor = [LOCKSTEP, 'doctor', cluster.client_url(name)]
+        self.assertIn('ENDPOINTS --auth-jwt-token TOKEN', run(*doctor).stdout)
+        examined = run(*doctor, '--auth-jwt-token', root)
+        self.assertEqual(examined.returncode, 0, examined.stdout + examined.stderr)
 
         cluster.processes[name].send_signal(signal.SIGTERM)
         cluster.processes[name].wait()

@@ -33,14 +33,14 @@ base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
   const base::Result<ClientOptions> client = client_options(flags, named_endpoints(flags));
   if (!client) return base::fail(client.error());
   if (client->endpoints.empty()) return runs::usage_error("name a member: lockstep doctor HOST:PORT");
-  if (flags.has("auth-jwt-token")) return runs::usage_error("doctor does not take --auth-jwt-token; log in with --user");
   for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
   const Timeouts usual;
   DoctorOptions out;
   out.gather = {client->endpoints,
                 client->tls,
                 client->user,
-                {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)}};
+                {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)},
+                client->token};
   // The suggested etcdctl commands repeat only flags: etcdctl reads the variables itself, and rejects a flag whose variable is set.
   for (const std::string_view name : {"cacert", "cert", "key"}) {
     if (flags.has(name)) out.tool.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
@@ -106,7 +106,7 @@ runs::Command doctor_command() {
           {"bundle", "FILE.tar.gz", "also save a support bundle, which contains no keys, values or passwords"},
           runs::kJsonFlag,
           {"write-out", "FORMAT", "`-w json` is the same as --json; other formats are ignored", "", 'w'},
-          {"auth-jwt-token", "TOKEN", "not supported; log in with --user"},
+          {"auth-jwt-token", "TOKEN", "token to authenticate with, instead of --user"},
       }),
       .example = "doctor 127.0.0.1:2379",
       .exit_codes =

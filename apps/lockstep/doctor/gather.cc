@@ -22,6 +22,7 @@ class Gathering {
  public:
   Gathering(BenchWorld& world, const GatherOptions& options, io::tls::Side& pages) : world_(world), options_(options), pages_(pages) {
     login_.use(options.user);
+    if (!login_.has_user() && !options.token.empty()) login_.take_token(options.token);
     has_plain_ = std::any_of(options.endpoints.begin(), options.endpoints.end(),
                              [](const io::Address& address) { return address.security == io::Security::none; });
     for (const io::Address& address : options.endpoints) ask(address, true);

@@ -21,6 +21,7 @@ struct GatherOptions {
   io::real::tls::Settings tls;
   User user;
   Timeouts timeouts;
+  std::string token = {};  // used if there is no user
 };
 
 // Fails if the operator interrupts it or the TLS files are invalid.

@@ -126,7 +126,15 @@ void judge_certificates(const ClusterFacts& facts, Findings& findings) {
 
 void judge_listeners(const ClusterFacts& facts, Findings& findings) {
   judge_open(facts, findings);
-  if (!facts.has_list && !facts.is_closed_standby && !facts.members.empty()) {
+  const bool lacks_list = !facts.has_list && !facts.is_closed_standby && !facts.members.empty();
+  if (lacks_list && service_of(facts) != nullptr) {
+    findings.push_back({Cause::user_needed,
+                        "The service has an authenticator: without credentials, only the metrics of the given endpoints can be checked",
+                        {},
+                        "no endpoint returned the member list",
+                        "Pass a token that the service accepts, or a certificate whose name is in its --admin-names",
+                        {"lockstep doctor ENDPOINTS --auth-jwt-token TOKEN"}});
+  } else if (lacks_list) {
     findings.push_back({Cause::user_needed,
                         "Authentication is enabled: without a user, only the metrics of the given endpoints can be checked",
                         {},
