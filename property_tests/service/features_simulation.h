@@ -64,6 +64,7 @@ struct FeaturesSimulation : lockstep::Simulation<Features> {
     row.set_key(client.pick({"a", "b", "c"}));
     row.mutable_key()->append(std::to_string(client.between(0, 5)));
     row.set_value(client.chance(90) ? client.unique() : client.pick({"fail", "secret", "same", "same"}));
+    if (client.chance(15)) row.mutable_value()->append(300, '.');  // fills the window of a stream
     if (client.chance(30)) row.set_name(client.pick({"x", "y", "z"}));
     return row;
   }

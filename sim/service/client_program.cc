@@ -118,6 +118,9 @@ void ClientProgram::send(const std::string& path, const std::string& request, co
   options.metadata = call_.metadata;
   client_.set_metadata(call_.metadata);
   const auto done = [this](const rpc::Status& status, const std::string& out) { end_call(status, out); };
+  // Only another member than that of the last response can be behind it.
+  const auto time = static_cast<std::uint64_t>(now().count());
+  if (call_.is_stale && node_.world().random.draw("stale read elsewhere", {time}) % 2 == 0) client_.leave_member();
   if (call_.is_stale) return client_.call_stale(path, request, options.deadline, done);
   if (!call_.member) return client_.call(path, request, options.deadline, done);
   channel_ = std::make_unique<rpc::Channel>(world_, client_address(*call_.member), rpc::ChannelOptions(), nullptr);

@@ -60,6 +60,7 @@ class ClientProgram final : public io::sim::Program, private rpc::ClientCall {
   void send(const std::string& path, const std::string& request, const std::string& text);
   void read_stream(const std::string& text);
   void on_message(std::string_view message) override { response_ = message; }
+  void on_metadata(std::string_view name, std::string_view value) override { client_.on_metadata(name, value); }
   void on_status(const rpc::Status& status) override;
   void end_call(const rpc::Status& status, const std::string& response);
   std::uint32_t new_number() { return kFirstAddedNumber + state_.added_count++; }

@@ -72,10 +72,13 @@ void ClientStreams::on_action_end() {
 
 void ClientStreams::keep_reading(Stream& stream) {
   constexpr std::uint64_t kSlowOneIn = 8;
+  constexpr std::uint64_t kStalledOneIn = 32;
   constexpr std::uint64_t kDelayMsMax = 3000;
   const std::uint64_t draw = node_.world().random.draw("stream reader", {stream.id, ++stream.read_count});
   const bool is_slow = now() < plan_.faults_until && draw % kSlowOneIn == 0;
-  const base::Duration delay = std::chrono::milliseconds(is_slow ? io::below(draw, kDelayMsMax) : 0);
+  base::Duration delay = std::chrono::milliseconds(is_slow ? io::below(draw, kDelayMsMax) : 0);
+  // A stream that is blocked until after the faults cannot be repaired by a reconnection.
+  if (is_slow && draw % kStalledOneIn == 0) delay += plan_.faults_until - now();
   stream.reader->read(delay, std::nullopt, [this, &stream](const StreamReader::Event& event) {
     on_event(stream, event);
     if (event.kind == StreamReader::Event::Kind::message) keep_reading(stream);

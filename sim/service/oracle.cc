@@ -194,10 +194,9 @@ void ServiceOracle::check_rejection(OperationName name, const Call& call, const 
   reject({name, call, {}, {}}, "another result than the error of the service's authenticator (" + rpc::to_text(status) + ")");
 }
 
-// A stock client keeps no position.
 void ServiceOracle::note_seen(const OpenCall& open, base::LogIndex index) {
   const bool has_positions = std::any_of(definition_.methods.begin(), definition_.methods.end(), std::mem_fn(&Method::allows_stale));
-  if (has_positions && !open.call.member) states_.advance_to(seen_[open.name.client], index.value());
+  if (has_positions) states_.advance_to(seen_[open.name.client], index.value());
 }
 
 void ServiceOracle::check_stale_read(const OpenCall& open, const Answer& answer) {

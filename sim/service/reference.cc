@@ -316,8 +316,8 @@ std::string Reference::step_text(const Step& step) const {
       return (find_table(definition, step.name)->has_tasks ? "the task " : "the timer ") + row_name(definition, step.name, step.key);
     case Step::Kind::hook: return step.name;
     case Step::Kind::result:
-      return "the result " + find_outbox(definition, step.name)->response_text(step.response) + " of " +
-             row_name(definition, step.name, step.key);
+      return "the result handler of the outbox request " + row_name(definition, step.name, step.key) + " with the response " +
+             find_outbox(definition, step.name)->response_text(step.response);
   }
   return call_text(*step.call);
 }

@@ -58,6 +58,11 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   // Closes the session, if there is one. A later call opens another. Requires: !is_busy().
   void close(std::optional<base::Instant> deadline, Callback done);
 
+  // Takes the position from the metadata of a response, also of a call that was made without this client.
+  void on_metadata(std::string_view name, std::string_view value) override;
+  // The next attempt goes to the next member.
+  void leave_member();
+
   bool is_busy() const { return call_.has_value(); }
   // Empty if there is no session.
   std::string_view session() const { return session_ ? std::string_view(session_->id) : std::string_view(); }
@@ -90,7 +95,6 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void on_connected() override;
   void on_disconnected(const base::Error& why) override;
   void on_message(std::string_view message) override { call_->response = message; }
-  void on_metadata(std::string_view name, std::string_view value) override;
   void on_status(const rpc::Status& status) override;
   void on_timer() override;
 
@@ -100,7 +104,6 @@ class Client final : private rpc::ClientCall, private rpc::ChannelListener, priv
   void on_result(const rpc::Status& status);
   void on_session_opened(const rpc::Status& status);
   void retry(std::string_view failure);
-  void leave_member();
   void on_deadline();
   void finish(rpc::Status status);
 
