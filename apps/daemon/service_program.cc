@@ -63,7 +63,9 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
 base::Status ServiceProgram::add_own_flags(const lockstep::Flags& flags) {
   if (base::Status valid = validate(flags, *this); !valid) return valid;
   own_flags_ = flags;
-  for (const lockstep::detail::FlagDefinition& flag : flags.definitions()) {
+  for (lockstep::detail::FlagDefinition flag : flags.definitions()) {
+    if (flag.is_required) flag.help += " (required)";
+    if (flag.is_secret) flag.help += " (secret)";
     std::string fallback;
     add_own_flag(daemon_flag(flag, fallback));
   }

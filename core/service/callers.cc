@@ -60,6 +60,10 @@ std::string Callers::authenticate(const rpc::CallContext& call, std::string_view
     return bad_authenticator("reads the header \"" + base::to_valid_utf8(forbidden) +
                              "\"; use a lower-case name that begins with `x-`, or ends with `authorization`, `token` or `api-key`");
   }
+  // A handler would copy the name into a message, which could then not be read.
+  if (caller && base::to_valid_utf8(*caller) != *caller) {
+    return answer_of(failure(rpc::StatusCode::unauthenticated, "the caller's name is not UTF-8"));
+  }
   if (caller) return caller->size() <= kVerdictBytesMax ? '\0' + *caller : bad_authenticator("returned a name of more than 1024 bytes");
   // No code may turn a rejection into a success.
   const bool is_valid = caller.error().code >= lockstep::Code::cancelled && caller.error().code <= lockstep::Code::unauthenticated;

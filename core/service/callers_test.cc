@@ -35,6 +35,7 @@ TEST_CASE("a call passes the authenticator before the log, and its handler sees 
   const double applied = cluster.metric(0, "etcd_server_proposals_applied_total");
   for (const char* const method : {"Put", "Get", "Watch", "Feed"}) {
     CHECK_EQ(cluster.run(0, method, row("a")), "UNAUTHENTICATED: wrong token");
+    CHECK_EQ(cluster.run(0, method, row("a"), with_token("of-j\xf6rg")), "UNAUTHENTICATED: lockstep: the caller's name is not UTF-8");
     CHECK_EQ(cluster.run(0, method, row("a"), with_token("no code")), "UNAUTHENTICATED: root");
     CHECK(cluster.run(0, method, row("a"), with_token("throw")).starts_with("INTERNAL: lockstep: the service's authenticator threw"));
     CHECK(cluster.run(0, method, row("a"), with_token("other")).starts_with("INTERNAL: lockstep: the service's authenticator reads"));

@@ -140,7 +140,7 @@ void OutboxSender::on_returned(Attempt& attempt, std::string_view result) {
   const bool is_delivered = result.front() == kDelivered;
   const bool fits = text.size() <= context_.config.max_request_bytes;
   if (is_delivered && fits && term_) {
-    ++response_count_;
+    if (attempt.stage == Stage::calling) ++response_count_;  // a timeout has counted as a failure
     attempt.command = encode_result(name(), {attempt.request.row, text});
     return propose(attempt);
   }
