@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "features.pb.h"
+#include "core/service/features.pb.h"
 #include "lockstep/service.h"
 
 namespace service::testing {
