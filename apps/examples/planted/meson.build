@@ -25,7 +25,7 @@ foreach bug, expected : {
   'features-old-outbox-cursor': ['outboxes', 'long'],
   'features-no-retry': ['outboxes', 'long'],
   'features-key-per-attempt': ['outboxes', 'sim'],
-  'features-request-stays': ['streams', 'long'],
+  'features-request-stays': ['linearizability', 'long'],
   'features-old-entry-stays': ['indexes', 'long'],
   'features-fill-skips-row': ['indexes', 'long'],
   'features-not-unique': ['indexes', 'long'],
