@@ -61,7 +61,7 @@ std::string Callers::authenticate(const rpc::CallContext& call, std::string_view
                              "\"; use a lower-case name that begins with `x-`, or ends with `authorization`, `token` or `api-key`");
   }
   // A handler would copy the name into a message, which could then not be read.
-  if (caller && base::to_valid_utf8(*caller) != *caller) {
+  if (caller && !base::is_utf8(*caller)) {
     return answer_of(failure(rpc::StatusCode::unauthenticated, "the caller's name is not UTF-8"));
   }
   if (caller) return caller->size() <= kVerdictBytesMax ? '\0' + *caller : bad_authenticator("returned a name of more than 1024 bytes");
