@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "core/base/mark.h"
@@ -20,6 +21,7 @@ void Replica::observe_commits() {
 }
 
 void Replica::apply_slice() {
+  is_held_ = false;
   if (is_fenced_) return;
   const io::Slice slice(world_.loop.budget());
   std::uint64_t entries = 0;
@@ -36,6 +38,8 @@ void Replica::apply_slice() {
       break;
     }
     const base::Entry& entry = raft_->log().at(applied_.index.next());
+    is_held_ = apply_gate_ != nullptr && !machine_.is_within_entry() && !admits(entry);
+    if (is_held_) break;
     bytes += entry.bytes().size();
     ++entries;
     apply_one(entry);
@@ -44,7 +48,7 @@ void Replica::apply_slice() {
   if (stopped_) return;
   const bool has_more_readers = reads_.answer(applied_.index, options_.readers_per_turn);
   if (has_more_readers) world_.observer.reached(base::Mark::readers_put_off);
-  if (((applied_.index < may_apply_to() && !is_blocked) || has_more_readers) && !hurry_ && !stopped_) {
+  if (((applied_.index < may_apply_to() && !is_blocked && !is_held_) || has_more_readers) && !hurry_ && !stopped_) {
     hurry_ = true;
     world_.loop.on_next_turn(*this);
   }
@@ -54,6 +58,21 @@ void Replica::apply_slice() {
 base::LogIndex Replica::may_apply_to() const {
   if (incoming_.is_installing()) return applied_.index;  // what comes next here is behind the snapshot
   return std::min(raft_->committed(), raft_->persisted().index);
+}
+
+bool Replica::admits(const base::Entry& entry) {
+  if (entry.kind != base::EntryKind::command) return true;
+  const base::Result<DecodedCommand> command = decode_command(entry.bytes());
+  if (!command) return true;  // begin_entry() reports it
+  std::vector<std::string_view> amendments;
+  for (const base::LogIndex index : amendments_.of(entry.id.index)) {
+    if (index > may_apply_to()) return false;
+    amendments.push_back(decode_command(raft_->log().at(index).bytes())->bytes);
+  }
+  const base::Result<bool> admitted =
+      apply_gate_->admit({{entry.id, command->requester, command->bytes}, amendments, identity_.member, first_new_});
+  if (!admitted) stop(admitted.error());
+  return admitted.value_or(false);
 }
 
 base::Result<Effect> Replica::begin_entry(const base::Entry& entry) {

@@ -138,6 +138,18 @@ base::Status Replica::propose_configuration(raft::Configuration target) {
   return base::fail(base::Code::overloaded, "a membership change or leadership transfer is in progress, or the leader was only just elected");
 }
 
+base::Status Replica::append_amendment(std::string_view command) {
+  ASSERT(is_running());
+  ASSERT(apply_gate_ != nullptr && apply_gate_->amended_entry(command).has_value());
+  if (raft_->role() != raft::Role::leader) return base::fail(base::Code::not_leader, "this member is not the leader");
+  raft::Propose propose{{{base::EntryKind::command, std::make_shared<const std::string>(encode_command({}, command))}}};
+  stamp(propose.items);
+  step(std::move(propose));
+  wake();
+  if (!output_.proposal_refused) return {};
+  return base::fail(base::Code::overloaded, "a leadership transfer is in progress, or too many entries are uncommitted");
+}
+
 base::MemberId Replica::successor(const std::set<base::MemberId>& asked) const {
   return is_running() ? raft_->successor(asked) : base::MemberId::none;
 }
@@ -242,7 +254,7 @@ void Replica::watch_heartbeats() {
 void Replica::watch_disk() {
   // A log may also be full of what nobody commits, since too few of the others have it. To hand over then helps nobody, and breaks off the
   // snapshot that one of them waits for.
-  const bool store_is_behind = durable_.applied < raft_->committed();
+  const bool store_is_behind = durable_.applied < raft_->committed() && !is_held_;
   if (disk_watch_.tick(writer_->write_under_way(), store_is_behind && !gate() && !pace_.rate(), durable_)) return;
   const base::MemberId to = successor();
   if (to == base::MemberId::none) return;  // somebody may answer by the next tick
@@ -271,7 +283,8 @@ void Replica::on_log_written(const raft::Persisted& persisted, std::vector<raft:
   timeline_.reached(Milestone::synced, persisted.last.index, world_.clock.now());
   send(promises);
   step(persisted);
-  if (incoming_.waits_for_log() && !writer_->is_installing() && !is_fenced_) incoming_.install();
+  const bool is_store_named = !writer_->is_installing() && !writer_->has_waiting_store_mark();
+  if (incoming_.waits_for_log() && is_store_named && !is_fenced_) incoming_.install();
   wake();
 }
 
@@ -321,8 +334,12 @@ bool Replica::has_room_for(const raft::Message& message) const {
   if (std::holds_alternative<raft::ForwardedProposal>(message)) return gate_for(0).has_value();
   const auto* append = std::get_if<raft::Append>(&message);
   if (append == nullptr || append->entries.empty() || durable_.applied >= raft_->committed()) return true;
-  return raft_->log().entry_count() < options_.kept_entries_max && raft_->log().size_bytes() < options_.kept_bytes_max;
+  // Only an amendment can release a held entry, and that may come after a whole log of the leader's.
+  const std::uint64_t logs = is_held_ ? 2 : 1;
+  return raft_->log().entry_count() / logs < options_.kept_entries_max && raft_->log().size_bytes() / logs < options_.kept_bytes_max;
 }
+
+bool Replica::passes_held_entry(base::EntryId snapshot_last) const { return is_held_ && snapshot_last.index > applied_.index; }
 
 void Replica::step(const raft::Input& input) {
   output_.clear();
@@ -337,6 +354,10 @@ void Replica::perform() {
   world_.observer.reached(output_.marks);
   if (output_.install) begin_install(*output_.install);
   writer_->add(output_);
+  if (apply_gate_ != nullptr && !output_.entries.empty()) {
+    amendments_.add(output_.entries, *apply_gate_);
+    first_new_ = std::min(first_new_, output_.entries.front().id.index);  // the entries that they replace were never committed
+  }
   for (const base::Entry& entry : output_.entries) world_.observer.on_event(io::Appended{entry.id, entry.kind, entry.bytes()});
   if (!output_.entries.empty()) timeline_.reached(Milestone::appended, output_.entries.back().id.index, world_.clock.now());
   send(output_.messages);
@@ -357,7 +378,10 @@ void Replica::perform() {
 void Replica::send(std::vector<raft::Outbound>& messages) {
   if (messages.empty()) return;
   ASSERT(transport_ != nullptr);
-  for (raft::Outbound& one : messages) transport_->send(one.to, std::move(one.message));
+  for (raft::Outbound& one : messages) {
+    if (apply_gate_ != nullptr) amendments_.limit_commit(one.message);
+    transport_->send(one.to, std::move(one.message));
+  }
   messages.clear();
 }
 
@@ -494,7 +518,8 @@ std::unique_ptr<SnapshotSink> Replica::on_snapshot_offered(base::MemberId from, 
     return nullptr;
   }
   if (is_fenced_) return receive_when_fenced(from, snapshot);
-  if (snapshot.term < raft_->term() || snapshot.last.index <= raft_->committed() || raft_->log().contains(snapshot.last)) {
+  const bool is_in_log = snapshot.last.index <= raft_->committed() || raft_->log().contains(snapshot.last);
+  if (snapshot.term < raft_->term() || (is_in_log && !passes_held_entry(snapshot.last))) {
     // Raft has no use for its state, and says so, or how far it is: the leader would offer it again and again.
     world_.observer.reached(base::Mark::snapshot_declined);
     step(raft::Received{from, snapshot});
@@ -510,13 +535,17 @@ void Replica::on_snapshot_arrived() { wake(); }
 void Replica::take_arrived() {
   const std::optional<IncomingSnapshot::Arrived> what = incoming_.take_arrived();
   if (what) step(raft::Received{what->from, what->snapshot});
-  if (what && is_fenced_ && !incoming_.is_installing()) name_new_store(what->snapshot.last);
+  if (!what || incoming_.is_installing()) return;
+  // A leader may be reading its store for others.
+  const bool is_way_out = passes_held_entry(what->snapshot.last) && raft_->role() != raft::Role::leader;
+  if (is_fenced_ || is_way_out) name_new_store(what->snapshot.last);
 }
 
 // Raft wants it: its log begins behind it from now on.
 void Replica::begin_install(const raft::Snapshot& snapshot) {
   const base::StoreMark store = incoming_.begin_install();
   ASSERT(store.applied == snapshot.last.index);
+  amendments_.truncate_after(base::LogIndex());
   base::LogStart start{snapshot.last, raft::encode(snapshot.configuration)};
   world_.observer.on_event(io::LogReplaced{snapshot.last, start.configuration});
   commit_observed_ = std::max(commit_observed_, snapshot.last.index);

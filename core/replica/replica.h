@@ -24,6 +24,7 @@
 
 #include "core/base/result.h"
 #include "core/raft/raft.h"
+#include "core/replica/amendments.h"
 #include "core/replica/boot.h"
 #include "core/replica/disk_watch.h"
 #include "core/replica/incoming_snapshot.h"
@@ -159,6 +160,13 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // Drops the entries of the damaged WAL segment as soon as the store holds them.
   void drop_damaged_log() { drops_damaged_log_ = true; }
 
+  // --- amendments (amendments.h) ---
+  // The next entry is committed, but the machine's gate or an uncommitted amendment holds it back.
+  bool is_held() const { return is_held_; }
+  // Appends the command to this leader's log at once, however full that is. Nothing waits for it, and it is never forwarded. An error is a
+  // refusal without effect. Requires: started and not stopped.
+  base::Status append_amendment(std::string_view command);
+
   // For tests of size: bytes that propose() adds to the command.
   static std::uint64_t record_overhead_bytes(std::string_view user);
 
@@ -224,12 +232,14 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   void watch_disk();
   void watch_heartbeats();
   bool has_room_for(const raft::Message& message) const;
+  bool passes_held_entry(base::EntryId snapshot_last) const;
   void take_arrived();
   void begin_install(const raft::Snapshot& snapshot);
   void tell_configuration();
   base::LogIndex may_apply_to() const;
   void observe_commits();
   void apply_slice();
+  bool admits(const base::Entry& entry);
   void apply_one(const base::Entry& entry);
   base::Result<Effect> begin_entry(const base::Entry& entry);
   void truncate_log();
@@ -275,6 +285,10 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   std::string response_;                // and the answer to that
   base::StoreMark durable_;           // of the store, as it says
   Timeline timeline_;
+  ApplyGate* apply_gate_ = nullptr;  // the machine's
+  Amendments amendments_;            // empty without a gate
+  base::LogIndex first_new_;         // ApplyGate::Request::first_new
+  bool is_held_ = false;
 
   // Proposals wait for their pace.
   struct PaceTimer final : io::Timer {

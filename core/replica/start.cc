@@ -118,6 +118,9 @@ void Replica::begin(const wal::State& state, std::optional<Booted> log) {
   raft_ = std::make_unique<raft::Raft>(options, std::move(remembered));
   applied_ = {raft_->log().term_at(applied), applied};
   commit_observed_ = applied_.index;
+  first_new_ = last.index.next();
+  apply_gate_ = machine_.apply_gate();
+  if (apply_gate_ != nullptr) amendments_.add(state.entries, *apply_gate_);
   configurations_told_ = raft_->configuration_count();
   is_certain_told_ = raft_->is_configuration_certain();
   proposals_.begin(world_.random.draw("request-id", {}));

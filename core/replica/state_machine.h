@@ -21,6 +21,8 @@
 
 namespace replica {
 
+class ApplyGate;  // amendments.h
+
 // The header of a replicated command (docs/formats/command.md), as the proposer wrote it.
 struct Requester {
   std::uint64_t request_id = 0;     // unique over the proposer's life and among members
@@ -76,6 +78,8 @@ class StateMachine {
   // If this is true, the leader lets stamp() overwrite bytes of each command just before it appends the command to its log.
   virtual bool stamps_commands() const { return false; }
   virtual void stamp(std::span<char> command) { static_cast<void>(command); }
+  // Null if the machine never holds an entry back. Always the same object.
+  virtual ApplyGate* apply_gate() { return nullptr; }
   // Requires: command.id.index == applied().next(). When `response` is not null somebody here waits, and
   // wants the answer appended to it; effects never depend on that. An error is the disk's, never the command's:
   // nothing was applied, nothing is to be answered, and the member must stop.
