@@ -43,6 +43,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     base_lib, api_lib, io_lib, io_tls_lib, io_real_lib, tls_lib, io_recording_lib, wal_lib, sqlite_backend_lib,
     raft_lib, replica_lib, rpc_lib, peer_lib, peer_proto_lib, node_lib, credentials_lib,
     public_lib, sessions_lib, service_lib, service_protocol_lib, service_client_lib, reflection_lib, reflection_messages_lib,
+    crashes_messages_lib,
     cli_lib, flight_files_lib, flight_lib, playback_lib, settings_lib, shell_lib, serve_lib, endpoint_lib, client_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
@@ -50,7 +51,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
   ])
 test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])
 framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
-  'absl_flat_hash_map']
+  'absl_flat_hash_map', 'absl_symbolize']
 
 # The public headers have an include directory of their own, so that a service does not see core/, io/ and sim/.
 public_subdir = 'lockstep/public'

@@ -23,8 +23,9 @@ enum class Level : std::uint32_t {
   lineage = 11,           // the cluster commits a lineage (lineage/lineage.h)
   canonical_bytes = 12,   // services sort the fields of stored messages, and calls have fingerprints (docs/formats/service.md)
   outboxes = 13,          // the result of a service's outbox request
+  crashes = 14,           // a service's cluster can skip an entry whose handler has crashed, and disable that handler
 };
-inline constexpr Level kNewestLevel = Level::outboxes;
+inline constexpr Level kNewestLevel = Level::crashes;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/node/level_list.h"
 #include "core/node/server/options.h"
 #include "core/node/server/peer_service.h"
 #include "core/service/running_service.h"
@@ -16,7 +17,9 @@ class ServiceApplication final : public node::Application {
       : observer_(world.observer),
         options_(std::move(options)),
         schema_(std::move(service)),
-        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level) {}
+        machine_(world, node::store_options(options_.tuning), schema_, options_.config.understood_level, options_.config.build) {
+    machine_.set_observers(options_.handler_watch, options_.on_change);
+  }
 
   std::string_view name() const override { return schema_.definition().name; }
   const node::Config& config() const override { return options_.config; }
@@ -39,10 +42,16 @@ class ServiceApplication final : public node::Application {
   void add_to(node::PeerService& peers) override {
     peers.add_constant(version_path(schema_), std::to_string(schema_.definition().version));
     peers.add(kPeerChangesPath, [this](rpc::UnaryCall& call, std::string_view request) { serve_changes(machine_, call, request); });
+    if (options_.config.understood_level < node::Level::crashes) return;
+    peers.add_ungated(kPeerCrashPath, [this](std::string_view request) {
+      return running_ != nullptr ? running_->crash_recovery().respond(request) : std::nullopt;
+    });
   }
 
   std::unique_ptr<node::RunningApplication> run(const node::MemberParts& parts) override {
-    return std::make_unique<RunningService>(parts, machine_, options_);
+    auto running = std::make_unique<RunningService>(parts, machine_, options_);
+    running_ = running.get();
+    return running;
   }
 
  private:
@@ -50,6 +59,7 @@ class ServiceApplication final : public node::Application {
   const Options options_;
   const Schema schema_;
   Machine machine_;
+  RunningService* running_ = nullptr;  // from run() on; no peer calls after its end
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/node/server/application.h"
+#include "core/service/observers.h"
 #include "io/world.h"
 #include "lockstep/service.h"
 
@@ -19,6 +20,10 @@ struct Options {
   bool has_log_api = false;         // see log_api.h
   // A stream with this much unread output gets no further message.
   std::size_t unread_bytes_max = 64U << 10U;
+
+  bool skips_crashed_entries = true;                 // automatically, if all members agree (crash/judgement.h)
+  std::shared_ptr<HandlerWatch> handler_watch = {};  // null: a crash leaves no record
+  ChangeObserver on_change = {};
 
   // Without a quota, unless the operator sets one.
   static node::Tuning default_tuning();

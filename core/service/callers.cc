@@ -50,6 +50,8 @@ std::string Callers::authenticate(const rpc::CallContext& call, std::string_view
   metadata.wall_time += base::Duration(now.nanoseconds);
   bool has_returned = false;
   const lockstep::Result<std::string> caller = lockstep::detail::run_outside_handlers([&] {
+    // It has no crash record, because disabling it would shut out all clients and operators.
+    const WatchedHandler watched(watch_, {"authenticator", "authenticate_with()"});
     lockstep::Result<std::string> returned = (**authenticator_)(metadata);
     has_returned = true;
     return returned;

@@ -9,6 +9,7 @@
 
 #include "core/node/redaction/redaction.h"
 #include "core/node/request/authenticator.h"
+#include "core/service/observers.h"
 #include "io/world.h"
 #include "lockstep/definition.h"
 
@@ -18,8 +19,8 @@ class Callers final : public node::Authenticator {
  public:
   // `admins` are common names of client certificates, or names that the service's authenticator returns. Without any, every client is an
   // administrator if the service has no authenticator, and none is if it has one.
-  Callers(const io::World& world, const lockstep::detail::Definition& definition, std::vector<std::string> admins)
-      : world_(world), authenticator_(definition.authenticator), admins_(std::move(admins)) {}
+  Callers(const io::World& world, const lockstep::detail::Definition& definition, std::vector<std::string> admins, HandlerWatch* watch)
+      : world_(world), authenticator_(definition.authenticator), admins_(std::move(admins)), watch_(watch) {}
 
   // Returns lockstep::Read::caller, or the error for the client.
   tl::expected<std::string, rpc::Status> identify(const rpc::CallContext& call);
@@ -39,6 +40,7 @@ class Callers final : public node::Authenticator {
   const io::World& world_;
   const std::optional<lockstep::Result<lockstep::Authenticator>>& authenticator_;
   const std::vector<std::string> admins_;
+  HandlerWatch* const watch_;  // may be null
 };
 
 // Keeps all that an authenticator may read out of flight recordings.

@@ -11,10 +11,14 @@ namespace {
 // No protobuf message begins with this byte, because no field has the number zero.
 constexpr char kFingerprintMarker = '\0';
 
+// The author of a CrashCommand.
+constexpr std::uint64_t kByCluster = 1;
+constexpr std::uint64_t kByOperator = 2;
+
 }  // namespace
 
 bool is_service_command(std::string_view bytes) {
-  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::outbox_result;
+  return !bytes.empty() && CommandKind(bytes.front()) >= CommandKind::call && CommandKind(bytes.front()) <= CommandKind::enable;
 }
 
 std::string encode(const Command& command) {
@@ -99,6 +103,37 @@ std::optional<OutboxResult> decode_result(const Command& command) {
   const std::optional<std::uint64_t> size = base::take_varint(payload);
   if (!size || *size > payload.size()) return std::nullopt;
   return OutboxResult{std::string(payload.substr(0, *size)), payload.substr(*size)};
+}
+
+std::string encode_crash_command(const CrashCommand& command) {
+  ASSERT(command.kind >= CommandKind::skip);
+  std::string bytes = encode(Command{command.kind, 0, command.entry.value(), command.handler});
+  base::append_varint(bytes, command.is_by_operator ? kByOperator : kByCluster);
+  base::append_varint(bytes, command.step);
+  base::append_varint(bytes, command.id);
+  for (const std::uint64_t build : command.builds) base::append_varint(bytes, build);
+  return bytes;
+}
+
+std::optional<CrashCommand> decode_crash_command(std::string_view bytes) {
+  const std::optional<Command> outer = decode(bytes);
+  if (!outer || outer->kind < CommandKind::skip || outer->session != 0) return std::nullopt;
+  std::string_view payload = outer->payload;
+  const std::optional<std::uint64_t> author = base::take_varint(payload);
+  const std::optional<std::uint64_t> step = base::take_varint(payload);
+  const std::optional<std::uint64_t> id = base::take_varint(payload);
+  if ((author != kByCluster && author != kByOperator) || !step || !id) return std::nullopt;
+  CrashCommand command{outer->kind, base::LogIndex(outer->number), outer->name, *step, author == kByOperator, *id};
+  while (!payload.empty()) {
+    const std::optional<std::uint64_t> build = base::take_varint(payload);
+    if (!build) return std::nullopt;
+    command.builds.insert(*build);
+  }
+  return command;
+}
+
+bool is_amendment(std::string_view bytes) {
+  return !bytes.empty() && (CommandKind(bytes.front()) == CommandKind::skip || CommandKind(bytes.front()) == CommandKind::retry);
 }
 
 }  // namespace service

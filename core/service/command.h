@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/ids.h"
 #include "core/base/time.h"
 
 namespace service {
@@ -20,6 +22,11 @@ enum class CommandKind : std::uint8_t {
   close_session = 67,  // of `session`
   set_version = 68,    // all members run version `number` of the service `name`; `payload` names the hooks to run
   outbox_result = 69,  // of the outbox `name`, from feature level 13 on
+  // From feature level 14 on, each as a CrashCommand. The first two amend the entry `number` (core/replica/amendments.h).
+  skip = 70,         // the handler of one step fails without running, and its crash is counted
+  retry = 71,        // the member that drew the ID may run the entry again
+  count_crash = 72,  // the handler `name` has crashed outside the log
+  enable = 73,       // forgets the crashes of the handler `name`
 };
 
 // The leader's clocks when it appended the entry.
@@ -62,5 +69,20 @@ struct OutboxResult {
 std::string encode_result(std::string_view outbox, const OutboxResult& result);
 // The result points into the command. nullopt: malformed.
 std::optional<OutboxResult> decode_result(const Command& command);
+
+struct CrashCommand {
+  CommandKind kind = CommandKind::skip;
+  base::LogIndex entry;
+  std::string_view handler;
+  std::uint64_t step = 0;
+  bool is_by_operator = false;
+  std::uint64_t id = 0;                 // of the crash, or of the retry
+  std::set<std::uint64_t> builds = {};  // in which the handler has crashed
+};
+std::string encode_crash_command(const CrashCommand& command);
+// The result points into `bytes`. nullopt: malformed, or of another kind.
+std::optional<CrashCommand> decode_crash_command(std::string_view bytes);
+// A skip or a retry. Only a leader appends one, and none is ever forwarded.
+bool is_amendment(std::string_view bytes);
 
 }  // namespace service

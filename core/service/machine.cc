@@ -17,17 +17,30 @@ namespace service {
 
 using lockstep::detail::FieldOrder;
 
-Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood)
+namespace {
+
+// Also nullopt for a malformed CrashCommand.
+std::optional<Command> decode_checked(std::string_view bytes) {
+  const std::optional<Command> command = decode(bytes);
+  return command && command->kind >= CommandKind::skip && !decode_crash_command(bytes) ? std::nullopt : command;
+}
+
+}  // namespace
+
+Machine::Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
+                 std::string_view build)
     : node::Machine(world, std::move(options), bulk_of),
       schema_(schema),
       understood_(understood),
       reports_(world_, schema.definition()),
-      timer_costs_(schema.table_names().size(), io::kTurnShare) {
+      timer_costs_(schema.table_names().size(), io::kTurnShare),
+      crash_gate_(world_, *this, build) {
   for (const Method& method : schema.definition().methods) requests_.emplace_back(method.request->New());
 }
 
 node::Level Machine::level_of_command(std::uint8_t kind) const {
   if (CommandKind{kind} == CommandKind::outbox_result) return node::Level::outboxes;
+  if (CommandKind{kind} >= CommandKind::skip) return node::Level::crashes;
   return kind == node::kAlarmCommand ? node::Level::alarms : node::Level::first;
 }
 
@@ -39,6 +52,10 @@ std::string_view Machine::name_of_command(std::uint8_t kind) const {
     case CommandKind::close_session: return "SessionClose";
     case CommandKind::set_version: return "ServiceVersionSet";
     case CommandKind::outbox_result: return "OutboxResult";
+    case CommandKind::skip: return "CrashSkip";
+    case CommandKind::retry: return "CrashRetry";
+    case CommandKind::count_crash: return "CrashCount";
+    case CommandKind::enable: return "HandlerEnable";
   }
   return kind == node::kPublishCommand ? "ClusterMemberAttrSet" : kind == node::kAlarmCommand ? "Alarm" : "FeatureLevelSet";
 }
@@ -64,10 +81,11 @@ void Machine::on_store_replaced() {
 void Machine::commit(std::uint16_t method) {
   Header& header = store().header();
   ++header.write_count;
-  store().tables().commit([&](TableId table, std::string_view key, bool is_put, std::uint64_t hash) {
+  store().tables().commit([&](TableId table, std::string_view key, std::optional<std::string_view> value, std::uint64_t hash) {
+    if (on_change_) on_change_(tables().name(table), key, value);
     header.changes = base::mix64(header.changes, hash);
     history_.add(applied().next(), method, table, hash);
-    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, is_put);
+    if (listener_ != nullptr && table < schema_.own_table_count()) listener_->on_changed(table, key, value.has_value());
   });
   for (const std::string& condition : effects_.notified) {
     if (listener_ != nullptr) listener_->on_notified(condition);
@@ -107,7 +125,12 @@ base::Status Machine::execute(const Command& command, std::string_view caller, s
     case CommandKind::outbox_result:
       if (base::Status taken = take_result(rows, command, answer); !taken) return taken;
       break;
+    case CommandKind::skip:
+    case CommandKind::retry: break;  // they have had their effect at the entry that they amend
+    case CommandKind::count_crash: count_crash(rows, *decode_crash_command(applying_command_->bytes)); break;
+    case CommandKind::enable: enable(rows, command.name); break;
   }
+  add_skips(rows);
   if (!rows.status()) return rows.status();
   commit(method);
   if (command.session != 0 && answer.front() != kWaitAnswer && listener_ != nullptr) listener_->on_session_changed(command.session);
@@ -149,7 +172,8 @@ base::Status Machine::check_hooks(const Command& command) const {
 }
 
 bool Machine::is_applicable(std::string_view command) const {
-  if (is_service_command(command)) return check(decode(command)).has_value();
+  if (is_amendment(command)) return false;  // only the leader knows whether its grounds still hold
+  if (is_service_command(command)) return check(decode_checked(command)).has_value();
   return !command.empty() && node::is_applicable_node_command(static_cast<std::uint8_t>(command.front()), command.substr(1), understood_);
 }
 
@@ -175,11 +199,15 @@ base::Result<replica::Effect> Machine::apply(const replica::Command& command, st
   unwanted_answer_.clear();
   std::string& answer = response != nullptr ? *response : unwanted_answer_;
   if (is_service_command(command.bytes)) {
-    const std::optional<Command> decoded = decode(command.bytes);
+    const std::optional<Command> decoded = decode_checked(command.bytes);
     if (base::Status known = check(decoded); !known) return base::fail(known.error());
+    if (base::Status seen = check_skip_was_seen(command.bytes); !seen) return base::fail(seen.error());
     store().header().advance(decoded->stamp.monotonic);
     is_entry_reported_ = command.id.term == led_term_;
+    applying_command_ = &command;
+    step_ = 0;
     const base::Status executed = execute(*decoded, command.requester.user, answer);
+    applying_command_ = nullptr;
     is_entry_reported_ = false;
     if (!executed) return base::fail(executed.error());
     store().write_header();

@@ -1,10 +1,12 @@
 // core/service/machine.h: a service as a node's state machine.
 //
-// machine.cc applies the entries, and machine_handlers.cc runs the user's handlers.
+// machine.cc applies the entries, machine_handlers.cc runs the user's handlers, and machine_crashes.cc keeps those from running that the
+// cluster has skipped or disabled.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,7 +16,10 @@
 #include "core/node/state/machine.h"
 #include "core/service/change_history.h"
 #include "core/service/command.h"
+#include "core/service/crash/crash_tables.h"
+#include "core/service/crash/gate.h"
 #include "core/service/handler_reports.h"
+#include "core/service/observers.h"
 #include "core/service/read_set.h"
 #include "core/service/store.h"
 #include "core/service/transaction.h"
@@ -44,9 +49,17 @@ class MachineListener {
 class Machine final : public node::Machine {
  public:
   // `schema` outlives it.
-  Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood);
+  Machine(const io::World& world, sqlite::BackendOptions options, const Schema& schema, node::Level understood,
+          std::string_view build = {});
 
   void set_listener(MachineListener* listener) { listener_ = listener; }
+  // Either may be null.
+  void set_observers(std::shared_ptr<HandlerWatch> watch, ChangeObserver on_change);
+  const std::shared_ptr<HandlerWatch>& handler_watch() const { return watch_; }
+  CrashGate& crash_gate() { return crash_gate_; }
+  CrashTables crash_tables() const { return {schema_, tables()}; }
+  // False if the handler is disabled, or if this member has died in it and the log does not have that yet.
+  bool may_run_outside_log(std::string_view handler) const;
   // The handlers of this term's entries write their log lines and metrics on this member. A term has one leader, and a restarted member
   // leads no old term, so each entry is reported at most once.
   void set_led_term(base::Term term) { led_term_ = term; }
@@ -87,6 +100,7 @@ class Machine final : public node::Machine {
   bool is_applicable(std::string_view command) const override;
   bool stamps_commands() const override { return true; }
   void stamp(std::span<char> command) override;
+  replica::ApplyGate* apply_gate() override { return &crash_gate_; }
   base::Result<replica::Effect> apply(const replica::Command& command, std::string* response) override;
   replica::Effect apply_empty(base::EntryId id) override;
 
@@ -109,8 +123,18 @@ class Machine final : public node::Machine {
   base::Status take_result(Transaction& rows, const Command& command, std::string& answer);
   base::Status run_method(Transaction& rows, std::size_t method, std::string_view request, lockstep::Write& at, std::string& answer);
   // Runs a handler that no client has called, and logs its failure. Returns whether it has succeeded, failed or must wait.
-  base::Result<lockstep::detail::Outcome> run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view kind, std::string_view name,
-                                                       const std::function<void(lockstep::Write&)>& handler);
+  base::Result<lockstep::detail::Outcome> run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose,
+                                                       const RunningHandler& which, const std::function<void(lockstep::Write&)>& handler);
+
+  // Runs a handler under the watch, unless the cluster has skipped this step. A disabled handler has the outcome `if_disabled`.
+  lockstep::detail::Outcome run_watched(RunningHandler which, const std::function<lockstep::detail::Outcome()>& handler,
+                                        lockstep::detail::Outcome (*if_disabled)());
+  bool is_disabled_now(std::string_view handler) const;
+  base::Status check_skip_was_seen(std::string_view command) const;
+  void add_skips(Transaction& rows);
+  void count_crash(Transaction& rows, const CrashCommand& crash);
+  void enable(Transaction& rows, std::string_view handler);
+
   // Also prepares `effects_` for one handler.
   void describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp);
   void drop_effects();
@@ -130,6 +154,12 @@ class Machine final : public node::Machine {
   ChangeHistory history_;
   bool has_history_ = false;
   std::optional<base::Instant> warned_at_;
+  std::shared_ptr<HandlerWatch> watch_;
+  ChangeObserver on_change_;
+  CrashGate crash_gate_;
+  const replica::Command* applying_command_ = nullptr;  // null: handlers run outside the log
+  std::uint64_t step_ = 0;                              // the position of the running handler in that command
+  std::map<std::uint64_t, std::string> skipped_keys_;   // of its timers, by step
 };
 
 }  // namespace service

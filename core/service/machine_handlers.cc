@@ -17,6 +17,14 @@ namespace service {
 
 using lockstep::detail::Outcome;
 
+namespace {
+
+// What a disabled handler does.
+Outcome refuse_call() { return lockstep::Error{lockstep::Code::failed_precondition, handler_disabled().message}; }
+Outcome wait_until_enabled() { return lockstep::Wait{}; }
+
+}  // namespace
+
 void Machine::describe(lockstep::Write& at, std::string_view caller, const Stamp& stamp) {
   at.caller = caller;
   at.version = static_cast<std::uint32_t>(header().version);
@@ -63,7 +71,9 @@ base::Status Machine::run_method(Transaction& rows, std::size_t method, std::str
   // Only the member that has the call needs its read set.
   const bool tracks_reads = (handler.may_wait || handler.is_stream) && &answer != &unwanted_answer_;
   reads_.clear();
-  const base::Result<Outcome> outcome = rows.run(std::cref(parse_and_run), at, handler.is_write, tracks_reads ? &reads_ : nullptr);
+  const std::string_view kind = !handler.is_write ? "read" : applying_command_ != nullptr ? "write" : "trial";
+  const auto run = [&] { return run_watched({kind, handler.name, at.caller}, std::cref(parse_and_run), refuse_call); };
+  const base::Result<Outcome> outcome = rows.run(std::cref(run), at, handler.is_write, tracks_reads ? &reads_ : nullptr);
   if (!outcome) return base::fail(outcome.error());
   const auto on_wait = [&](const lockstep::Wait& wait) {
     if (!wait.condition.empty()) {
@@ -97,6 +107,7 @@ base::Result<std::string> Machine::read(std::size_t method, std::string& request
 }
 
 base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
+  if (!may_run_outside_log(gauge.name)) return std::nullopt;
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   lockstep::Write at(effects_);
   describe(at, {}, {});
@@ -105,7 +116,7 @@ base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gau
     value = gauge.value();
     return {};
   };
-  const base::Result<Outcome> outcome = rows.run(get_value, at, false);
+  const base::Result<Outcome> outcome = rows.run([&] { return run_watched({"gauge", gauge.name}, get_value, refuse_call); }, at, false);
   if (!outcome) return base::fail(outcome.error());
   return outcome->index() == 0 ? std::optional(value) : std::nullopt;
 }
@@ -149,7 +160,7 @@ base::Result<Machine::Trial> Machine::try_call(std::string_view command, std::st
 
 // --- handlers that no client has called -------------------------------------------------------------
 
-base::Result<Outcome> Machine::run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view kind, std::string_view name,
+base::Result<Outcome> Machine::run_uncalled(Transaction& rows, const Stamp& stamp, std::string_view whose, const RunningHandler& which,
                                             const std::function<void(lockstep::Write&)>& handler) {
   lockstep::Write at(effects_);
   describe(at, {}, stamp);
@@ -158,14 +169,15 @@ base::Result<Outcome> Machine::run_uncalled(Transaction& rows, const Stamp& stam
     handler(at);
     return {};
   };
-  base::Result<Outcome> outcome = rows.run(std::cref(run), at, true);
+  const auto watched_run = [&] { return run_watched(which, std::cref(run), wait_until_enabled); };
+  base::Result<Outcome> outcome = rows.run(std::cref(watched_run), at, true);
   if (!outcome) return outcome;
   if (outcome->index() != 0) drop_effects();
   if (const auto* const error = std::get_if<lockstep::Error>(&*outcome)) {
-    world_.observer.log(io::Level::error, std::string(kind) + " handler failed, and its changes were dropped",
-                        {{"table", name}, {"error", error->message}});
+    world_.observer.log(io::Level::error, std::string(whose) + " handler failed, and its changes were dropped",
+                        {{"table", which.name}, {"error", error->message}});
   }
-  warn_if_slow(name, spent_before);
+  warn_if_slow(which.name, spent_before);
   return outcome;
 }
 
@@ -188,11 +200,15 @@ base::Status Machine::fire_timers(Transaction& rows, const Command& command) {
       if (expired && listener_ != nullptr) listener_->on_session_changed(*expired);
     } else if (table && *table < schema_.own_table_count() && schema_.definition().tables[*table].on_timer) {
       const lockstep::detail::TableDefinition& timers = schema_.definition().tables[*table];
-      const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", due->table,
+      step_ = fired;
+      const RunningHandler which{
+          .kind = timers.has_tasks ? "task" : "timer", .name = due->table, .key = due->key, .key_text = timers.key_text};
+      const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, timers.has_tasks ? "a task's" : "a timer's", which,
                                                          [&](lockstep::Write& at) { timers.on_timer(at, due->key); });
       if (!outcome) return base::fail(outcome.error());
       if (std::holds_alternative<lockstep::Wait>(*outcome)) {
-        rows.set_timer(*table, due->key, header().now + lockstep::detail::kTimerRetryDelay);
+        const bool is_disabled = is_disabled_now(due->table);
+        rows.set_timer(*table, due->key, header().now + (is_disabled ? kDisabledTimerDelay : lockstep::detail::kTimerRetryDelay));
       }
     }
     commit(ChangeHistory::kNoMethod);
@@ -213,13 +229,14 @@ base::Status Machine::set_version(Transaction& rows, const Command& command) {
     if (hook.version <= before) continue;
     store().header().version = hook.version;
     const base::Result<Outcome> outcome =
-        run_uncalled(rows, command.stamp, "a version's", hook.name, find_hook(schema_.definition(), hook.name)->run);
+        run_uncalled(rows, command.stamp, "a version's", {"version", hook.name}, find_hook(schema_.definition(), hook.name)->run);
     if (!outcome) return base::fail(outcome.error());
     if (std::holds_alternative<lockstep::Wait>(*outcome)) {
       world_.observer.log(io::Level::error,
                           "a version's handler used an index that is being filled, and its changes were dropped; start a task instead",
                           {{"handler", hook.name}});
     }
+    ++step_;
     commit(ChangeHistory::kNoMethod);
   }
   store().header().version = command.number;
@@ -239,7 +256,7 @@ base::Status Machine::take_result(Transaction& rows, const Command& command, std
   const std::optional<lockstep::detail::OutboxRow> request = value ? lockstep::detail::decode_outbox_row(*value) : std::nullopt;
   if (!request) return {};
   rows.erase(outbox.table, result.row);
-  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, "an outbox's result", command.name,
+  const base::Result<Outcome> outcome = run_uncalled(rows, command.stamp, "an outbox's result", {"result", command.name},
                                                      [&](lockstep::Write& at) { outbox.on_result(at, request->request, result.response); });
   if (!outcome) return base::fail(outcome.error());
   if (std::holds_alternative<lockstep::Wait>(*outcome)) answer = kWaitAnswer;  // the leader proposes the result again

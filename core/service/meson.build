@@ -2,15 +2,18 @@
 service_protocol_lib = static_library('lockstep_service_protocol', 'protocol.cc', kwargs: library_settings, dependencies: [rpc_dep, public_dep])
 service_protocol_dep = declare_dependency(link_with: service_protocol_lib, dependencies: [rpc_dep, public_dep])
 subdir('reflection')
+subdir('crash')
 
-service_deps = [node_dep, reflection_dep, service_protocol_dep, absl_btree_dep]
+service_deps = [node_dep, reflection_dep, crashes_messages_dep, service_protocol_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
-  'change_history.cc', 'command.cc', 'fingerprint.cc', 'handler_reports.cc', 'header.cc', 'machine.cc', 'machine_handlers.cc',
+  'change_history.cc', 'command.cc', 'fingerprint.cc', 'handler_reports.cc', 'header.cc', 'machine.cc', 'machine_crashes.cc',
+  'machine_handlers.cc',
   'read_set.cc', 'schema.cc', 'sessions.cc', 'store.cc', 'tables.cc', 'transaction.cc', 'validation.cc',
   'call_context.cc', 'callers.cc', 'cursor_stream.cc', 'held_calls.cc', 'live_query.cc', 'methods.cc', 'read_call.cc', 'stream.cc',
   'waiters.cc', 'write_call.cc',
   'application.cc', 'backup.cc', 'divergence_search.cc', 'log_api.cc', 'outbox_sender.cc', 'running_service.cc', 'ticker.cc',
-  'restore/backup_file.cc',
+  'crash/build_monitor.cc', 'crash/crash_service.cc', 'crash/crash_tables.cc', 'crash/gate.cc', 'crash/judgement.cc', 'crash/record.cc',
+  'crash/recovery.cc', 'restore/backup_file.cc',
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
 
@@ -20,7 +23,7 @@ features_dep = declare_dependency(sources: features_proto[1], include_directorie
   link_with: static_library('features', features_proto, dependencies: protobuf_dep, build_by_default: false))
 
 test('service', executable('service_test', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
-  'releases_test.cc', 'restore/backup_file_test.cc', proto_code.process('script.proto', 'releases.proto'),
+  'releases_test.cc', 'crash/judgement_test.cc', 'crash/recovery_test.cc', 'restore/backup_file_test.cc', proto_code.process('script.proto', 'releases.proto'),
   implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)
 
 

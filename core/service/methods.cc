@@ -52,6 +52,10 @@ std::optional<rpc::Status> read_staleness(const rpc::CallContext& call, const Me
 template <typename Call>
 tl::expected<std::string, rpc::Status> admit(CallContext& context, const Call& call, bool is_for_learners) {
   if (context.is_learner && !is_for_learners) return tl::unexpected(status_of(node::ErrorId::not_supported_for_learner));
+  // Only a member that a crashed entry blocks listens before it serves.
+  if (!context.is_serving) {
+    return tl::unexpected(failure(rpc::StatusCode::unavailable, "this member is recovering from a crashed handler; try another"));
+  }
   if (const std::optional<node::ErrorId> refused = check_gates(context, call)) return tl::unexpected(status_of(*refused));
   return context.callers.identify(call);
 }

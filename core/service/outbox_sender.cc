@@ -62,6 +62,7 @@ bool OutboxSender::may_deliver() {
   const Machine& machine = context_.machine;
   // Before the first entry of its term is applied, this member may lack results that are committed.
   if (term_ != machine.backend().applied_term() || machine.alarms().is_active(etcdserverpb::CORRUPT)) return false;
+  if (!machine.may_run_outside_log(name())) return false;
   if (machine.members().level() >= node::Level::outboxes) return true;
   warn("an outbox waits for the cluster's feature level; upgrade, start or remove the members that hold it back", {{"outbox", name()}});
   return false;
@@ -121,9 +122,13 @@ base::Status OutboxSender::start(Request request) {
   Attempt& attempt = attempts_.emplace_back(*this, std::move(request));
   attempt.key = row->key;
   attempt.until = now() + outbox_.options.timeout;
+  RunningHandler which{.kind = "delivery", .name = name(), .may_block = true};
+  which.record = context_.machine.crash_gate().record_for(name(), nullptr, 0);
+  which.record->never_completed_from = CrashRecord::kNoPromise;  // the loop goes on applying entries
   // The thread may outlive this member, so it shares the ownership of the service, which holds the function.
   auto deliver = [service = context_.machine.schema().service(), &outbox = outbox_, bytes = std::move(row->request),
-                  delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}] {
+                  delivery = lockstep::Delivery{attempt.key, attempt.request.attempt}, watch = context_.machine.handler_watch(), which] {
+    const WatchedHandler watched(watch.get(), which);
     const lockstep::Result<std::string> response = lockstep::detail::run_outside_handlers([&] { return outbox.deliver(bytes, delivery); });
     return response ? kDelivered + *response : kNotDelivered + response.error().message.substr(0, kFailureBytesMax);
   };
@@ -167,7 +172,7 @@ void OutboxSender::fail(Attempt& attempt, Stage next, std::string_view why) {
 
 void OutboxSender::propose(Attempt& attempt) {
   attempt.stage = Stage::proposed;
-  const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT);
+  const bool is_paused = context_.machine.alarms().is_active(etcdserverpb::CORRUPT) || context_.machine.crash_tables().is_disabled(name());
   if (is_paused || !context_.replica.propose(attempt.command, {}, 0, attempt)) defer(attempt);
 }
 

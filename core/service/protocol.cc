@@ -42,6 +42,16 @@ rpc::Status foreign_position() {
                  "the position is from another cluster, or from before a restore; drop what you have read, and call again without it");
 }
 
+rpc::Status handler_crashed() {
+  return failure(rpc::StatusCode::internal,
+                 "the handler has crashed on this request, so the cluster has skipped it; see the members' logs");
+}
+
+rpc::Status handler_disabled() {
+  return failure(rpc::StatusCode::failed_precondition,
+                 "this method is disabled because it has crashed twice; deploy a new build, or run `lockstep crashes enable`");
+}
+
 rpc::Status malformed(const google::protobuf::Descriptor& request) {
   return failure(rpc::StatusCode::invalid_argument, "the request is not a valid " + std::string(request.full_name()));
 }

@@ -6,6 +6,8 @@
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup.h"
+#include "core/service/crash/build_monitor.h"
+#include "core/service/crash/crash_service.h"
 #include "core/service/log_api.h"
 #include "core/service/methods.h"
 #include "core/service/reflection/reflection.h"
@@ -54,16 +56,30 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_log_api_(options.has_log_api),
-      callers_(parts.world, machine.schema().definition(), options.admins),
+      callers_(parts.world, machine.schema().definition(), options.admins, machine.handler_watch().get()),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
       version_(service_version(context_, version_path_)),
       observer_(context_),
       ticker_(context_),
-      search_(context_) {
+      search_(context_),
+      crash_recovery_(context_, options.skips_crashed_entries) {
   for (const lockstep::detail::OutboxDefinition& outbox : machine.schema().definition().outboxes) senders_.emplace_back(context_, outbox);
   machine.set_listener(this);
 }
+
+std::vector<std::unique_ptr<node::BackgroundTask>> RunningService::make_tasks() {
+  std::vector<std::unique_ptr<node::BackgroundTask>> tasks;
+  tasks.push_back(std::make_unique<BuildMonitor>(context_));
+  return tasks;
+}
+
+base::Status RunningService::on_serving() {
+  crash_recovery_.on_serving();
+  return {};
+}
+
+void RunningService::add_status(etcdserverpb::StatusResponse& response) { add_crash_errors(context_.machine, crash_recovery_, response); }
 
 void RunningService::on_leader(base::MemberId leader) {
   if (leader == context_.machine.member()) context_.machine.set_led_term(context_.replica.status().term);
@@ -78,7 +94,9 @@ void RunningService::on_applied() {
 }
 
 void RunningService::add_to(node::ClientPort& port) {
+  crash_recovery_.use(port);
   port.add<Methods>(context_);
+  port.add<CrashService>(context_, crash_recovery_);
   if (has_log_api_) port.add<LogApi>(context_);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
@@ -106,6 +124,7 @@ void RunningService::add_metrics(node::MetricsText& text) {
                {{"index", machine.tables().name(index.entries)}});
   }
   for (const OutboxSender& sender : senders_) sender.add_metrics(text);
+  add_crash_metrics(machine, text);
   machine.reports().add_to(text);
   for (const lockstep::detail::Gauge& gauge : definition.gauges) {
     if (context_.is_stopped) return;
@@ -120,6 +139,7 @@ std::unique_ptr<node::BackupSource> RunningService::make_backup(base::EntryId ap
 void RunningService::stop() {
   ticker_.stop();
   search_.stop();
+  crash_recovery_.stop();
   for (OutboxSender& sender : senders_) sender.stop();
   context_.held.stop();
 }

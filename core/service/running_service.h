@@ -11,6 +11,7 @@
 #include "core/node/tracing/request_observer.h"
 #include "core/service/application.h"
 #include "core/service/callers.h"
+#include "core/service/crash/recovery.h"
 #include "core/service/divergence_search.h"
 #include "core/service/outbox_sender.h"
 #include "core/service/ticker.h"
@@ -25,6 +26,8 @@ class RunningService final : public node::RunningApplication, private MachineLis
   // `machine` outlives it.
   RunningService(const node::MemberParts& parts, Machine& machine, const Options& options);
   ~RunningService() override { context_.machine.set_listener(nullptr); }
+
+  CrashRecovery& crash_recovery() { return crash_recovery_; }
 
  private:
   // Requests may contain secrets, so the log and traces get only their methods and sizes.
@@ -41,10 +44,13 @@ class RunningService final : public node::RunningApplication, private MachineLis
   };
 
   node::Context& context() override { return context_; }
-  std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override { return {}; }
+  std::vector<std::unique_ptr<node::BackgroundTask>> make_tasks() override;
   const node::AgreedLevel* own_level() const override { return &version_; }
   node::RequestObserver& request_observer() override { return observer_; }
   void add_to(node::ClientPort& port) override;
+  bool begin_initial_check(io::Completion& done) override { return crash_recovery_.delay_serving(done); }
+  base::Status on_serving() override;
+  void add_status(etcdserverpb::StatusResponse& response) override;
   void on_state_difference(base::MemberId member, base::LogIndex last_equal) override { search_.start(member, last_equal); }
   void add_metrics(node::MetricsText& text) override;
   std::unique_ptr<node::BackupSource> make_backup(base::EntryId applied) override;
@@ -66,6 +72,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   Ticker ticker_;
   std::list<OutboxSender> senders_;  // one for each outbox
   DivergenceSearch search_;
+  CrashRecovery crash_recovery_;
 };
 
 }  // namespace service

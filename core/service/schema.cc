@@ -24,9 +24,9 @@ std::optional<std::size_t> Schema::find_method(std::string_view name) const {
 
 std::vector<std::string> Schema::table_names() const {
   std::vector<std::string> names;
-  names.reserve(definition_.tables.size() + 3);
+  names.reserve(definition_.tables.size() + 5);
   for (const lockstep::detail::TableDefinition& table : definition_.tables) names.push_back(table.name);
-  names.insert(names.end(), {"$deadlines", "$sessions", "$session_timeouts"});
+  names.insert(names.end(), {"$deadlines", "$sessions", "$session_timeouts", "$skipped", "$crashes"});
   return names;
 }
 

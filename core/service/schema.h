@@ -29,11 +29,13 @@ class Schema {
   // The position in definition().methods.
   std::optional<std::size_t> find_method(std::string_view name) const;
 
-  // The service's tables come first, then these three.
+  // The service's tables come first, then these.
   TableId own_table_count() const { return definition_.tables.size(); }
   TableId deadlines() const { return own_table_count(); }             // of all timers: (deadline, table, key) -> nothing
   TableId sessions() const { return own_table_count() + 1; }          // ID -> Session
   TableId session_timeouts() const { return own_table_count() + 2; }  // timers by ID
+  TableId skipped() const { return own_table_count() + 3; }           // see crash/crash_tables.h
+  TableId crashes() const { return own_table_count() + 4; }           // likewise
   std::vector<std::string> table_names() const;
 
   // The error for data of another service, or of a later version. `where` is such as "this data directory".

@@ -117,6 +117,10 @@ std::int64_t Tables::growth(TableId end) const {
 
 std::string_view Tables::key_of(const Change& change) { return decode_row(change.row)->key; }
 
+std::optional<std::string_view> Tables::value_of(const Change& change) {
+  return change.is_put ? std::optional(decode_row(change.row)->value) : std::nullopt;
+}
+
 void Tables::roll_back() {
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();

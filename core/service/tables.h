@@ -57,11 +57,11 @@ class Tables {
   // The rows that the open transaction adds to the tables below `end`, minus those that it erases.
   std::int64_t growth(TableId end) const;
   void roll_back();
-  // Calls `visit(table, key, is_put, hash)` for each change, and passes the new rows to the store. Call it within an entry.
+  // Calls `visit(table, key, value, hash)` for each change, and passes the new rows to the store. Call it within an entry.
   template <typename Visit>
   void commit(const Visit& visit) {
     for (const Change& change : changes_) {
-      visit(change.table, key_of(change), change.is_put, base::hash64(change.row, change.is_put ? 0 : 1));
+      visit(change.table, key_of(change), value_of(change), base::hash64(change.row, change.is_put ? 0 : 1));
     }
     commit();
   }
@@ -86,6 +86,7 @@ class Tables {
   };
 
   static std::string_view key_of(const Change& change);
+  static std::optional<std::string_view> value_of(const Change& change);  // nullopt if it erases the row
   void commit();
 
   sqlite::Backend& backend_;

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "core/service/command.h"
+#include "core/service/crash/record.h"
 #include "core/service/fingerprint.h"
 #include "core/service/header.h"
 #include "lockstep/encoding.h"
@@ -75,6 +76,26 @@ TEST_CASE("an outbox's result and the hooks of a version are those of feature le
   const auto named = service::decode_hooks(service::decode(golden["set_version"]).value().payload);
   REQUIRE(named);
   CHECK(std::tie(named->at(1).version, named->at(1).name) == std::tuple(2U, "index by_owner since(2)"));
+}
+
+TEST_CASE("the commands about crashes, and the name of a crash record, are those of feature level 14") {
+  using service::CommandKind;
+  const base::LogIndex entry(300);
+  Pieces pieces("docs/formats/service.md, feature level 14");
+  pieces.add("skip", service::encode_crash_command({CommandKind::skip, entry, "expiries", 2, true, 77, {5, 1000}}));
+  pieces.add("retry", service::encode_crash_command({CommandKind::retry, entry, {}, 0, false, 77}));
+  pieces.add("count_crash", service::encode_crash_command({CommandKind::count_crash, {}, "Get", 0, false, 77, {5}}));
+  pieces.add("enable", service::encode_crash_command({CommandKind::enable, {}, "Get"}));
+  pieces.add("record", service::path_of({entry, 0xabc, 2, entry.next(), 5, base::hash64("expiries")}).data());
+  check_golden("service-level-14.txt", pieces.text());
+
+  auto golden = Pieces::read(read_golden("service-level-14.txt"));
+  const auto skip = service::decode_crash_command(golden["skip"]);
+  REQUIRE(skip);
+  CHECK(std::tie(skip->entry, skip->handler, skip->step, skip->is_by_operator, skip->id) == std::tuple(entry, "expiries", 2U, true, 77U));
+  CHECK(skip->builds == std::set<std::uint64_t>{5, 1000});
+  CHECK_FALSE(service::decode_crash_command(golden["skip"].substr(0, golden["skip"].size() - 1)));
+  CHECK(service::parse_crash_record(golden["record"].substr(service::kCrashesDirectory.size() + 1)).value().entry == entry);
 }
 
 }  // namespace formats

@@ -92,6 +92,7 @@ base::Status ClientPort::listen_for_metrics() {
 }
 
 base::Status ClientPort::listen() {
+  if (!addresses_.empty()) return {};
   const Config& config = context_.config;
   if (base::Status listening = listen_on(*server_, first_client_addresses(config), client_traffic(config), addresses_); !listening)
     return listening;

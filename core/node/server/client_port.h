@@ -33,7 +33,7 @@ class ClientPort {
 
   // Listens on the addresses that serve only metrics and health. They respond even before the member can serve clients.
   base::Status listen_for_metrics();
-  // Listens on all other addresses.
+  // Listens on all other addresses, unless it does already.
   base::Status listen();
   // Then listens on those that Config::listen_interim has kept closed. May be called again, also after an error.
   base::Status listen_on_deferred();

@@ -1,0 +1,113 @@
+#include "core/service/crash/gate.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/base/assert.h"
+#include "core/base/hash.h"
+#include "core/node/level_list.h"
+
+namespace service {
+
+namespace {
+
+// A lack of file descriptors passes, and the caller asks again.
+base::Result<bool> later_or_failed(const base::Error& error) {
+  if (error.code == base::Code::overloaded) return false;
+  return base::fail(error);
+}
+
+}  // namespace
+
+// Another program may replay this member's recording.
+CrashGate::CrashGate(const io::World& world, const node::Machine& machine, std::string_view build)
+    : world_(world), machine_(machine), build_(world.random.replay_hook().number(base::hash64(build))) {}
+
+base::Result<bool> CrashGate::load() {
+  if (is_loaded_) return true;
+  const base::Result<std::vector<CrashRecord>> all = read_crash_records(world_.disk);
+  if (!all) return later_or_failed(all.error());
+  records_.clear();
+  for (const CrashRecord& record : *all) {
+    never_completed_from_ = std::min(never_completed_from_, record.never_completed_from);
+    if (record.is_of_entry()) {
+      records_.push_back(record);
+      continue;
+    }
+    if (record.build == build_ && std::find(uncounted_.begin(), uncounted_.end(), record) == uncounted_.end()) uncounted_.push_back(record);
+    if (const base::Status removed = remove_crash_record(world_.disk, record); !removed) return later_or_failed(removed.error());
+  }
+  is_loaded_ = true;
+  return true;
+}
+
+const CrashRecord* CrashGate::pending() const {
+  const auto is_ahead = [this](const CrashRecord& record) { return record.entry > machine_.applied(); };
+  const auto found = std::find_if(records_.begin(), records_.end(), is_ahead);
+  return is_loaded_ && found != records_.end() ? &*found : nullptr;
+}
+
+bool CrashGate::has_reached_pending() const { return pending() != nullptr && pending()->entry == held_; }
+
+std::uint64_t CrashGate::retry_id() const { return pending() != nullptr && pending()->entry == retrying_ ? retry_id_ : 0; }
+
+void CrashGate::retry() {
+  ASSERT(pending() != nullptr);
+  if (retry_id() != 0) return;
+  retrying_ = pending()->entry;
+  retry_id_ = world_.random.draw("crash retry", {retrying_.value()}) | 1U;
+}
+
+CrashRecord CrashGate::record_for(std::string_view handler, const replica::Command* command, std::uint64_t step) const {
+  CrashRecord record;
+  record.never_completed_from = std::max(never_completed_from_, machine_.applied().next());
+  record.build = build_;
+  record.handler = base::hash64(handler);
+  if (command == nullptr) return record;
+  record.entry = command->id.index;
+  record.request_id = command->requester.request_id;
+  record.step = step;
+  return record;
+}
+
+std::optional<base::LogIndex> CrashGate::amended_entry(std::string_view command) const {
+  if (!is_amendment(command)) return std::nullopt;
+  const std::optional<CrashCommand> decoded = decode_crash_command(command);
+  return decoded ? std::optional(decoded->entry) : std::nullopt;
+}
+
+base::Result<bool> CrashGate::admit(const Request& request) {
+  if (base::Result<bool> loaded = load(); !loaded || !*loaded) return loaded;
+  // The cluster no longer asks a removed member whether it has applied an entry, so that member must acknowledge none.
+  if (machine_.members().is_removed(request.self)) return false;
+  never_completed_from_ = std::min(never_completed_from_, request.first_new);
+  skips_.clear();
+  for (const std::string_view amendment : request.amendments) {
+    const CrashCommand command = *decode_crash_command(amendment);
+    if (command.kind == CommandKind::skip) skips_.push_back(command);
+  }
+  while (!records_.empty() && records_.front().entry <= request.command.id.index) {
+    if (!is_released(records_.front(), request)) {
+      held_ = request.command.id.index;
+      return false;
+    }
+    if (const base::Status removed = remove_crash_record(world_.disk, records_.front()); !removed) return later_or_failed(removed.error());
+    records_.erase(records_.begin());
+  }
+  return true;
+}
+
+bool CrashGate::is_released(const CrashRecord& record, const Request& request) {
+  if (record.entry < request.command.id.index || record.request_id != request.command.requester.request_id) return true;
+  if (std::any_of(skips_.begin(), skips_.end(), [&](const CrashCommand& skip) { return skip.step == record.step; })) return true;
+  if (record.build != build_) retry();
+  if (retry_id() == 0) return false;
+  // All members have this level before this entry, and below it no leader decides anything.
+  if (machine_.members().level() < node::Level::crashes) return true;
+  return std::any_of(request.amendments.begin(), request.amendments.end(), [this](std::string_view amendment) {
+    const CrashCommand command = *decode_crash_command(amendment);
+    return command.kind == CommandKind::retry && command.id == retry_id_;
+  });
+}
+
+}  // namespace service

@@ -1,0 +1,76 @@
+// core/service/crash/gate.h: keeps a member from running an entry in which it has died (docs/decisions/0020-crashed-handlers.md).
+//
+// Each crash record of an entry is in one of these states:
+//
+//   blocked     The member promises not to run the entry, so a leader may decide to skip it.
+//   retrying    This is another build, or the operator has asked. The member makes no promise, and waits for a `retry` in the log. That
+//               voids its earlier promises: either a `skip` precedes it, or none is based on them.
+//   removed     The log has a `skip` of the record's step or this member's `retry`, or a snapshot has passed the entry.
+//
+// If the process dies, the next one finds the record blocked, or finds none. The entry runs only after the removal is durable.
+//
+// A record of a handler outside the log is removed at once, and is *uncounted* until the log has its crash.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/node/state/machine.h"
+#include "core/replica/amendments.h"
+#include "core/service/command.h"
+#include "core/service/crash/record.h"
+
+namespace service {
+
+class CrashGate final : public replica::ApplyGate {
+ public:
+  // Both references outlive it.
+  CrashGate(const io::World& world, const node::Machine& machine, std::string_view build);
+
+  std::uint64_t build() const { return build_; }
+
+  // Reads the records, unless it has. Returns false if it must be called again later. An error is the disk's.
+  base::Result<bool> load();
+  // The record of the first entry that this member has died in and not passed since. Null if there is none.
+  const CrashRecord* pending() const;
+  // That entry is committed, and is the next one to apply.
+  bool has_reached_pending() const;
+  // Not 0 while the pending record is retrying. The `retry` in the log must have this ID.
+  std::uint64_t retry_id() const;
+  // Requires: pending() is not null.
+  void retry();
+
+  // Crashes of this build outside the log, oldest first.
+  const std::vector<CrashRecord>& uncounted() const { return uncounted_; }
+  void on_counted() { uncounted_.erase(uncounted_.begin()); }
+
+  // --- for the machine ---
+  // The cluster's decisions about the entry that was admitted last. The views last for this turn.
+  const std::vector<CrashCommand>& skips() const { return skips_; }
+  // The record to write if the process dies in this handler now. `command` is null outside the log.
+  CrashRecord record_for(std::string_view handler, const replica::Command* command, std::uint64_t step) const;
+
+  // replica::ApplyGate
+  std::optional<base::LogIndex> amended_entry(std::string_view command) const override;
+  base::Result<bool> admit(const Request& request) override;
+
+ private:
+  bool is_released(const CrashRecord& record, const Request& request);
+
+  const io::World& world_;
+  const node::Machine& machine_;
+  const std::uint64_t build_;
+  bool is_loaded_ = false;
+  std::vector<CrashRecord> records_;  // of entries, sorted
+  std::vector<CrashRecord> uncounted_;
+  // No earlier process of this member has completed an entry from here on.
+  base::LogIndex never_completed_from_ = CrashRecord::kNoPromise;
+  base::LogIndex held_;      // the last entry that a record has held back
+  base::LogIndex retrying_;  // the entry whose record is retrying
+  std::uint64_t retry_id_ = 0;
+  std::vector<CrashCommand> skips_;
+};
+
+}  // namespace service

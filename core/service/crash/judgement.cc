@@ -1,0 +1,77 @@
+#include "core/service/crash/judgement.h"
+
+#include <algorithm>
+
+namespace service {
+
+namespace {
+
+std::string member_text(const ReportedMember& member) { return "member " + to_text(member.id); }
+
+// A member that has died in a later entry has passed this one, even if it is replaying it now.
+bool has_applied(const ReportedMember& member, std::uint64_t entry) {
+  return member.report && (member.report->applied() >= entry || member.report->record().entry() > entry);
+}
+
+// Null unless the member has died in the same entry.
+const lockstep::CrashReport::Record* record_of_entry(const ReportedMember& member, const lockstep::CrashReport::Record& own) {
+  if (!member.report) return nullptr;
+  const lockstep::CrashReport::Record& record = member.report->record();
+  return record.entry() == own.entry() && record.request_id() == own.request_id() ? &record : nullptr;
+}
+
+// Why this member keeps the cluster from skipping the entry automatically; empty if it does not.
+std::string missing_proof(const ReportedMember& member, const lockstep::CrashReport::Record& own) {
+  if (!member.report) return " does not respond, and may have applied the entry";
+  const lockstep::CrashReport::Record* const record = record_of_entry(member, own);
+  if (record == nullptr) return " has not crashed in the entry";
+  if (record->step() != own.step()) return " crashed in another handler of the entry";
+  if (!record->is_first_attempt()) return " may have applied the entry before it crashed in it";
+  if (!member.report->skips_automatically()) return " runs with --skip-crashed-entries=false";
+  return {};
+}
+
+std::optional<CrashJudgement> judge_if_applied(const CrashFacts& facts) {
+  std::optional<CrashJudgement> judgement;
+  for (const ReportedMember& member : facts.members) {
+    if (!has_applied(member, facts.record.entry())) continue;
+    const std::string fact = member_text(member) + " has applied the entry, so nothing is skipped; ";
+    judgement = {CrashJudgement::Kind::applied_elsewhere,
+                 false,
+                 {},
+                 fact + "a learner sends no snapshot, so run a build that does not crash in it, or see `lockstep crashes retry --help`"};
+    if (!member.is_voter) continue;
+    judgement->voter_past_it = member.id;
+    judgement->reason = fact + "this member waits for a snapshot";
+    break;
+  }
+  return judgement;
+}
+
+}  // namespace
+
+CrashJudgement judge_crash(const CrashFacts& facts) {
+  using Kind = CrashJudgement::Kind;
+  if (const std::optional<CrashJudgement> applied = judge_if_applied(facts)) return *applied;
+  if (!facts.has_feature_level) {
+    return {Kind::wait, false, {}, "the entry precedes feature level 14, so it cannot be skipped; run a build that does not crash in it"};
+  }
+  bool operator_skips = false;
+  std::string obstacle = facts.has_membership_change ? "the membership has changed since the entry" : "";
+  for (const ReportedMember& member : facts.members) {
+    const lockstep::CrashReport::Record* const record = record_of_entry(member, facts.record);
+    if (record != nullptr && record->retry_id() != 0)
+      return {Kind::wait, false, {}, member_text(member) + " is about to run the entry again"};
+    operator_skips = operator_skips || (record != nullptr && record->operator_skips());
+    const std::string missing = missing_proof(member, facts.record);
+    if (obstacle.empty() && !missing.empty()) obstacle = member_text(member) + missing;
+  }
+  if (obstacle.empty()) return {Kind::skip, false, {}, {}};
+  if (operator_skips) return {Kind::skip, true, {}, {}};
+  return {Kind::needs_operator,
+          false,
+          {},
+          obstacle + "; start the members that are down, run a build that does not crash in it, or see `lockstep crashes skip --help`"};
+}
+
+}  // namespace service

@@ -1,0 +1,44 @@
+// core/service/crash/judgement.h: decides from the members' reports what becomes of an entry in which a handler has crashed.
+//
+// Only a member that has completed an entry can acknowledge it. So the entry is skipped automatically only if every member that can have run
+// it proves that it never completed it, and promises not to run it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/service/crash/crashes.pb.h"
+
+namespace service {
+
+struct ReportedMember {
+  base::MemberId id;
+  bool is_voter = true;
+  std::optional<lockstep::CrashReport> report;  // nullopt: it has not responded
+};
+
+struct CrashFacts {
+  lockstep::CrashReport::Record record;  // of the judging member, which has reached the entry
+  std::vector<ReportedMember> members;   // all voters and learners, the judging one too
+  bool has_feature_level = false;        // before the entry
+  bool has_membership_change = false;    // after the entry, so `members` may lack one that has run it
+};
+
+struct CrashJudgement {
+  enum class Kind : std::uint8_t {
+    skip,
+    applied_elsewhere,  // nothing is skipped
+    needs_operator,
+    wait,  // not even the operator can skip the entry now
+  };
+  Kind kind = Kind::wait;
+  bool is_by_operator = false;   // of a skip
+  base::MemberId voter_past_it;  // a voter that has applied the entry, if any
+  std::string reason;            // for the operator; empty for a skip
+};
+
+CrashJudgement judge_crash(const CrashFacts& facts);
+
+}  // namespace service

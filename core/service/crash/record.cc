@@ -1,0 +1,71 @@
+#include "core/service/crash/record.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+
+namespace service {
+
+namespace {
+
+constexpr std::string_view kRecordPrefix = "1";  // the format
+constexpr std::size_t kRecordNumbers = 6;
+
+}  // namespace
+
+std::array<char, 128> path_of(const CrashRecord& record) {
+  std::array<char, 128> path{};
+  static_assert(kCrashesDirectory.size() + 1 + kRecordPrefix.size() + kRecordNumbers * 17 < sizeof path);
+  char* end = std::copy(kCrashesDirectory.begin(), kCrashesDirectory.end(), path.data());
+  *end++ = '/';
+  end = std::copy(kRecordPrefix.begin(), kRecordPrefix.end(), end);
+  for (const std::uint64_t number :
+       {record.entry.value(), record.request_id, record.step, record.never_completed_from.value(), record.build, record.handler}) {
+    *end++ = '-';
+    end = std::to_chars(end, end + 16, number, 16).ptr;
+  }
+  return path;
+}
+
+std::optional<CrashRecord> parse_crash_record(std::string_view name) {
+  std::array<std::uint64_t, kRecordNumbers> numbers{};
+  const char* at = name.data() + std::min(name.size(), kRecordPrefix.size());
+  const char* const end = name.data() + name.size();
+  for (std::uint64_t& number : numbers) {
+    if (at != end) at = std::from_chars(at + 1, end, number, 16).ptr;
+  }
+  const CrashRecord record{base::LogIndex(numbers[0]), numbers[1], numbers[2], base::LogIndex(numbers[3]), numbers[4], numbers[5]};
+  // Only the exact spelling is a record.
+  return path_of(record).data() == std::string(kCrashesDirectory) + "/" + std::string(name) ? std::optional(record) : std::nullopt;
+}
+
+base::Result<std::vector<CrashRecord>> read_crash_records(io::Disk& disk) {
+  std::vector<CrashRecord> records;
+  const base::Result<bool> exists = disk.exists(kCrashesDirectory);
+  if (!exists) return base::fail(exists.error());
+  if (!*exists) return records;
+  const base::Result<std::vector<std::string>> names = disk.list(kCrashesDirectory);
+  if (!names) return base::fail(names.error());
+  for (const std::string_view directory : {kCrashesDirectory, std::string_view()}) {
+    if (base::Status synced = disk.sync_directory(directory); !synced) return base::fail(synced.error());
+  }
+  for (const std::string& name : *names) {
+    if (const std::optional<CrashRecord> record = parse_crash_record(name)) records.push_back(*record);
+  }
+  std::sort(records.begin(), records.end());
+  return records;
+}
+
+base::Status write_crash_record(io::Disk& disk, const CrashRecord& record) {
+  if (base::Status made = disk.create_directory(kCrashesDirectory); !made) return made;
+  if (const auto file = disk.open_page_file(path_of(record).data(), io::Open::create); !file) return base::fail(file.error());
+  return {};
+}
+
+base::Status remove_crash_record(io::Disk& disk, const CrashRecord& record) {
+  base::Status removed = disk.remove(path_of(record).data());
+  if (!removed && removed.error().code != base::Code::not_found) return removed;
+  return disk.sync_directory(kCrashesDirectory);
+}
+
+}  // namespace service

@@ -1,0 +1,51 @@
+// core/service/crash/record.h: what a process leaves on its disk when it dies in a handler (docs/formats/service.md#crash-records).
+//
+// A record is an empty file, and its name has all the facts. So it is never torn, and a signal handler can create it.
+//
+// Invariant: while a record exists, its member has completed no entry from `never_completed_from` on, and does not run `entry`. The member
+// removes the record durably before it breaks either promise (gate.h).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/result.h"
+#include "io/disk.h"
+
+namespace service {
+
+inline constexpr std::string_view kCrashesDirectory = "crashes";
+
+struct CrashRecord {
+  static constexpr base::LogIndex kNoPromise{UINT64_MAX};
+
+  base::LogIndex entry;          // 0: the handler ran outside the log, like a read
+  std::uint64_t request_id = 0;  // of the entry's command; it tells the entry from one of another history
+  std::uint64_t step = 0;        // the position of the handler in an entry that runs several
+  base::LogIndex never_completed_from = kNoPromise;
+  std::uint64_t build = 0;    // a hash of node::Config::build
+  std::uint64_t handler = 0;  // a hash of the handler's name
+
+  bool is_of_entry() const { return entry != base::LogIndex(); }
+  // The member has never completed the entry, so it cannot have acknowledged it.
+  bool is_first_attempt() const { return never_completed_from <= entry; }
+  friend auto operator<=>(const CrashRecord&, const CrashRecord&) = default;
+};
+
+// The path within the data directory, ended by a zero. It allocates nothing, so a signal handler may call it.
+std::array<char, 128> path_of(const CrashRecord& record);
+// nullopt: the file is not a record.
+std::optional<CrashRecord> parse_crash_record(std::string_view name);
+
+// The dying process need not sync: without the record, its successor only runs the entry once more.
+base::Status write_crash_record(io::Disk& disk, const CrashRecord& record);
+// The records are sorted, and durable.
+base::Result<std::vector<CrashRecord>> read_crash_records(io::Disk& disk);
+// The removal is durable when this returns.
+base::Status remove_crash_record(io::Disk& disk, const CrashRecord& record);
+
+}  // namespace service
