@@ -68,6 +68,7 @@ json_dep = dependency('nlohmann_json', include_type: 'system')
 cxxopts_dep = dependency('cxxopts', include_type: 'system')
 yaml_dep = dependency('yaml-0.1', include_type: 'system', required: not is_subproject)  # of the server's flags
 absl_btree_dep = dependency('absl_btree', include_type: 'system')
+absl_symbolize_dep = dependency('absl_symbolize', include_type: 'system')
 absl_hash_map_dep = dependency('absl_flat_hash_map', include_type: 'system')
 threads_dep = dependency('threads')
 rapidcheck_dep = cpp.find_library('rapidcheck', required: not is_subproject)  # for lockstep/simulation.h, and for tests

@@ -1,12 +1,10 @@
 #include "apps/daemon/run.h"
 
-#include <link.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,25 +27,12 @@
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/usage.h"
 #include "apps/daemon/settings/values.h"
+#include "apps/runs/executable_id.h"
 #include "io/real/log_fatal.h"
 #include "io/real/log_target.h"
 
 namespace shell {
 namespace {
-
-// A hash of the executable's ELF notes, which include the linker's build ID. LOCKSTEP_BUILD does not cover a service's own code.
-std::string build_id() {
-  std::string notes;
-  const auto read_notes = [](dl_phdr_info* object, std::size_t /*size*/, void* out) {
-    for (const auto& segment : std::span(object->dlpi_phdr, object->dlpi_phnum)) {
-      const auto* const bytes = reinterpret_cast<const char*>(object->dlpi_addr + segment.p_vaddr);  // NOLINT(performance-no-int-to-ptr)
-      if (segment.p_type == PT_NOTE) static_cast<std::string*>(out)->append(bytes, segment.p_memsz);
-    }
-    return 1;  // the executable comes first
-  };
-  dl_iterate_phdr(read_notes, &notes);
-  return base::to_text(base::hash128(notes));
-}
 
 // etcd logs this message for a failed start, whatever the cause.
 std::string_view start_failed(const Program& program) { return program.is_etcd() ? "discovery failed" : "the member cannot start"; }
@@ -159,7 +144,7 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   }
 
   member->config.process = std::make_shared<ProcessFiles>("/proc/", options.data_directory);
-  member->config.build = build_id();
+  member->config.build = runs::executable_id();
   base::Result<int> signal = 0;
   bool was_ready = false;
   for (bool needs_start = true; needs_start;) {

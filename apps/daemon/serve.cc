@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/run.h"
 #include "apps/daemon/service_program.h"
 #include "apps/flight/replay/replay_command.h"
@@ -38,6 +39,7 @@ int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFact
   if (!arguments.empty() && arguments.front() == "replay") {
     return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
   }
+  program.use_monitor(std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::log));
   const int exit_code = shell::run(program, arguments);
   // A delivery function that still runs may use the variables of main(), and any library's static state.
   if (io::real::has_running_calls()) {

@@ -1,9 +1,11 @@
 #include "apps/daemon/service_program.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_flags.h"
 #include "apps/daemon/settings/options.h"
 #include "core/base/text.h"
@@ -50,6 +52,13 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
   add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
                                     "let administrators read the replicated log, which holds every write request; the simulator's "
                                     "`drive` command needs it"}});
+  add_flags_after(
+      "self-repair",
+      {{"skip-crashed-entries", Kind::boolean, Support::used, "true",
+        "let the cluster fail a request or drop a timer by itself if its handler has crashed on every member in the first "
+        "attempt; otherwise an operator decides"},
+       {"handler-timeout", Kind::duration, Support::used, "0s",
+        "end the process if a handler runs for this long, and count that as a crash of the handler; at least 100ms; 0: no limit"}});
   if (has_authenticator_) {
     set_help("admin-names",
              "comma-separated names of the authenticated callers, or common names of client certificates, that may change the cluster and "
@@ -117,9 +126,24 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   if (filled && !is_replay) filled = check_service(settings);
   if (!filled) return tl::unexpected(filled.error());
   if (!are_variables_set_) are_variables_set_ = !is_replay;
-  const bool has_log_api = boolean_of(settings, "enable-log-api");
-  member.make_application = [this, has_log_api, names = std::move(*admins)](const io::World& world, const node::Config& config) {
-    return service::make_application(world, make_service_(), {.config = config, .admins = names, .has_log_api = has_log_api});
+  const base::Duration handler_timeout = duration_of(settings, "handler-timeout");
+  if (handler_timeout != base::Duration() && handler_timeout < std::chrono::milliseconds(100)) {
+    return refuse(ExitCode::failed, "--handler-timeout must be at least 100ms, or 0 for no limit");
+  }
+  service::Options options;
+  options.admins = std::move(*admins);
+  options.has_log_api = boolean_of(settings, "enable-log-api");
+  options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");
+  options.handler_watch = monitor_;
+  member.make_application = [this, options, handler_timeout, directory = member.options.data_directory](const io::World& world,
+                                                                                                        const node::Config& config) {
+    if (monitor_ != nullptr) {
+      monitor_->record_in(directory);
+      monitor_->start_watchdog(handler_timeout);
+    }
+    service::Options own = options;
+    own.config = config;
+    return service::make_application(world, make_service_(), std::move(own));
   };
   return member;
 }

@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "apps/daemon/settings/program.h"
 #include "lockstep/service.h"
 
 namespace shell {
+
+class HandlerMonitor;
 
 class ServiceProgram final : public Program {
  public:
@@ -18,6 +21,9 @@ class ServiceProgram final : public Program {
 
   // `invalid` says what the service's author must change. Call it at most once, before any settings are parsed.
   base::Status add_own_flags(const lockstep::Flags& flags);
+
+  // Members run their handlers under it. Without one, a crash in a handler is like any other.
+  void use_monitor(std::shared_ptr<HandlerMonitor> monitor) { monitor_ = std::move(monitor); }
 
   std::string usage() const override;
   std::string version_text() const override;
@@ -31,6 +37,7 @@ class ServiceProgram final : public Program {
   const bool has_authenticator_;
   const lockstep::ServiceFactory make_service_;
   lockstep::Flags own_flags_;
+  std::shared_ptr<HandlerMonitor> monitor_;
   // Other threads may read the variables from the first start on, and a process never changes its settings.
   mutable bool are_variables_set_ = false;
 };

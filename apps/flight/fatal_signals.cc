@@ -4,7 +4,6 @@
 
 #include <atomic>
 
-#include "core/base/assert.h"
 #include "core/base/failed_assertion.h"
 
 namespace flight {
@@ -20,21 +19,32 @@ struct FatalSignal {
   struct sigaction before {};
 };
 FatalSignal fatal_signals[] = {{SIGABRT, "SIGABRT"}, {SIGSEGV, "SIGSEGV"}, {SIGBUS, "SIGBUS"}, {SIGFPE, "SIGFPE"}, {SIGILL, "SIGILL"}};
-std::atomic<CrashListener*> crash_listener = nullptr;
+std::atomic<FatalSignals*> innermost_signals = nullptr;
+const void* fatal_signal_frame = nullptr;
 
 void restore_handlers() {
   for (const FatalSignal& one : fatal_signals) ::sigaction(one.number, &one.before, nullptr);
 }
 
-void on_fatal_signal(int number, siginfo_t* info, void* /*context*/) {
+}  // namespace
+
+const void* FatalSignals::signal_frame() { return fatal_signal_frame; }
+
+void FatalSignals::notify(std::string_view text, bool is_from_outside) const {
+  if (outer_ != nullptr) outer_->notify(text, is_from_outside);
+  listener_.on_crash(text, is_from_outside);
+}
+
+void FatalSignals::on_signal(int number, siginfo_t* info, void* /*context*/) {
   const bool is_sent = info->si_code <= 0;
-  if (CrashListener* const listener = crash_listener.exchange(nullptr)) {
+  if (const FatalSignals* const signals = innermost_signals.exchange(nullptr)) {
+    fatal_signal_frame = __builtin_return_address(0);
     ::alarm(kCrashHandlerSeconds);
     std::string_view text = base::failed_assertion();
     for (const FatalSignal& one : fatal_signals) {
       if (one.number == number && text.empty()) text = one.name;
     }
-    listener->on_crash(text, is_sent && info->si_pid != ::getpid());
+    signals->notify(text, is_sent && info->si_pid != ::getpid());
     ::alarm(0);  // a core dump may take longer
   } else {
     ::sleep(kCrashHandlerSeconds);  // another thread has crashed first, and will end the process
@@ -43,23 +53,22 @@ void on_fatal_signal(int number, siginfo_t* info, void* /*context*/) {
   if (is_sent) static_cast<void>(::raise(number));  // a real fault recurs when the handler returns
 }
 
-}  // namespace
-
-FatalSignals::FatalSignals(CrashListener& listener) : stack_(kSignalStackBytes) {
-  const CrashListener* const other = crash_listener.exchange(&listener);
-  ASSERT(other == nullptr);
+FatalSignals::FatalSignals(CrashListener& listener) : listener_(listener), outer_(innermost_signals.exchange(this)) {
+  if (outer_ != nullptr) return;
+  stack_.resize(kSignalStackBytes);
   const stack_t stack{.ss_sp = stack_.data(), .ss_flags = 0, .ss_size = stack_.size()};
   ::sigaltstack(&stack, &stack_before_);
   struct sigaction action {};
-  action.sa_sigaction = on_fatal_signal;
+  action.sa_sigaction = on_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   for (FatalSignal& one : fatal_signals) ::sigaction(one.number, &action, &one.before);
 }
 
 FatalSignals::~FatalSignals() {
+  innermost_signals = outer_;
+  if (outer_ != nullptr) return;
   restore_handlers();
   ::sigaltstack(&stack_before_, nullptr);
-  crash_listener = nullptr;
 }
 
 }  // namespace flight

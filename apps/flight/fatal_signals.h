@@ -17,7 +17,8 @@ class CrashListener {
   ~CrashListener() = default;
 };
 
-// Only one instance may exist at a time. Stack overflows are handled only on the thread that created it.
+// Instances nest, and the listeners are called in the order of their creation. Stack overflows are handled only on the thread that created
+// the first one.
 class FatalSignals {
  public:
   explicit FatalSignals(CrashListener& listener);
@@ -25,7 +26,15 @@ class FatalSignals {
   FatalSignals& operator=(const FatalSignals&) = delete;
   ~FatalSignals();
 
+  // For a listener: the return address of the signal handler, which precedes the crashed code in a stack trace.
+  static const void* signal_frame();
+
  private:
+  static void on_signal(int number, siginfo_t* info, void* context);
+  void notify(std::string_view text, bool is_from_outside) const;
+
+  CrashListener& listener_;
+  FatalSignals* const outer_;  // null: this one has installed the handlers
   std::vector<char> stack_;
   stack_t stack_before_{};
 };

@@ -105,6 +105,7 @@ base::Status Recorder::begin(const MemberFiles& files) {
   current.path = path_;
   Head& head = current.head = options_.head;
   head.began = {real_.world.clock.wall_now().nanoseconds - real_.world.clock.now().since_start().count()};
+  head.executable = real_.config.build;
   head.has_finder = real_.finder != nullptr;
   head.files = files.files;
   if (base::Status linked = disk_.link_into(current); !linked) return linked;

@@ -48,6 +48,7 @@ std::optional<Head> head_of(const json& all) {
                         read_field(all, "has_fillers", Type::boolean, head.has_placeholders) &&
                         read_field(all, "flags", Type::object, flags) && read_field(all, "files", Type::array, files);
   if (!is_whole) return std::nullopt;
+  static_cast<void>(read_field(all, "executable", Type::string, head.executable));
   if (all.contains("service") &&
       !(read_field(all, "service", Type::string, head.service) && read_field(all, "program", Type::string, head.program)))
     return std::nullopt;
@@ -145,6 +146,7 @@ base::Status write_head(const std::string& path, const Head& head) {
               {"has_fillers", head.has_placeholders},
               {"flags", head.flags},
               {"files", json::array()}};
+  if (!head.executable.empty()) all["executable"] = head.executable;
   if (!head.service.empty()) {
     all["service"] = head.service;
     all["program"] = head.program;

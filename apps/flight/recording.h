@@ -30,9 +30,10 @@ struct KeptFile {
 
 struct Head {
   std::string build;
-  std::string member;   // its name
-  std::string service;  // the full name of a user's service; empty for lockstepd
-  std::string program;  // the executable of that service
+  std::string executable;  // runs::executable_id(); empty in recordings of earlier releases
+  std::string member;      // its name
+  std::string service;     // the full name of a user's service; empty for lockstepd
+  std::string program;     // the executable of that service
   base::WallTime began;
   std::map<std::string, std::string, std::less<>> flags;  // the flags that were set, without secrets
   std::string default_host;

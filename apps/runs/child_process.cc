@@ -35,6 +35,8 @@ struct ParentLink::Shared {
 namespace {
 
 constexpr std::chrono::milliseconds kWatchInterval(250);
+constexpr int kLastWordsTimeoutMs = 3000;
+constexpr int kLastReadsMax = 32;  // more than a full pipe and a stack trace
 constexpr double kRunLimitFactor = 30;
 
 [[noreturn]] void exit_without_child() {
@@ -185,6 +187,15 @@ bool ChildProcess::is_sleeping() const {
 
 void ChildProcess::end_as_hung(std::string why) {
   hang_ = std::move(why);
+  // A service's simulator names the handler that it is in when it is aborted. It needs no core dump for that.
+  const rlimit no_core{};
+  prlimit(pid_, RLIMIT_CORE, &no_core, nullptr);
+  const std::size_t said_before = errors_.text().size();
+  kill(pid_, SIGABRT);
+  pollfd errors{errors_.fd(), POLLIN, 0};
+  for (int reads = 0; reads < kLastReadsMax && errors_.fd() >= 0 && ::poll(&errors, 1, kLastWordsTimeoutMs) > 0; ++reads) errors_.read();
+  const std::string words = last_words(std::string_view(errors_.text()).substr(std::min(said_before, errors_.text().size())));
+  if (words.starts_with("the handler ")) hang_ += ": " + words;
   kill(pid_, SIGKILL);
   reap();
 }

@@ -4,6 +4,7 @@
 
 #include "apps/runs/arguments.h"
 #include "apps/runs/command_table.h"
+#include "apps/runs/executable_id.h"
 
 namespace runs {
 
@@ -14,6 +15,8 @@ CommandTable table_of(const Program& program) {
 }
 
 }  // namespace
+
+std::string trace_build(const Program& program) { return program.runs_etcd ? program.build : program.build + ", executable " + executable_id(); }
 
 bool is_command(std::string_view word) {
   const Program none;

@@ -24,6 +24,9 @@ struct Program {
   std::map<std::string, unsigned> weights = {};
 };
 
+// The `build` of a trace. For a service it also identifies the executable, which has the user's code.
+std::string trace_build(const Program& program);
+
 // `sim`, `campaign`, `merge`, `replay`, `shrink`, `report` or `compare`.
 bool is_command(std::string_view word);
 // One line for each of them. run() also answers `--help`, `COMMAND --help` and `help COMMAND`.

@@ -155,7 +155,7 @@ class Totals final : public ReportListener {
     std::error_code ignored;  // write_file() reports a directory that cannot be made
     std::filesystem::create_directories(arguments_.traces, ignored);
     std::string path = arguments_.traces + "/" + arguments_.scenario + "-" + name_of(report.seed) + ".trace.json";
-    const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, program_.build};
+    const sim::Trace trace{scenario_.draw_plan(report.seed), report.outcome.verdict, report.outcome.digest, trace_build(program_)};
     const base::Status written = write_file(path, sim::encode(trace));
     if (written) return path;
     std::fprintf(stderr, "%s: %s\n", program_.name.c_str(), written.error().detail.c_str());

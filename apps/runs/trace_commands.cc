@@ -23,6 +23,12 @@ class Progress final : public sim::ShrinkProgress {
   }
 };
 
+std::string cause_of_other_digest(const Program& program, const sim::Trace& trace) {
+  if (program.runs_etcd || trace.build != trace_build(program)) return "differs from the recorded run; a different build may have written the trace";
+  return "differs from the recorded run, which this executable made, so the code is not deterministic: a handler, an action or a fake may "
+         "use a clock, a random number, an address, the environment, or a variable that outlives a run";
+}
+
 }  // namespace
 
 int run_replay(const Program& program, const Arguments& arguments) {
@@ -52,7 +58,7 @@ int run_replay(const Program& program, const Arguments& arguments) {
     print_verdict("replayed", report.outcome.verdict);
     const bool is_same = report.outcome.digest == trace->digest;
     std::printf("digest %s: %s\n", base::to_text(report.outcome.digest).c_str(),
-                is_same ? "identical to the recorded run, bit for bit" : "differs from the recorded run; a different build may have written the trace");
+                is_same ? "identical to the recorded run, bit for bit" : cause_of_other_digest(program, *trace).c_str());
   }
   return report.outcome.verdict.is_failure() ? 1 : 0;
 }
@@ -67,7 +73,7 @@ int run_shrink(const Program& program, const Arguments& arguments) {
     return refuse(program, {base::Code::invalid, arguments.file + ": this run does not fail in this build, so there is nothing to shrink"});
   }
   Progress progress;
-  const sim::Trace failing{trace->plan, before.outcome.verdict, before.outcome.digest, program.build};
+  const sim::Trace failing{trace->plan, before.outcome.verdict, before.outcome.digest, trace_build(program)};
   const SmallerTrace shrunk = shrink_isolated(scenario, failing, {arguments.runs_max, 0, arguments.hang_seconds}, &progress);
   const sim::Trace& smaller = shrunk.trace;
   if (const base::Status written = write_file(arguments.output, sim::encode(smaller)); !written) return refuse(program, written.error());

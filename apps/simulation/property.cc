@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <ostream>
 #include <sstream>
 #include <string>
@@ -11,6 +13,7 @@
 #include <rapidcheck/detail/TestListenerAdapter.h>
 #include <rapidcheck/state.h>
 
+#include "apps/daemon/handlers/handler_monitor.h"
 #include "io/sim/decisions.h"
 #include "lockstep/simulation.h"
 #include "sim/service/draw.h"
@@ -61,7 +64,15 @@ class StartAction final : public Command {
 }  // namespace
 
 std::string find_counterexample(const Workload& given, int test_count) {
-  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given);
+  rc::detail::TestParams parameters = rc::detail::configuration().testParams;
+  parameters.maxSuccess = test_count;
+  const std::string how_to_repeat = "To repeat this test, set RC_PARAMS=seed=" + std::to_string(parameters.seed) + "\n";
+  // Tests may run on several threads at once, and a process has one monitor.
+  static std::mutex monitor_mutex;
+  const std::unique_lock has_monitor(monitor_mutex, std::try_to_lock);
+  std::optional<shell::HandlerMonitor> monitor;
+  if (has_monitor) monitor.emplace(shell::HandlerMonitor::Output::standard_error, how_to_repeat).start_watchdog({});
+  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, monitor ? &*monitor : nullptr);
   if (!workload) return workload.error().detail;
   if (test_count < 1) return "find_counterexample() needs a test count of at least 1";
   std::string failure;  // rapidcheck keeps each failing test as the smallest so far, so the last one counts
@@ -77,8 +88,6 @@ std::string find_counterexample(const Workload& given, int test_count) {
     if (run.verdict().is_failure()) failure = run.verdict().oracle + ": " + run.verdict().message + "\n" + run.history();
     RC_ASSERT(!run.verdict().is_failure());
   };
-  rc::detail::TestParams parameters = rc::detail::configuration().testParams;
-  parameters.maxSuccess = test_count;
   rc::detail::TestListenerAdapter silent;
   const rc::detail::TestResult result = rc::detail::checkTestable(property, rc::detail::TestMetadata(), parameters, silent);
   if (result.is<rc::detail::SuccessResult>()) return {};
@@ -87,7 +96,7 @@ std::string find_counterexample(const Workload& given, int test_count) {
     rc::detail::printResultMessage(result, message);
     return message.str();
   }
-  return failure + "To repeat this test, set RC_PARAMS=seed=" + std::to_string(parameters.seed) + "\n";
+  return failure + how_to_repeat;
 }
 
 }  // namespace lockstep::detail

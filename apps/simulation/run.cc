@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <string>
 
+#include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_program.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/command_table.h"
@@ -16,7 +17,8 @@ namespace lockstep::detail {
 
 int run_simulation(const Workload& given, int argc, char** argv) {
   const std::string name = argc > 0 ? argv[0] : "simulation";  // with its path, so that printed commands can be pasted
-  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given);
+  shell::HandlerMonitor monitor(shell::HandlerMonitor::Output::standard_error);
+  const base::Result<sim::service::Workload> workload = sim::service::Workload::make(given, &monitor);
   if (!workload) {
     std::fprintf(stderr, "%s: %s\n", name.c_str(), workload.error().detail.c_str());
     return 2;
@@ -26,7 +28,7 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   }
   runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
   // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.
-  program.weights = {{"mixed", 12}, {"cluster", 12}, {"rot", 1}, {"checks", 2}, {"renewal", 2}, {"lineage", 2}};
+  program.weights = {{"mixed", 12}, {"cluster", 12}, {"rot", 1}, {"checks", 2}, {"renewal", 2}, {"lineage", 2}, {"crashes", 1}};
   const std::string about = "Tests " + workload->definition().name + " in a deterministic simulator, and against running members.";
   const shell::ServiceProgram daemon(name, workload->definition().name, workload->definition().version, workload->make_service);
   const runs::CommandGroup real{

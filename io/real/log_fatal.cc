@@ -53,16 +53,24 @@ FatalLog::~FatalLog() {
 }
 
 void FatalLog::write(std::string_view message, std::string_view error) const {
-  const base::WallTime now{std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
   const LogField field{"error", error};
+  write(Level::fatal, message, std::span(&field, 1));
+}
+
+void FatalLog::write(Level level, std::string_view message, std::span<const LogField> fields) const {
+  const base::WallTime now{std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count()};
   std::string line;
-  append_line(line, format_, {Level::fatal, now, caller_, message, std::span(&field, 1)});
-  writer_->write(Level::fatal, line);
+  append_line(line, format_, {level, now, caller_, message, fields});
+  writer_->write(level, line);
   static_cast<void>(writer_->flush(std::chrono::seconds(1)));
 }
 
 void log_fatal(std::string_view message, std::string_view error) {
   if (const FatalLog* const log = process_log) log->write(message, error);
+}
+
+void log_from_any_thread(Level level, std::string_view message, std::span<const LogField> fields) {
+  if (const FatalLog* const log = process_log) log->write(level, message, fields);
 }
 
 }  // namespace io::real

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -21,7 +22,9 @@ class FatalLog {
   FatalLog(const FatalLog&) = delete;
   FatalLog& operator=(const FatalLog&) = delete;
 
-  // A line of level fatal. Waits up to a second until it is written.
+  // Waits up to a second until the line is written.
+  void write(Level level, std::string_view message, std::span<const LogField> fields) const;
+  // A line of level fatal.
   void write(std::string_view message, std::string_view error) const;
 
  private:
@@ -30,7 +33,8 @@ class FatalLog {
   const std::string caller_;
 };
 
-// Has no effect without a FatalLog.
+// Both have no effect without a FatalLog.
 void log_fatal(std::string_view message, std::string_view error);
+void log_from_any_thread(Level level, std::string_view message, std::span<const LogField> fields);
 
 }  // namespace io::real

@@ -107,7 +107,8 @@ TABLE = {
     'apps/daemon/process': ['apps/daemon/settings'],
     'apps/flight/replay': ['apps/daemon/settings', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
-    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/process', 'apps/flight/replay', 'core/service'],
+    'apps/daemon/handlers': ['apps/flight', 'core/service'],
+    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'core/service'],
     'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/client': ['core/service', 'io/real'],

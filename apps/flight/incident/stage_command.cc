@@ -50,7 +50,7 @@ base::Result<int> stage_with(const runs::Program& program, const StageHooks& hoo
     const sim::Outcome outcome = runs::run_isolated(scenario, plan).outcome;
     const bool is_found = fails_like(incident_logs->front(), outcome.verdict);
     if (seed > 1 && !is_found) continue;
-    const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, program.build}));
+    const base::Status written = runs::write_file(*to, sim::encode({plan, outcome.verdict, outcome.digest, runs::trace_build(program)}));
     if (!written) return base::fail(written.error());
     if (!is_found) continue;
     std::printf("seed %s fails: %s\nshrink it with: %s shrink %s -o smaller.trace.json\n", std::to_string(seed).c_str(),

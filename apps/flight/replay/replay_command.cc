@@ -8,6 +8,7 @@
 
 #include "apps/flight/replay/arguments.h"
 #include "apps/flight/replay/player.h"
+#include "apps/runs/executable_id.h"
 #include "core/base/report_text.h"
 #include "io/real/log_line.h"
 
@@ -30,6 +31,12 @@ base::Result<int> debug(const Program& program, const runs::Flags& flags, const 
 // A second replay distinguishes nondeterministic code from a recording that does not fit the code.
 std::string cause_of_difference(const Program& program, const flight::Recording& recording, const Played& first) {
   if (recording.head.build != LOCKSTEP_BUILD) return "It was recorded by " + recording.head.build + ", and this is " LOCKSTEP_BUILD ".";
+  if (!program.is_etcd() && recording.head.executable == runs::executable_id()) {
+    return "This executable has made the recording, so the service is probably not deterministic: a handler may use a clock, a random "
+           "number, an address, a secret flag, or a variable outside the tables. Its simulator finds most of these.";
+  }
+  if (!program.is_etcd() && !recording.head.executable.empty())
+    return "Another executable has made the recording; replay it with that one.";
   const base::Result<Played> second = play(program, recording, {});
   if (!second || second->words != first.words)
     return "A second replay ends differently, so the server's code reads an input that was not recorded.";

@@ -177,7 +177,7 @@ class Shard {
       return;
     }
     const std::filesystem::path trace = finding_file(directory_, cause.id, kTraceSuffix);
-    write(trace, sim::encode({plan, verdict, outcome.digest, program_.build}));
+    write(trace, sim::encode({plan, verdict, outcome.digest, trace_build(program_)}));
     const Finding& finding = results_.findings[cause.id] = {.cause = cause.text,
                                                             .verdict = std::string(sim::to_text(verdict.kind)),
                                                             .oracle = verdict.oracle,

@@ -1,0 +1,71 @@
+// apps/daemon/handlers/handler_monitor.h: names the handler in which this process crashes or is stuck, and writes its crash record.
+//
+// The thread that crashes writes the record first, and only then touches anything that the crash may have broken. If there is a watchdog
+// thread, that one writes the report, because the other may have been interrupted inside the allocator.
+#pragma once
+
+#include <pthread.h>
+#include <semaphore.h>
+
+#include <atomic>
+#include <csignal>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+#include "apps/daemon/handlers/handler_report.h"
+#include "apps/flight/fatal_signals.h"
+#include "core/base/time.h"
+#include "core/service/observers.h"
+#include "io/real/descriptor.h"
+
+namespace shell {
+
+// Only one may exist at a time. The thread that creates it runs all handlers that may not block.
+class HandlerMonitor final : public service::HandlerWatch, private flight::CrashListener {
+ public:
+  enum class Output : bool { log, standard_error };
+
+  // `advice` follows a report on the standard error.
+  explicit HandlerMonitor(Output output, std::string advice = {});
+  ~HandlerMonitor() override;
+
+  // Crash records go into this data directory from now on.
+  void record_in(const std::string& data_directory);
+  // Starts a thread that reports a handler after five seconds. With a `limit`, one that runs for longer counts as crashed. Later calls have
+  // no effect.
+  void start_watchdog(base::Duration limit);
+
+  void enter(const service::RunningHandler& handler) override;
+  void leave() override;
+
+ private:
+  void on_crash(std::string_view text, bool is_from_outside) override;
+  static void on_watchdog_signal(int number);
+  void write_record(const service::RunningHandler& handler) const;
+  void publish_report();
+  void write_report() const;
+  void watch(base::Duration limit);
+  void interrupt(std::uint64_t run, HandlerReport::Event event);
+
+  const Output output_;
+  const std::string advice_;
+  const pthread_t loop_thread_ = ::pthread_self();
+  io::real::Descriptor directory_;
+  std::atomic<std::uint64_t> runs_ = 0;  // counts each enter() and leave() of the loop's thread, so it is odd within a handler
+
+  // What the watchdog wants of the loop's thread, if that is still in this run.
+  std::atomic<std::uint64_t> interrupted_run_ = 0;
+  std::atomic<HandlerReport::Event> interruption_ = HandlerReport::Event::is_slow;
+
+  HandlerReport report_;
+  sem_t report_filled_{};
+  sem_t report_written_{};
+  std::atomic<bool> is_stopping_ = false;
+  std::thread watchdog_;
+  flight::FatalSignals signals_{*this};
+};
+
+}  // namespace shell
