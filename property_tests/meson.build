@@ -87,6 +87,7 @@ subdir('fuzz')
 # The flight recorder of real members.
 subdir('flight')
 subdir('service')
+subdir('crashes')
 subdir('campaign')
 
 # The page of a report in a headless browser, which ./test --nightly installs. A good build has no broken promise to show: a service

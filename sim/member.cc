@@ -94,6 +94,7 @@ std::unique_ptr<io::sim::Program> Member::start(Node& node) {
   is_ready_ = false;
   is_syncing_ = false;
   is_stopping_ = has_ended_ = needs_restart_ = false;
+  if (std::exchange(dies_at_, std::nullopt)) failed_.reset();
   if (course_.is_inspecting) return course_.tenant.start_inspection(node, number_, *this, course_.findings);
   if (!gone_) course_.oracles.on_start(name());
   tell(StoryKind::started, std::to_string(node.incarnation()));
@@ -129,6 +130,7 @@ void Member::on_event(std::string_view node, VirtualTime, const io::Event& event
 }
 
 void Member::on_repair(RepairEvent event, std::string_view step) {
+  if (dies_at_) return;
   ++course_.repair_steps[std::string(step)];
   course_.oracles.calm().on_late_fault();
   if (course_.recovery != nullptr) course_.recovery->on_broken(number_);
@@ -147,6 +149,7 @@ void Member::on_restart_permitted() {
 }
 
 void Member::on_ready() {
+  if (dies_at_) return;
   if (!course_.is_inspecting) course_.oracles.fence().on_ready(name());
   is_ready_ = true;
   if (course_.recovery != nullptr) course_.recovery->on_ready(number_);
@@ -183,7 +186,21 @@ void Member::look_at_turn() {
                           Subject{{}, name(), {}});
 }
 
+void Member::crash_handler() {
+  dies_at_ = node_.die();
+  course_.oracles.on_handler_crash(name());
+  course_.oracles.calm().on_late_fault();
+  const std::uint64_t incarnation = node_.incarnation();
+  course_.sim.after(*dies_at_ - course_.sim.now(), [this, incarnation] {
+    if (!node_.is_up() || node_.incarnation() != incarnation) return;
+    tell(StoryKind::crashed, "a handler crashed");
+    end_process();
+    restart_after(course_.sim.decisions().between("restart-after-handler-crash", {number_, incarnation}, {}, kRestartAfterFailure));
+  });
+}
+
 void Member::after_turn() {
+  if (dies_at_) return node_.is_up() ? node_.host().pause_until(*dies_at_ + base::Duration(1)) : void();
   look_at_turn();
   if (gone_ && failed_) {
     is_turned_away_ = is_turned_away_ || failed_->code == base::Code::invalid;

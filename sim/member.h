@@ -73,6 +73,9 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   // Between turns: sees to a process that has ended itself, and to a crash that waits for its moment.
   void after_turn();
 
+  // As Machines::crash_handler().
+  void crash_handler();
+
   // What happens to one machine; `action` outlives the member. Requires: not an action on links.
   void begin(const Action& action);
 
@@ -150,6 +153,7 @@ class Member final : private io::sim::ProgramFactory, private io::sim::ObserverL
   bool is_syncing_ = false;
   bool is_stopping_ = false;  // its process was asked to end
   bool has_ended_ = false;    // and has
+  std::optional<io::sim::VirtualTime> dies_at_;  // a handler has crashed; what its process still reports does not count
   io::sim::VirtualTime stops_until_;  // then it is killed
   base::Duration stopped_for_{};
   bool needs_restart_ = false;  // for its repair, or as planned

@@ -184,6 +184,8 @@ class Engine final : private Truth, private Machines {
     });
   }
 
+  void crash_handler(std::uint32_t machine) override { members_[machine]->crash_handler(); }
+
   void kill_client(std::uint32_t client, base::Duration down) override {
     sim_.after({}, [this, client, down] {
       if (!clients_[client]->is_up()) return;

@@ -63,6 +63,9 @@ class Machines {
   // What runs there ends, and nobody starts it again: its member was removed, whether it has heard of that or not.
   virtual void retire(std::uint32_t machine) = 0;
 
+  // Within a turn of that member: one of its handlers crashes, so the rest of the turn has no effect. A supervisor starts it again.
+  virtual void crash_handler(std::uint32_t /*machine*/) {}
+
   // Of a client's machine: the process ends, and another one starts there after this time. Not if it is down already.
   virtual void kill_client(std::uint32_t client, base::Duration down) = 0;
   // It executes nothing for a while.

@@ -59,6 +59,12 @@ CrashReport Node::crash(CrashKind kind, AsFault counts) {
   return report;
 }
 
+VirtualTime Node::die() {
+  ASSERT(host_.is_in_turn());
+  world_->life().is_dead = true;
+  return host_.instant();
+}
+
 void Node::shut_down() {
   ASSERT(is_up_);
   program_.reset();

@@ -70,6 +70,9 @@ class Node final {
   // Between turns only. First the I/O is dead, then the program is destroyed. Who built something on world()
   // by hand destroys it before restart(). Requires: up.
   CrashReport crash(CrashKind kind, AsFault counts = AsFault::yes);
+  // Within a turn: the process dies here. The rest of the turn has no effect. Returns the time of death, until which the caller pauses the
+  // host, and at which it calls crash().
+  VirtualTime die();
   // Ends the program while its I/O still works, then the process. Requires: up.
   void shut_down();
   // Requires: down, and nothing made by the old world is left.

@@ -49,7 +49,7 @@ void CommittedLog::on_committed(std::string_view name, base::LogIndex& committed
 }
 
 void CommittedLog::on_applied(std::string_view name, base::LogIndex committed, base::EntryId id) {
-  if (id.index <= committed && is_committed(id)) return;
+  if (id.index <= committed && is_committed(id)) return listener_ != nullptr ? listener_->on_applied(name, id.index) : void();
   findings_.safety(kName, "member " + std::string(name) + " applied " + entry_text(id) + " without having committed it, up to index " +
                               base::to_text(committed));
 }

@@ -24,6 +24,8 @@ namespace sim {
 class CommittedListener {
  public:
   virtual void on_committed(const base::Entry& entry) = 0;
+  // Each time that a member has applied a committed entry.
+  virtual void on_applied(std::string_view /*member*/, base::LogIndex /*index*/) {}
 
  protected:
   ~CommittedListener() = default;

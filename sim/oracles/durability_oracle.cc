@@ -68,7 +68,8 @@ void DurabilityOracle::on_started(std::string_view name, Member& member, const i
   if (wrote.store.applied < wrote.last.index) {
     accuse(name, "truncated its WAL through " + entry_text(wrote.last) + ", but its store is only at " + store_text(wrote.store));
   }
-  if (!wrote.is_reset && member.is_fenced && member.generation < wrote.store.generation) {
+  if (!wrote.is_reset && (member.is_fenced || member.has_crashed_handler) && member.generation < wrote.store.generation) {
+    member.store_switch = Write{std::string(wrote.file), wrote.offset, std::string(wrote.bytes), {}, {}, false, wrote.store};
     member.generation = wrote.store.generation;
     if (!truth_.is_store_durable(name, wrote.store.generation)) accuse(name, "named the store " + store_text(wrote.store) + " in its WAL before that store was fully durable");
   }
@@ -131,6 +132,7 @@ void DurabilityOracle::adopt(Member& member) {
 
 void DurabilityOracle::on_installed(std::string_view name, Member& member, const base::StoreMark& store) {
   settle(name, member);
+  if (member.store_switch && member.store_switch->store == store && is_durable(name, *member.store_switch)) member.named = store;
   if (member.named != store) accuse(name, "installed the store " + store_text(store) + " before its WAL durably named that store");
 }
 

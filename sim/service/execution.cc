@@ -137,6 +137,7 @@ Execution run_handler(Definition& definition, Tables& tables, const Moment& mome
 Execution execute(lockstep::Service& service, Tables& tables, const Moment& moment, const Call& call) {
   Definition& definition = lockstep::detail::definition_of(service);
   const lockstep::detail::Method& method = *find_method(definition, call.method->name);
+  const ::service::WatchedHandler watched(moment.watch, {method.is_write ? "write" : "read", method.name, call.caller, moment.entry});
   if (!method.cursor) {
     return run_handler(definition, tables, moment, call.caller, method.is_write,
                        [&](lockstep::Write& at, std::string& response) { return method.handler(at, *call.request, response); });

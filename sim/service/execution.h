@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/service/observers.h"
 #include "lockstep/service.h"
 #include "sim/service/call.h"
 #include "sim/service/rows.h"
@@ -20,6 +21,10 @@ struct Moment {
   lockstep::Time now = {};
   lockstep::Duration wall_time{};
   std::uint64_t origin = 0;  // lockstep::detail::Effects::origin
+
+  // For the report of a crash.
+  base::LogIndex entry = {};  // the last one that the reference has reached
+  ::service::HandlerWatch* watch = nullptr;
 };
 
 // The part of a forward scan that a handler has looked at.

@@ -14,15 +14,33 @@ namespace sim::service {
 
 namespace {
 
+// Passes each handler of one process to the simulator's own watch, and lets it crash.
+class ProcessWatch final : public ::service::HandlerWatch {
+ public:
+  ProcessWatch(::service::HandlerWatch* outer, const MemberEvents& events, io::Disk& disk) : outer_(outer), events_(events), disk_(disk) {}
+
+  void enter(const ::service::RunningHandler& handler) override {
+    running_ = &handler;
+    is_dead_ = is_dead_ || events_.crashes(handler, disk_);
+    if (outer_ != nullptr) outer_->enter(handler);
+  }
+  void leave() override {
+    if (outer_ != nullptr) outer_->leave();
+    if (!is_dead_) events_.on_returned(*running_);
+  }
+
+ private:
+  ::service::HandlerWatch* const outer_;
+  const MemberEvents& events_;
+  io::Disk& disk_;
+  const ::service::RunningHandler* running_ = nullptr;
+  bool is_dead_ = false;  // the rest of its last turn has no effect
+};
+
 class ServiceMember final : public MemberSetup {
  public:
-  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::unique_ptr<Outside> outside,
-                std::function<void()> on_damaged)
-      : workload_(workload),
-        settings_(std::move(settings)),
-        version_(version),
-        outside_(std::move(outside)),
-        on_damaged_(std::move(on_damaged)) {}
+  ServiceMember(const Workload& workload, Settings settings, std::uint32_t version, std::unique_ptr<Outside> outside, MemberEvents events)
+      : workload_(workload), settings_(std::move(settings)), version_(version), outside_(std::move(outside)), events_(std::move(events)) {}
 
   std::unique_ptr<node::Application> make_application(const io::World& world) const override {
     const bool is_previous = version_ < workload_.definition().version && workload_.make_previous;
@@ -35,22 +53,31 @@ class ServiceMember final : public MemberSetup {
     ::service::Options options = settings_.options;
     if (definition.authenticator) options.admins = {std::string(kAdministrator)};
     options.config.tools = std::make_shared<SimulatedTools>();
+    // The replay of a recording must not count twice.
+    if (!world.random.replay_hook().is_replaying()) {
+      options.handler_watch = watch_;
+      options.on_change = events_.on_change;
+    }
     return ::service::make_application(world, std::move(service), std::move(options));
   }
 
-  const io::World& world(const io::World& machine) override { return outside_->wrap(machine); }
+  const io::World& world(const io::World& machine) override {
+    watch_ = std::make_shared<ProcessWatch>(workload_.watch(), events_, machine.disk);
+    return outside_->wrap(machine);
+  }
   std::shared_ptr<io::Redaction> draw_redaction(io::Random& /*chance*/) const override {
     return workload_.definition().authenticator ? std::make_shared<::service::CredentialRedaction>() : nullptr;
   }
   CertificateOf certificates() const override { return caller_name; }
-  void on_damaged() override { on_damaged_(); }
+  void on_damaged() override { events_.on_damaged(); }
 
  private:
   const Workload& workload_;
   const Settings settings_;
   const std::uint32_t version_;
   const std::unique_ptr<Outside> outside_;
-  const std::function<void()> on_damaged_;
+  const MemberEvents events_;
+  std::shared_ptr<ProcessWatch> watch_;  // from world() on
 };
 
 }  // namespace
@@ -74,8 +101,8 @@ Levels versions_of(const Workload& workload) {
 }
 
 std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
-                                            std::unique_ptr<Outside> outside, std::function<void()> on_damaged) {
-  return std::make_unique<ServiceMember>(workload, std::move(settings), version, std::move(outside), std::move(on_damaged));
+                                            std::unique_ptr<Outside> outside, MemberEvents events) {
+  return std::make_unique<ServiceMember>(workload, std::move(settings), version, std::move(outside), std::move(events));
 }
 
 std::string caller_name(std::uint32_t client) { return "c" + std::to_string(client); }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "core/service/observers.h"
 #include "sim/node/scenario/member_setup.h"
 #include "sim/node/scenario/upgrades.h"
 #include "sim/service/outside.h"
@@ -14,13 +15,22 @@
 
 namespace sim::service {
 
+// What one process reports to its run.
+struct MemberEvents {
+  std::function<void()> on_damaged;  // as MemberSetup::on_damaged()
+  ::service::ChangeObserver on_change;
+  // As HandlerBugs::strike(), before each handler.
+  std::function<bool(const ::service::RunningHandler& handler, io::Disk& disk)> crashes;
+  std::function<void(const ::service::RunningHandler& handler)> on_returned;
+};
+
 // The versions of the service. The oldest is that of the previous release. Without one it is the version before the service's own, if there
 // is any: that build is the same service without the methods of the new version.
 Levels versions_of(const Workload& workload);
 
 // `version` is the oldest or the newest. Client N has a certificate with the name `cN`. `workload` outlives the result.
 std::unique_ptr<MemberSetup> set_up_service(const Workload& workload, Settings settings, std::uint32_t version,
-                                            std::unique_ptr<Outside> outside, std::function<void()> on_damaged);
+                                            std::unique_ptr<Outside> outside, MemberEvents events);
 
 std::string caller_name(std::uint32_t client);
 

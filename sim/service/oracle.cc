@@ -11,6 +11,7 @@
 #include "sim/oracles/progress.h"
 #include "sim/report/words.h"
 #include "sim/service/action_run.h"
+#include "sim/service/crash_oracle.h"
 
 namespace sim::service {
 
@@ -52,6 +53,7 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
   if (oracle == kLinearizability) return "every response is that of a single copy of the service, at some moment during the call";
   if (oracle == kRetries) return "a write takes effect at most once, however often its client retries it";
   if (oracle == kTimers) return "a timer fires, and never before its duration has passed";
+  if (oracle == CrashOracle::kName) return CrashOracle::kPromise;
   if (oracle == StreamCheck::kName) return StreamCheck::kPromise;
   if (oracle == OutboxOracle::kName) return OutboxOracle::kPromise;
   return oracle == ActionRun::kName ? ActionRun::kPromise : Reference::promise(oracle);
@@ -59,18 +61,19 @@ std::string_view ServiceOracle::promise(std::string_view oracle) {
 
 // --- the log ----------------------------------------------------------------------------------------
 
-void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now) {
+void ServiceOracle::on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips) {
   check_progress(now);
   const base::LogIndex index = entry.id.index;
   const Subject subject{.index = index};
   const base::Duration appended_after = log_.empty() ? base::Duration() : log_.back().appended_after;
-  Committed& committed = log_.emplace_back(Committed{replay_.apply(entry), appended_after, now});
+  Committed& committed = log_.emplace_back(Committed{replay_.apply(entry, std::move(skips)), appended_after, now});
   const Replay::Effect& effect = committed.effect;
   ++counts_[count_name(effect.fate)];
   states_.add(effect.changes, reference_.moment, now);
   if (is_simulated_) outboxes_.on_committed(index, effect, now);
   if (effect.result) ++counts_["outbox_results"];
   had_corrupt_alarm_ = had_corrupt_alarm_ || replay_.has_alarm(etcdserverpb::CORRUPT);
+  for (std::string& handler : replay_.disabled()) ever_disabled_.insert(std::move(handler));
   if (!effect.problem.empty()) findings_.safety(kLinearizability, "entry " + base::to_text(index) + " " + effect.problem, subject);
   if (effect.fate == Replay::Fate::without_session) writes_[key_of(effect.call)].without_session = index;
   if (effect.fate == Replay::Fate::executed) {
@@ -173,6 +176,9 @@ bool ServiceOracle::on_ended(std::uint32_t client, const rpc::Status& status, co
   const Answer answer{static_cast<std::uint8_t>(status.code), response};
   if (open.call.rejection) {
     check_rejection(open.name, open.call, status);
+  } else if (open.call.method->is_write && (status == ::service::handler_crashed() || status == ::service::handler_disabled())) {
+    check_write(open, answer);
+    return false;  // no action expects these
   } else if (status.message.starts_with("lockstep: ")) {
     reject(open, "an error that no fault explains (" + rpc::to_text(status) + ")");
   } else if (open.call.method->is_write) {
@@ -233,6 +239,7 @@ bool ServiceOracle::is_unknown(const OpenCall& open, const rpc::Status& status) 
   if (status == ::service::session_expired()) {
     return open.call.method->is_write && !open.call.rejection && writes_.at(key_of(open.call)).without_session > open.committed_before;
   }
+  if (status == ::service::handler_disabled()) return !open.call.method->is_write && ever_disabled_.contains(open.call.method->name);
   if (status == ::service::status_of(node::ErrorId::corrupt)) return had_corrupt_alarm_;
   if (status == ::service::status_of(node::ErrorId::no_space)) {
     const auto fills_disk = [](const Action& action) { return action.kind == ActionKind::disk_full; };

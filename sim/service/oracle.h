@@ -62,7 +62,8 @@ class ServiceOracle {
         is_simulated_(members == Members::simulated),
         reference_(workload, is_simulated_ ? std::optional(plan.seed) : std::nullopt, findings, counts_) {}
 
-  void on_committed(const base::Entry& entry, base::Duration now);
+  // `skips` as for Replay::apply().
+  void on_committed(const base::Entry& entry, base::Duration now, std::vector<::service::CrashCommand> skips = {});
   // A client makes one call at a time.
   void on_called(OperationName name, const Call& call, base::Duration now);
   // Whether the entries so far justify this end of the client's call.
@@ -153,6 +154,7 @@ class ServiceOracle {
   std::map<std::uint32_t, OpenCall> calls_;  // by client
   std::map<WriteKey, EqualWrites> writes_;
   bool had_corrupt_alarm_ = false;
+  std::set<std::string> ever_disabled_;               // handlers
   base::Duration faults_until_ = plan_.faults_until;  // or the last late fault or moment with an active alarm
   std::optional<Stall> stall_;                        // reported at the end, when the engine knows whether the cluster had to recover
 };

@@ -82,6 +82,7 @@ Reference::Reference(const Workload& workload, std::optional<std::uint64_t> seed
       model_(workload.make_model ? workload.make_model() : nullptr),
       has_maps_(declares_map(*google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(workload.definition().name)->file())) {
   counts_.merge(workload.probes());
+  moment.watch = workload.watch();
 }
 
 Execution Reference::fire(const std::string& table, const std::string& key) {
@@ -149,6 +150,8 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
     case Step::Kind::timer: {
       const lockstep::detail::TableDefinition* const timers = find_table(definition, step.name);
       if (timers == nullptr) break;
+      const std::string_view kind = timers->has_tasks ? "task" : "timer";
+      const ::service::WatchedHandler watched(moment.watch, {kind, step.name, {}, moment.entry, step.key, timers->key_text});
       Execution execution = run_without_row(service, tables, step, [&](lockstep::Write& at) { timers->on_timer(at, step.key); });
       const lockstep::Time retry = moment.now + lockstep::detail::kTimerRetryDelay;
       if (execution.waits_for) execution.changes.push_back({step.name, step.key, lockstep::detail::encode(retry)});
@@ -157,6 +160,7 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
     case Step::Kind::hook: {
       const lockstep::detail::Hook* const hook = find_hook(definition, step.name);
       if (hook == nullptr) break;
+      const ::service::WatchedHandler watched(moment.watch, {"version", step.name, {}, moment.entry});
       Execution execution = execute_uncalled(service, tables, moment, hook->run);
       if (execution.waits_for) execution.bug = "a version's handler uses an index that is being filled; start a task instead";
       return execution;
@@ -165,6 +169,7 @@ std::optional<Execution> Reference::run(lockstep::Service& service, Tables& tabl
       const lockstep::detail::OutboxDefinition* const outbox = find_outbox(definition, step.name);
       const std::optional<std::string> row = find_row(tables, step.name, step.key);
       if (outbox == nullptr || !row) break;
+      const ::service::WatchedHandler watched(moment.watch, {"result", step.name, {}, moment.entry});
       const std::string request = lockstep::detail::decode_outbox_row(*row)->request;
       Execution execution =
           run_without_row(service, tables, step, [&](lockstep::Write& at) { outbox->on_result(at, request, step.response); });
@@ -302,6 +307,7 @@ void Reference::check_state(const Step& step, const Execution& own) {
 
 bool Reference::holds(const Check& check) {
   bool result = false;
+  const ::service::WatchedHandler watched(moment.watch, {"predicate", check.name, {}, moment.entry});
   const Execution execution =
       execute_reader(*service_, tables_, moment, [&](const lockstep::Read& at) { result = check.holds(*service_, at, fakes_); });
   if (!execution.bug.empty()) report(kInvariants, "the predicate \"" + check.name + "\" failed: " + execution.bug);

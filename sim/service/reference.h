@@ -58,9 +58,8 @@ class Reference {
   // requests the fakes have not seen.
   Reference(const Workload& workload, std::optional<std::uint64_t> seed, Findings& findings, Counts& counts);
 
-  // The caller sets these before each step.
+  // The caller sets it before each step.
   Moment moment;
-  base::LogIndex entry;  // for findings
 
   // What the call would do now. It changes nothing.
   Execution trial(const Call& call) { return execute(*service_, tables_, moment, call); }
@@ -78,6 +77,9 @@ class Reference {
   Execution take_result(const std::string& outbox, const std::string& row, const std::string& response) {
     return perform(Step{Step::Kind::result, nullptr, outbox, row, response});
   }
+
+  // Changes rows as the framework does in place of a handler that is skipped or disabled.
+  void change(const Changes& changes) { apply_changes(changes, tables_); }
 
   struct Request {
     std::string outbox;
@@ -126,7 +128,7 @@ class Reference {
   std::string step_text(const Step& step) const;
   std::string contrast_text(const Step& step, const Execution& one, const Execution& other) const;
   std::string effect_text(const Step& step, const Execution& execution) const;
-  void report(std::string_view oracle, std::string message) { findings_.safety(oracle, std::move(message), {.index = entry}); }
+  void report(std::string_view oracle, std::string message) { findings_.safety(oracle, std::move(message), {.index = moment.entry}); }
 
   const Workload& workload_;
   Findings& findings_;

@@ -22,21 +22,79 @@ constexpr const char* kSessionTimers = "$session_timeouts";
 
 }  // namespace
 
-Replay::Effect Replay::apply(const base::Entry& entry) {
+Replay::Effect Replay::apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips) {
+  skips_ = std::move(skips);
+  skipped_keys_.clear();
   if (std::exchange(entry_, entry.id).term != entry.id.term) last_stamp_.reset();
-  reference_.entry = entry.id.index;
+  reference_.moment.entry = entry.id.index;
   if (entry.kind != base::EntryKind::command) return {};
   const base::Result<replica::DecodedCommand> record = replica::decode_command(entry.bytes());
   if (!record || record->bytes.empty()) return {.problem = "is not a command"};
   if (const std::optional<::service::Command> command = ::service::decode(record->bytes)) {
     apply_for_service(*command, record->requester.user);
+    if (const auto about_crash = ::service::decode_crash_command(record->bytes)) apply_crash_command(*about_crash);
   } else {
     apply_for_node(record->bytes);
+  }
+  for (const ::service::CrashCommand& skip : skips_) {
+    const auto key =
+        std::tuple(entry.id.index.value(), skip.step, std::string(skip.handler), skip.is_by_operator, skipped_keys_[skip.step]);
+    effect_.changes.push_back({"$skipped", encode(key), std::string()});
+    skipped_.emplace(entry.id.index, skip.step);
+    count_crash(skip);
   }
   return std::exchange(effect_, {});
 }
 
 bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level::outboxes; }
+
+bool Replay::allows_skips() const { return node::Level{level_} >= node::Level::crashes; }
+
+bool Replay::is_disabled(const std::string& handler) const { return crashes_.contains(handler) && crashes_.at(handler).size() >= 2; }
+
+std::vector<std::string> Replay::disabled() const {
+  std::vector<std::string> handlers;
+  for (const auto& one : crashes_) {
+    if (is_disabled(one.first)) handlers.push_back(one.first);
+  }
+  return handlers;
+}
+
+void Replay::apply_crash_command(const ::service::CrashCommand& command) {
+  using ::service::CommandKind;
+  if (!allows_skips()) effect_.problem = "is about a crash, although the cluster lacks the feature level";
+  if (command.kind == CommandKind::skip && !skipped_.contains({command.entry, command.step})) {
+    effect_.problem = "skips a handler of an earlier entry that was applied without it";
+  }
+  if (command.kind == CommandKind::count_crash) count_crash(command);
+  if (command.kind != CommandKind::enable) return;
+  const std::string handler(command.handler);
+  for (const auto& [id, builds] : crashes_[handler]) {
+    for (const std::uint64_t build : builds) effect_.changes.push_back({"$crashes", encode(std::tuple(handler, id, build)), std::nullopt});
+  }
+  crashes_.erase(handler);
+}
+
+void Replay::count_crash(const ::service::CrashCommand& crash) {
+  const std::string handler(crash.handler);
+  for (const std::uint64_t build : crash.builds) {
+    crashes_[handler][crash.id].insert(build);
+    effect_.changes.push_back({"$crashes", encode(std::tuple(handler, crash.id, build)), std::string()});
+  }
+}
+
+bool Replay::is_skipped(std::uint64_t step, std::string_view key) {
+  const auto skip = std::find_if(skips_.begin(), skips_.end(), [step](const auto& one) { return one.step == step; });
+  if (skip == skips_.end()) return false;
+  skipped_keys_[step] = key.substr(0, 256);
+  count_crash(*skip);  // the later steps may find the handler disabled
+  return true;
+}
+
+void Replay::change_without_handler(const Changes& changes) {
+  reference_.change(changes);
+  note(changes);
+}
 
 void Replay::apply_for_node(std::string_view command) {
   const auto kind = static_cast<std::uint8_t>(command.front());
@@ -92,6 +150,10 @@ void Replay::apply_for_service(const ::service::Command& command, std::string_vi
       set_version(command);
       break;
     case ::service::CommandKind::outbox_result: take_result(command); break;
+    case ::service::CommandKind::skip: effect_.what = "skip a handler that has crashed"; break;
+    case ::service::CommandKind::retry: effect_.what = "let a member run an entry again"; break;
+    case ::service::CommandKind::count_crash: effect_.what = "count a crash outside the log"; break;
+    case ::service::CommandKind::enable: effect_.what = "forget a handler's crashes"; break;
   }
 }
 
@@ -119,12 +181,13 @@ void Replay::take_result(const ::service::Command& command) {
     return;
   }
   const std::string outbox(command.name);
-  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row)) {
+  if (has_alarm(etcdserverpb::CORRUPT) || !find_row(reference_.tables(), outbox, result->row) || is_disabled(outbox)) {
     effect_.what = "an outbox's result that has no effect";
     return;
   }
   effect_.what = "an outbox's result";
   effect_.result = {outbox, result->row, std::string(result->response)};
+  if (is_skipped(0)) return change_without_handler({{outbox, result->row, std::nullopt}});
   note(reference_.take_result(outbox, result->row, effect_.result->response).changes);
 }
 
@@ -136,8 +199,11 @@ Replay::Fate Replay::call(const ::service::Command& command) {
     if (command.number < session->second.sequence) return Fate::superseded;
   }
   if (has_alarm(etcdserverpb::CORRUPT)) return Fate::refused_by_alarm;
-  if (has_alarm(etcdserverpb::NOSPACE) && reference_.trial(effect_.call).added_rows > 0) return Fate::refused_by_alarm;
-  const Execution execution = reference_.perform(effect_.call);
+  Execution execution;
+  if (is_skipped(0)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::internal);
+  else if (is_disabled(effect_.call.method->name)) execution.answer.code = static_cast<std::uint8_t>(lockstep::Code::failed_precondition);
+  else if (has_alarm(etcdserverpb::NOSPACE) && reference_.trial(effect_.call).added_rows > 0) return Fate::refused_by_alarm;
+  else execution = reference_.perform(effect_.call);
   const bool waits = execution.waits_for.has_value();
   if (command.session != 0) {
     // A call that waits renews its session only in the second half of the timeout.
@@ -158,11 +224,17 @@ void Replay::tick(std::uint64_t count_max) {
     if (timer.deadline > now()) break;
     effect_.fired.push_back(timer);
     ++reference_.moment.index;  // removing a timer counts as one write, and its handler as another
-    if (timer.table != kSessionTimers) note(reference_.fire(timer.table, timer.key).changes);
+    if (timer.table != kSessionTimers) fire(timer, effect_.fired.size() - 1);
     else if (const Session& session = sessions_.at(timer.key); session.used_at + session.timeout > now()) set_session_timer(timer.key);
     else close_session(timer.key);
     ++reference_.moment.index;
   }
+}
+
+void Replay::fire(const Timer& timer, std::uint64_t step) {
+  if (is_skipped(step, timer.key)) change_without_handler({{timer.table, timer.key, std::nullopt}});
+  else if (is_disabled(timer.table)) change_without_handler({{timer.table, timer.key, encode(now() + std::chrono::seconds(10))}});
+  else note(reference_.fire(timer.table, timer.key).changes);
 }
 
 void Replay::note(const Changes& changes) {

@@ -1,4 +1,5 @@
-// sim/service/replay.h: applies the committed log to the reference, with a simple implementation of sessions, alarms, the clock and timers.
+// sim/service/replay.h: applies the committed log to the reference, with a simple implementation of sessions, alarms, the clock, timers
+// and crashes.
 //
 // It shares only the encoding of commands with core/service.
 #pragma once
@@ -6,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -52,8 +54,8 @@ class Replay {
   // Both outlive it.
   Replay(const Definition& definition, Reference& reference) : definition_(definition), reference_(reference) {}
 
-  // Call it for every entry, in order.
-  Effect apply(const base::Entry& entry);
+  // Call it for every entry, in order. `skips` are the later commands that skip handlers of this entry.
+  Effect apply(const base::Entry& entry, std::vector<::service::CrashCommand> skips = {});
 
   const Timers& timers() const { return timers_; }
   const AlarmLog& alarms() const { return alarms_; }
@@ -62,6 +64,9 @@ class Replay {
   std::uint32_t first_version() const { return first_version_; }
   std::uint32_t version() const { return version_; }
   bool allows_outboxes() const;
+  bool allows_skips() const;
+  bool is_disabled(const std::string& handler) const;
+  std::vector<std::string> disabled() const;
 
  private:
   struct Session {
@@ -78,6 +83,11 @@ class Replay {
   void tick(std::uint64_t count_max);
   void set_version(const ::service::Command& command);
   void take_result(const ::service::Command& command);
+  void apply_crash_command(const ::service::CrashCommand& command);
+  bool is_skipped(std::uint64_t step, std::string_view key = {});
+  void count_crash(const ::service::CrashCommand& crash);
+  void change_without_handler(const Changes& changes);
+  void fire(const Timer& timer, std::uint64_t step);
   void note(const Changes& changes);
   void set_timer(const std::string& table, const std::string& key, std::optional<lockstep::Time> deadline);
   void open_session(std::uint64_t id, std::string_view owner, lockstep::Duration timeout);
@@ -97,6 +107,10 @@ class Replay {
   Timers timers_;
   std::map<std::string, Session> sessions_;  // by encoded ID
   AlarmLog alarms_;
+  std::vector<::service::CrashCommand> skips_;         // of the newest entry
+  std::map<std::uint64_t, std::string> skipped_keys_;  // of its timers, by step
+  std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_;
+  std::map<std::string, std::map<std::uint64_t, std::set<std::uint64_t>>> crashes_;  // the builds, by handler and ID
 };
 
 }  // namespace sim::service

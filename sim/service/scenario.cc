@@ -19,6 +19,7 @@
 #include "sim/node/sizes/sizes.h"
 #include "sim/node/spans/span_clients.h"
 #include "sim/plan/swarm.h"
+#include "sim/service/crash_operator.h"
 #include "sim/service/draw.h"
 #include "sim/service/lineages.h"
 #include "sim/service/members.h"
@@ -35,6 +36,13 @@ using std::chrono::seconds;
 // Actions may sleep and wait for half of this time (client_program.cc).
 constexpr base::Duration kRecoveryMin = seconds(50);
 
+// Handlers crash among the faults of other scenarios.
+void draw_crashes(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::array kShapes = {draw_cluster, draw_cluster, draw_cluster, draw_membership, draw_membership, draw_repair, draw_renewal};
+  kShapes[decisions.below("plan-crashes-among", {}, kShapes.size())](decisions, workload, plan);
+  draw_crash_operator(decisions, plan);
+}
+
 struct ScenarioKind {
   std::string_view name;
   void (*draw)(Decisions& decisions, const DrawWorkload& workload, Plan& plan);
@@ -46,6 +54,7 @@ constexpr std::array kScenarioKinds = {
     ScenarioKind{"cluster", draw_cluster, 10, true}, ScenarioKind{"membership", draw_membership, 5, true},
     ScenarioKind{"checks", draw_checks, 2, false},   ScenarioKind{"repair", draw_repair, 0, false},
     ScenarioKind{"renewal", draw_renewal, 0, false}, ScenarioKind{"sparse", draw_sparse, 0, true},
+    ScenarioKind{"crashes", draw_crashes, 0, false},
 };
 
 const ScenarioKind& draw_kind(Decisions& decisions) {

@@ -130,4 +130,39 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
   }
 }
 
+TEST_CASE("a cluster skips a crashing write and a crashing timer without its operator") {
+  Plan plan = mixed_versions();
+  plan.speaks_later.clear();
+  plan.clients = 2;
+  plan.faults_until = 40s;
+  plan.duration = 90s;
+  plan.operations = {{1, 0, 3s, "crash entry"},
+                     {0, 0, 4s, R"(Write 2000ms text: "put a 1")"},
+                     {1, 1, 19s, "crash timer"},
+                     {0, 1, 20s, R"(Write 2000ms text: "timer b 100")"}};
+  Counts counts = passing_run(plan).counts;
+  CHECK_EQ(counts["handler_crashes_in_write"], 3);
+  CHECK_EQ(counts["handler_crashes_in_timer"], 3);
+  CHECK_EQ(counts["handlers_skipped_automatically"], 2);
+}
+
+TEST_CASE("members that apply an entry differently are named with the method, the table and the row") {
+  lockstep::Simulation<Script> simulation([] {
+    auto script = std::make_unique<Script>();
+    script->custom = [](Script& self, lockstep::Write& at) {
+      self.rows.put("role", at.effects->is_reported ? "leader" : "follower");
+      return std::string();
+    };
+    return script;
+  });
+  simulation.action("none", 1, [](lockstep::TestClient& /*client*/) {});
+  Plan plan = mixed_versions();
+  plan.speaks_later.clear();
+  plan.operations = {{0, 0, 4s, R"(Write 2000ms text: "custom")"}};
+  const Verdict verdict = sim::run(*make_scenarios(*Workload::make(simulation.workload())).front(), plan).value().verdict;
+  for (const std::string_view part : {"with a different result", "Write {text: \"custom\"}", "rows[\"role\"] = \"leader\""}) {
+    CHECK_MESSAGE(verdict.message.find(part) != std::string::npos, verdict.message);
+  }
+}
+
 }  // namespace sim::service

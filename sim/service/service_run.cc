@@ -18,8 +18,11 @@
 #include "sim/node/quota/quota_operators.h"
 #include "sim/node/scenario/node_run.h"
 #include "sim/node/spans/span_clients.h"
+#include "sim/oracles/state_oracle.h"
 #include "sim/service/backups.h"
+#include "sim/service/change_comparison.h"
 #include "sim/service/client_program.h"
+#include "sim/service/crash_operator.h"
 #include "sim/service/inspection.h"
 #include "sim/service/members.h"
 #include "sim/service/oracle.h"
@@ -95,13 +98,22 @@ TracedApplication traced_service(const Definition& definition) {
   return traced;
 }
 
+// The user's model and predicates know nothing of handlers that are skipped.
+Workload without_checks(Workload workload) {
+  workload.make_model = nullptr;
+  std::erase_if(workload.checks, [](const auto& check) { return check.kind != lockstep::detail::Check::Kind::sometimes; });
+  return workload;
+}
+
 class ServiceRun final : public NodeRun, private StoreSpace, private ApplicationPages {
  public:
   ServiceRun(const Plan& plan, const Workload& workload, const Settings& settings, Findings& findings)
       : NodeRun(plan, settings.options.config, versions_of(workload), findings),
-        workload_(workload),
+        has_crashes_(has_crash_lines(plan)),
+        workload_(has_crashes_ ? without_checks(workload) : workload),
         settings_(settings),
-        oracle_(plan, workload, findings),
+        findings_(findings),
+        oracle_(plan, workload_, findings),
         backups_(workload, oracle_, findings) {
     const Definition& definition = workload.definition();
     const AlarmLog& alarms = oracle_.replay().alarms();
@@ -114,12 +126,20 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
         plan, alarms, [](base::LogIndex /*index*/) { return std::int64_t{0}; }, roster_, findings);
     add_kind<MetricsClients>(plan, alarms, static_cast<ApplicationPages&>(*this), roster_, findings);
     add_kind<RoundClients>(plan, std::vector{close_no_session()});
+    add_kind<CrashOperators>(CrashOperators::Context{plan, bugs_, crashes_, oracle_});
     spans_ = &add_kind<SpanClients>(plan, traced_service(definition), findings);
     clients_ = &add_kind<WorkloadClients>(ClientContext{plan, workload, oracle_, findings});
   }
 
   // The other kinds recognize their lines by the first word, which an action or a method of the service may have as its name.
   base::Status take_line(const Operation& line) { return take(line, is_workload_line(line.what) ? clients_ : nullptr); }
+
+  void use(Machines& machines) override {
+    NodeRun::use(machines);
+    bugs_.use(machines);
+  }
+  // A cluster that waits for its operator makes no steady progress, and needs more snapshots and elections.
+  std::optional<RecoveryRules> recovery_rules() const override { return has_crashes_ ? std::nullopt : NodeRun::recovery_rules(); }
 
   std::unique_ptr<io::sim::Program> start_inspection(io::sim::Node& node, std::uint32_t /*member*/, MemberHost& host,
                                                      Findings& findings) override {
@@ -154,7 +174,22 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     settings.options.config.tracing = spans_->tracing_of(member);
     settings.options.tuning.peer.further_fields = further_fields_of(plan_, member);
     auto outside = std::make_unique<Outside>(plan_, oracle_, [this] { return now(); });
-    return set_up_service(workload_, std::move(settings), level, std::move(outside), [this] { oracle_.on_late_fault(now()); });
+    const std::uint32_t build = bugs_.start_process(member);
+    settings.options.config.build = "build " + std::to_string(build);
+    changes_.on_start(config.name);
+    return set_up_service(workload_, std::move(settings), level, std::move(outside), events_of(member, build));
+  }
+
+  MemberEvents events_of(std::uint32_t member, std::uint32_t build) {
+    const std::string name = member_name(member);
+    MemberEvents events;
+    events.on_damaged = [this] { oracle_.on_late_fault(now()); };
+    events.on_change = std::bind_front(&ChangeComparison::on_change, &changes_, name);
+    events.crashes = std::bind_front(&HandlerBugs::strike, &bugs_, member, build);
+    events.on_returned = [this, name](const ::service::RunningHandler& handler) {
+      if (handler.record) crashes_.on_handler_returned(name, handler.entry, handler.record->step);
+    };
+    return events;
   }
 
   std::unique_ptr<io::sim::Program> start_with(io::sim::Node& node, ClientSetting setting) override {
@@ -162,10 +197,25 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     return NodeRun::start_with(node, std::move(setting));
   }
 
-  void replay(const base::Entry& entry) override { oracle_.on_committed(entry, now()); }
+  void replay(const base::Entry& entry) override { has_crashes_ ? crashes_.on_committed(entry) : oracle_.on_committed(entry, now()); }
+
+  void on_applied(std::string_view name, base::LogIndex index) override {
+    for (std::uint32_t member = 0; has_crashes_ && member < machines_of(plan_); ++member) {
+      if (member_name(member) == name) bugs_.on_applied(member, index);
+    }
+    for (CrashOracle::Decided& decided : crashes_.on_applied(index)) oracle_.on_committed(decided.entry, now(), std::move(decided.skips));
+    const std::string member(name);
+    const std::string difference = changes_.on_applied(member, index);
+    if (difference.empty()) return;
+    findings_.safety(StateOracle::kName,
+                     "member " + member + " applied entry " + to_text(index) + " with a different result than when it was first applied (" +
+                         teller_.entry_words(index) + ": " + difference + ")",
+                     {.member = member, .index = index});
+  }
 
   // Each entry also writes the header, and may write a session with its response.
   StoreGrowth growth_of(const base::Entry& entry) override {
+    if (has_crashes_) return {};  // the effect is still open, and such a run has no quota
     const Replay::Effect& effect = *oracle_.effect_of(entry.id.index);
     StoreGrowth growth{entry.bytes().size() + effect.answer.response.size(), effect.changes.size() + 2};
     for (const Change& change : effect.changes) growth.bytes += change.key.size() + (change.value ? change.value->size() : 0);
@@ -189,9 +239,14 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     return {};
   }
 
-  const Workload& workload_;
+  const bool has_crashes_;
+  const Workload workload_;
   const Settings settings_;
+  Findings& findings_;
   ServiceOracle oracle_;
+  CrashOracle crashes_{machines_of(plan_), findings_, oracle_.counts()};
+  HandlerBugs bugs_{plan_, oracle_, crashes_, [this] { return now(); }};
+  ChangeComparison changes_{workload_.definition()};
   ServiceTeller teller_{oracle_};
   ServiceBackups backups_;
   SpanClients* spans_ = nullptr;        // one of the kinds

@@ -136,8 +136,9 @@ void Workload::authenticate(Call& call) const {
   else call.rejection = caller.error().code;
 }
 
-base::Result<Workload> Workload::make(const lockstep::detail::Workload& given) {
+base::Result<Workload> Workload::make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch) {
   Workload workload(given);
+  workload.watch_ = watch;
   if (const base::Status valid = ::service::validate(*workload.service_); !valid) return base::fail(valid.error());
   std::string wrong = check_actions(workload);
   if (wrong.empty()) wrong = check_outside(workload);

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/result.h"
+#include "core/service/observers.h"
 #include "lockstep/simulation.h"
 #include "sim/service/call.h"
 #include "sim/service/rows.h"
@@ -24,7 +25,10 @@ inline constexpr std::string_view kAdministrator = "$administrator";
 class Workload : public lockstep::detail::Workload {
  public:
   // `invalid` says what the author must change.
-  static base::Result<Workload> make(const lockstep::detail::Workload& given);
+  static base::Result<Workload> make(const lockstep::detail::Workload& given, ::service::HandlerWatch* watch = nullptr);
+
+  // Sees every handler run, in the reference and in members. May be null.
+  ::service::HandlerWatch* watch() const { return watch_; }
 
   // Calls point to its methods, and copies of the workload share it.
   const Definition& definition() const { return lockstep::detail::definition_of(*service_); }
@@ -37,6 +41,7 @@ class Workload : public lockstep::detail::Workload {
   explicit Workload(const lockstep::detail::Workload& given);
 
   std::shared_ptr<lockstep::Service> service_;
+  ::service::HandlerWatch* watch_ = nullptr;
 };
 
 // The names of probes in a run's counts.

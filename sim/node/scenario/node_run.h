@@ -26,7 +26,7 @@ void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tunin
 // The invariant of an oracle in sim/node, for Teller::promise(); empty for another oracle.
 std::string_view node_promise(std::string_view oracle);
 
-class NodeRun : public Tenant, private CommittedListener {
+class NodeRun : public Tenant, protected CommittedListener {
  public:
   // Returns Code::invalid if no kind of client accepts the line. With an `owner`, which is one of the kinds, only that is offered the line.
   base::Status take(const Operation& line, const ClientKind* owner = nullptr);
@@ -39,7 +39,7 @@ class NodeRun : public Tenant, private CommittedListener {
 
   CommittedListener* committed_listener() final { return this; }
   base::Duration election_timeout() const final;
-  std::optional<RecoveryRules> recovery_rules() const final;
+  std::optional<RecoveryRules> recovery_rules() const override;
   std::optional<base::LogIndex> repairs_from() const final { return repairs_from_; }
   std::vector<std::string> store_files(base::StoreGeneration generation) const final;
   std::string store_wal_file(base::StoreGeneration generation) const final { return store_files(generation).front() + "-wal"; }

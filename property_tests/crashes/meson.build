@@ -1,0 +1,12 @@
+# Handlers that really crash: on members, in the simulator and in the property test.
+faulty_exe = executable('faulty', 'faulty.cc', proto_code.process('faulty.proto'), implicit_include_directories: false,
+  dependencies: [daemon_dep, simulation_dep], override_options: 'optimization=0')
+crashes_test = [files('crashes_test.py'), faulty_exe, lockstep_exe]
+foreach part : ['Naming', 'Automatic', 'Operator']
+  test('crashes_' + part.to_lower(), python, args: crashes_test + [part + 'Test'], suite: 'process', timeout: 300)
+endforeach
+
+test('crashes_sim', features_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
+  args: ['sim', '--scenario', 'crashes', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+test('crashes_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
+  args: ['sim', '--scenario', 'crashes', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])

@@ -1,0 +1,31 @@
+#include "sim/service/change_comparison.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sim::service {
+
+void ChangeComparison::on_change(const std::string& member, const std::string& table, std::string_view key,
+                                 std::optional<std::string_view> value) {
+  open_[member].push_back({table, std::string(key), value ? std::optional<std::string>(*value) : std::nullopt});
+}
+
+std::string ChangeComparison::change_text(const Changes& changes, Changes::const_iterator change) const {
+  if (change == changes.end()) return "no further change";
+  return change->table == "$sessions" ? "its own response, which the session stores" : changes_text(definition_, {*change});
+}
+
+std::string ChangeComparison::on_applied(const std::string& member, base::LogIndex index) {
+  Changes own = std::exchange(open_[member], {});
+  const auto first = first_.find(index);
+  if (first == first_.end()) {
+    first_[index] = {member, std::move(own)};
+    return {};
+  }
+  const Changes& earlier = first->second.changes;
+  const auto [ours, theirs] = std::mismatch(own.cbegin(), own.cend(), earlier.begin(), earlier.end());
+  if (ours == own.cend() && theirs == earlier.end()) return {};
+  return member + " has " + change_text(own, ours) + ", but " + first->second.member + " had " + change_text(earlier, theirs);
+}
+
+}  // namespace sim::service

@@ -1,0 +1,41 @@
+// sim/service/change_comparison.h: names the first row in which two members have applied an entry differently.
+//
+// StateOracle finds the same difference, but it sees only hashes.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "sim/service/rows.h"
+
+namespace sim::service {
+
+class ChangeComparison {
+ public:
+  // `definition` outlives it.
+  explicit ChangeComparison(const Definition& definition) : definition_(definition) {}
+
+  // A new process drops the changes of an entry that the last one did not complete.
+  void on_start(const std::string& member) { open_.erase(member); }
+  void on_change(const std::string& member, const std::string& table, std::string_view key, std::optional<std::string_view> value);
+  // Returns the first difference from the first application of that entry, or an empty string.
+  std::string on_applied(const std::string& member, base::LogIndex index);
+
+ private:
+  struct Application {
+    std::string member;
+    Changes changes;
+  };
+
+  std::string change_text(const Changes& changes, Changes::const_iterator change) const;
+
+  const Definition& definition_;
+  std::map<std::string, Changes> open_;  // by member
+  std::map<base::LogIndex, Application> first_;
+};
+
+}  // namespace sim::service

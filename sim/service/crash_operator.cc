@@ -1,0 +1,170 @@
+#include "sim/service/crash_operator.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/node/parse.h"
+#include "core/service/crash/crashes.pb.h"
+#include "sim/addresses.h"
+#include "sim/alarms.h"
+#include "sim/node/client/caller.h"
+
+namespace sim::service {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+// In the order of BugKind.
+constexpr std::array<std::string_view, 6> kCrashLines = {"crash entry",   "crash timer",  "crash handler",
+                                                         "crash members", "crash replay", "crash read"};
+constexpr base::Duration kOperatorPollInterval = milliseconds(100);
+constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
+
+// The operator's dealings with one member.
+class MemberOperator {
+ public:
+  MemberOperator(io::sim::Node& node, std::uint32_t member, const CrashOperators::Context& context, Machines& machines)
+      : node_(node),
+        member_(member),
+        context_(context),
+        machines_(machines),
+        alarms_(node.world().clock),
+        caller_(node.world(), {{client_address(member)}, context.plan.faults_until, {}, "crash-server", "crash-next-server"},
+                kOperatorTimeout) {
+    poll_later();
+  }
+
+ private:
+  base::Duration now() const { return node_.host().now().since_start(); }
+  bool has_faults() const { return now() < context_.plan.faults_until; }
+  std::uint64_t draw_below(std::uint64_t limit) {
+    return io::below(node_.world().random.draw("crash operator", {member_, ++draws_}), limit);
+  }
+  void poll_later() {
+    alarms_.after(kOperatorPollInterval, [this] { poll(); });
+  }
+
+  void poll() {
+    if (!context_.bugs.may_be_blocked(member_) && context_.oracle.replay().disabled().empty()) return poll_later();
+    caller_.ask("/lockstep.Crashes/List", {}, [this](const rpc::Status& status, std::string_view bytes) {
+      lockstep::ListCrashesResponse list;
+      status.code == rpc::StatusCode::ok&& node::parse(list, bytes) ? consider(list) : poll_later();
+    });
+  }
+
+  void consider(const lockstep::ListCrashesResponse& list) {
+    const auto disabled = std::find_if(list.handlers().begin(), list.handlers().end(), [](const auto& one) { return one.disabled(); });
+    if (!list.has_blocked() && disabled == list.handlers().end()) {
+      acts_at_.reset();
+      return poll_later();
+    }
+    // A hasty operator races with the cluster's own decision, and a slow one lets it finish.
+    if (!acts_at_) acts_at_ = now() + milliseconds(draw_below(5) == 0 ? draw_below(1500) : 3000 + draw_below(6000));
+    if (has_faults() && now() < *acts_at_) return poll_later();
+    acts_at_.reset();
+    context_.oracle.on_late_fault(now());
+    list.has_blocked() ? unblock(base::LogIndex(list.blocked().entry())) : enable(disabled->name());
+  }
+
+  void unblock(base::LogIndex entry) {
+    HandlerBugs& bugs = context_.bugs;
+    lockstep::BlockedEntryRequest request;
+    request.set_entry(entry.value());
+    const bool may_skip = !context_.crashes.was_completed(entry) && context_.oracle.replay().allows_skips();
+    const std::uint64_t choice = draw_below(4);
+    if (bugs.is_doomed(entry) || (may_skip && choice < 2)) {
+      bugs.doom(entry);
+      return send("/lockstep.Crashes/Skip", request);
+    }
+    if (choice == 2 && has_faults()) {
+      bugs.deploy();
+      machines_.restart(member_);
+      return poll_later();
+    }
+    if (draw_below(4) != 0) bugs.remove_causes();
+    send("/lockstep.Crashes/Retry", request);
+  }
+
+  void enable(const std::string& handler) {
+    if (draw_below(4) != 0) context_.bugs.remove_causes();
+    lockstep::EnableHandlerRequest request;
+    request.set_name(handler);
+    send("/lockstep.Crashes/Enable", request);
+  }
+
+  void send(std::string_view path, const google::protobuf::Message& request) {
+    caller_.ask(path, request.SerializeAsString(),
+                [this](const rpc::Status& /*status*/, std::string_view /*bytes*/) { alarms_.after(kOperatorTimeout, [this] { poll(); }); });
+  }
+
+  io::sim::Node& node_;
+  const std::uint32_t member_;
+  const CrashOperators::Context& context_;
+  Machines& machines_;
+  Alarms alarms_;
+  Caller caller_;
+  std::uint64_t draws_ = 0;
+  std::optional<base::Duration> acts_at_;
+};
+
+class CrashOperator final : public io::sim::Program {
+ public:
+  CrashOperator(io::sim::Node& node, const std::vector<CrashOperators::Line>& lines, const CrashOperators::Context& context,
+                Machines& machines)
+      : alarms_(node.world().clock) {
+    for (const CrashOperators::Line& line : lines) {
+      alarms_.after(line.at - node.host().now().since_start(), [&context, kind = line.kind] { context.bugs.arm(kind); });
+    }
+    for (std::uint32_t member = 0; member < machines_of(context.plan); ++member) members_.emplace_back(node, member, context, machines);
+  }
+
+ private:
+  Alarms alarms_;
+  std::deque<MemberOperator> members_;
+};
+
+}  // namespace
+
+bool has_crash_lines(const Plan& plan) {
+  const auto is_crash_line = [](const Operation& line) { return std::count(kCrashLines.begin(), kCrashLines.end(), line.what) > 0; };
+  return std::any_of(plan.operations.begin(), plan.operations.end(), is_crash_line);
+}
+
+void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
+  // Some runs have one kind only, and some have bugs in close succession.
+  const bool has_one_kind = decisions.happens("plan-crashes-of-one-kind", {}, 300'000);
+  std::vector<Operation> lines;
+  base::Duration at{};
+  for (std::uint32_t left = 1 + static_cast<std::uint32_t>(decisions.below("plan-crashes", {}, 8)); left > 0; --left) {
+    const bool follows_at_once = !lines.empty() && decisions.happens("plan-crash-follows", {left}, 250'000);
+    if (!follows_at_once) at = decisions.between("plan-crash-at", {left}, {}, plan.faults_until);
+    const std::uint64_t kind = decisions.below("plan-crash-kind", {has_one_kind ? 0 : left}, kCrashLines.size());
+    lines.push_back({plan.clients, left, at, std::string(kCrashLines[kind])});
+  }
+  append_client(std::move(lines), plan);
+}
+
+base::Result<bool> CrashOperators::take(const Operation& line) {
+  const auto* const found = std::find(kCrashLines.begin(), kCrashLines.end(), line.what);
+  if (found == kCrashLines.end()) return false;
+  lines_.add(line.client, {line.at, static_cast<BugKind>(found - kCrashLines.begin())});
+  return true;
+}
+
+std::unique_ptr<io::sim::Program> CrashOperators::start(io::sim::Node& node, ClientSetting setting) {
+  return std::make_unique<CrashOperator>(node, lines_.of(setting.client), context_, *setting.machines);
+}
+
+std::optional<Tenant::Waiting> CrashOperators::unanswered() const {
+  const std::vector<std::string> disabled = context_.oracle.replay().disabled();
+  if (disabled.empty()) return std::nullopt;
+  return Tenant::Waiting{"the operator has not been able to enable a handler (" + disabled.front() + ")"};
+}
+
+}  // namespace sim::service

@@ -1,0 +1,50 @@
+// sim/service/crash_operator.h: the client that arms the bugs of handlers (handler_bugs.h), and acts as the cluster's operator.
+//
+//   crash KIND     arms a bug: `entry`, `timer`, `handler`, `members`, `replay` or `read`
+//
+// The operator asks members that may be blocked. After a delay, which may be none, it lets the cluster skip the entry, or removes the cause
+// and asks for a retry, or deploys a new build. It also enables handlers, with or without a fix. It never skips an entry that a member has
+// completed, because the reference could not follow that.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "io/sim/decisions.h"
+#include "sim/node/client/client_kind.h"
+#include "sim/service/handler_bugs.h"
+
+namespace sim::service {
+
+bool has_crash_lines(const Plan& plan);
+// Appends the client.
+void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan);
+
+class CrashOperators final : public ClientKind {
+ public:
+  struct Line {
+    base::Duration at{};
+    BugKind kind = BugKind::entry;
+  };
+  struct Context {
+    const Plan& plan;
+    HandlerBugs& bugs;
+    const CrashOracle& crashes;
+    ServiceOracle& oracle;
+  };
+
+  explicit CrashOperators(Context context) : context_(context), lines_(context.plan.clients) {}
+
+  base::Result<bool> take(const Operation& line) override;
+  bool has(std::uint32_t client) const override { return lines_.has(client); }
+  std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) override;
+  std::optional<Tenant::Waiting> unanswered() const override;
+
+ private:
+  const Context context_;
+  ClientLines<Line> lines_;
+};
+
+}  // namespace sim::service

@@ -1,0 +1,56 @@
+#include "sim/service/crash_oracle.h"
+
+#include <optional>
+
+#include "sim/node/checks/node_command.h"
+
+namespace sim::service {
+
+void CrashOracle::on_committed(const base::Entry& entry) {
+  using ::service::CommandKind;
+  open_.push_back(entry);
+  const std::optional<::service::CrashCommand> command = ::service::decode_crash_command(command_of(entry));
+  if (!command) return;
+  if (command->kind == CommandKind::retry) ++counts_["crash_retries"];
+  if (command->kind == CommandKind::count_crash) ++counts_["crashes_counted_outside_the_log"];
+  if (command->kind == CommandKind::enable) {
+    ++counts_["crashes_forgotten"];
+    crashes_outside_log_.erase(std::string(command->handler));
+  }
+  if (command->kind != CommandKind::skip) return;
+  kept_.push_back(entry);
+  skips_.emplace(command->entry, *command);
+  if (!skipped_steps_.emplace(command->entry, command->step).second) return;  // two leaders have decided the same
+  ++counts_[command->is_by_operator ? "handlers_skipped_by_operator" : "handlers_skipped_automatically"];
+  // The simulated operator never asks for such a skip either.
+  if (!was_completed(command->entry)) return;
+  findings_.safety(kName,
+                   "entry " + to_text(entry.id.index) + " skips entry " + to_text(command->entry) +
+                       ", which a member has applied and may have acknowledged",
+                   {.index = command->entry});
+}
+
+std::vector<CrashOracle::Decided> CrashOracle::on_applied(base::LogIndex index) {
+  std::vector<Decided> decided;
+  for (; !open_.empty() && open_.front().id.index <= index; open_.pop_front()) {
+    completed_ = open_.front().id.index;
+    Decided& next = decided.emplace_back(Decided{open_.front(), {}});
+    const auto [first, end] = skips_.equal_range(completed_);
+    for (auto skip = first; skip != end; ++skip) next.skips.push_back(skip->second);
+  }
+  return decided;
+}
+
+void CrashOracle::on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step) {
+  if (!skipped_steps_.contains({entry, step})) return;
+  findings_.safety(kName, "member " + member + " ran a handler of entry " + to_text(entry) + ", although the cluster has skipped it",
+                   {.member = member, .index = entry});
+}
+
+// Each member may crash once before it learns that the handler is disabled. Other faults may lose a few of the records.
+void CrashOracle::on_crash_outside_log(std::string_view handler) {
+  if (++crashes_outside_log_[std::string(handler)] <= 3 * machine_count_ + 4) return;
+  findings_.safety(kName, "a handler keeps killing members, and is not disabled (" + std::string(handler) + ")");
+}
+
+}  // namespace sim::service

@@ -1,0 +1,62 @@
+// sim/service/crash_oracle.h: checks the cluster's decisions about handlers that have crashed.
+//
+//   - No entry is skipped after any member has completed it. Only such a member can have acknowledged it.
+//   - No member completes a handler that the cluster has skipped.
+//   - A handler that always crashes outside the log is disabled after a few crashes of each member.
+//
+// What a committed entry does is open until a member has applied it, since a later entry may skip its handler. So this class holds the
+// committed entries back from the reference until then.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/log_entry.h"
+#include "core/service/command.h"
+#include "sim/service/workload.h"
+#include "sim/verdict.h"
+
+namespace sim::service {
+
+class CrashOracle {
+ public:
+  static constexpr std::string_view kName = "crashed handlers";
+  static constexpr std::string_view kPromise =
+      "a write that may have been acknowledged is never skipped automatically, all members skip the same, and no handler crashes for ever";
+
+  // Both references outlive it.
+  CrashOracle(std::uint32_t machine_count, Findings& findings, Counts& counts)
+      : machine_count_(machine_count), findings_(findings), counts_(counts) {}
+
+  void on_committed(const base::Entry& entry);
+  struct Decided {
+    base::Entry entry;
+    std::vector<::service::CrashCommand> skips;  // they point into entries that this class keeps
+  };
+  // A member has applied this entry. Returns the entries that no member had applied before.
+  std::vector<Decided> on_applied(base::LogIndex index);
+  bool was_completed(base::LogIndex index) const { return index <= completed_; }
+
+  // The handler of this step has returned on a member.
+  void on_handler_returned(const std::string& member, base::LogIndex entry, std::uint64_t step);
+  void on_crash_outside_log(std::string_view handler);
+
+ private:
+  const std::uint32_t machine_count_;
+  Findings& findings_;
+  Counts& counts_;
+  base::LogIndex completed_;       // by any member
+  std::deque<base::Entry> open_;   // the committed entries after that
+  std::vector<base::Entry> kept_;  // the skips
+  std::multimap<base::LogIndex, ::service::CrashCommand> skips_;
+  std::set<std::pair<base::LogIndex, std::uint64_t>> skipped_steps_;
+  std::map<std::string, std::uint32_t, std::less<>> crashes_outside_log_;  // by handler, since it was last enabled
+};
+
+}  // namespace sim::service

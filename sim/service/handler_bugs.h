@@ -1,0 +1,91 @@
+// sim/service/handler_bugs.h: the bugs that make a service's handlers crash on simulated members. The handlers themselves stay correct.
+//
+// A bug is *armed* by a line of the plan, and settles on the next handler run that fits it. It then belongs to all builds so far, and a
+// later build is free of it. All bugs end with the faults, except in an entry that the operator has decided to skip.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/service/observers.h"
+#include "io/disk.h"
+#include "sim/plan/plan.h"
+#include "sim/service/crash_oracle.h"
+#include "sim/service/oracle.h"
+#include "sim/tenant.h"
+
+namespace sim::service {
+
+enum class BugKind : std::uint8_t {
+  entry,    // one handler run of the log crashes on every member
+  timer,    // likewise, a timer's, a task's or an outbox's result
+  handler,  // every run of one handler crashes, in the log and outside it
+  members,  // one run of the log crashes on some members
+  replay,   // one run of the log succeeds once, and crashes ever after; its member restarts at once
+  read,     // as `handler`, for one that runs outside the log
+};
+
+class HandlerBugs {
+ public:
+  // All references outlive it. `now` returns the true time.
+  HandlerBugs(const Plan& plan, ServiceOracle& oracle, CrashOracle& crashes, std::function<base::Duration()> now)
+      : plan_(plan), oracle_(oracle), crashes_(crashes), now_(std::move(now)) {}
+  void use(Machines& machines) { machines_ = &machines; }
+
+  void arm(BugKind kind) { armed_.push_back(kind); }
+
+  // Returns the build of a process that starts now.
+  std::uint32_t start_process(std::uint32_t member);
+  // Whether the process must die in this handler. If so, it has written its record to `disk`, and is dead.
+  bool strike(std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler, io::Disk& disk);
+  void on_applied(std::uint32_t member, base::LogIndex index);
+
+  // --- what the operator knows and does ---
+  // The member has crashed in an entry, and has not applied that entry or a later one since.
+  bool may_be_blocked(std::uint32_t member) const { return crashed_in_.contains(member); }
+  // Processes that start from now on have none of the bugs so far.
+  void deploy() { ++build_; }
+  // The bugs so far end in running processes too, as if their cause had been outside the program.
+  void remove_causes() { bugs_.clear(); }
+  // No member completes a handler of this entry that has crashed, whatever its build.
+  void doom(base::LogIndex entry) { doomed_.insert(entry); }
+  bool is_doomed(base::LogIndex entry) const { return doomed_.contains(entry); }
+
+ private:
+  struct Bug {
+    BugKind kind = BugKind::entry;
+    std::uint32_t last_build = 0;
+    std::string handler;
+    base::LogIndex entry;
+    std::uint64_t step = 0;
+    std::uint64_t members = UINT64_MAX;  // a bit for each
+  };
+
+  bool fits(BugKind kind, const ::service::RunningHandler& handler) const;
+  void settle_armed(const ::service::RunningHandler& handler);
+  bool hits(const Bug& bug, std::uint32_t member, std::uint32_t build, const ::service::RunningHandler& handler) const;
+
+  const Plan& plan_;
+  ServiceOracle& oracle_;
+  CrashOracle& crashes_;
+  const std::function<base::Duration()> now_;
+  Machines* machines_ = nullptr;
+  std::uint32_t build_ = 1;
+  std::deque<BugKind> armed_;
+  std::vector<Bug> bugs_;
+  std::set<base::LogIndex> doomed_;
+  std::set<std::pair<base::LogIndex, std::uint64_t>> crashed_steps_;
+  std::map<std::uint32_t, base::LogIndex> crashed_in_;  // by member
+  std::set<std::uint32_t> has_just_crashed_;            // members
+};
+
+}  // namespace sim::service
