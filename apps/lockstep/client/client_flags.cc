@@ -8,6 +8,7 @@
 
 #include "apps/daemon/settings/values.h"
 #include "apps/lockstep/bench/options.h"
+#include "apps/runs/shell_word.h"
 #include "core/base/text.h"
 
 namespace lockstep {
@@ -129,6 +130,22 @@ std::string named_endpoints(const runs::Flags& flags) {
   for (const std::string& list : flags.words()) endpoints += list + ",";
   endpoints += endpoints.empty() ? flag_or_variable(flags, "endpoints") : flags.text("endpoints");
   return endpoints;
+}
+
+// Variables are not repeated: both tools read them, and etcdctl rejects a flag whose variable is set.
+std::string repeated_flags(const Flags& flags, bool is_for_lockstep) {
+  std::string out;
+  for (const std::string_view name : {"cacert", "cert", "key"}) {
+    if (flags.has(name)) out.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
+  }
+  if (flags.has("insecure-skip-tls-verify")) out += " --insecure-skip-tls-verify";
+  if (flags.is_given("insecure-transport") && !flags.has("insecure-transport")) out += " --insecure-transport=false";
+  if (is_for_lockstep && flags.has("auth-jwt-token")) return out + " --auth-jwt-token=\"$TOKEN\"";
+  const std::string user = flags.text("user");
+  const std::size_t name_end = flags.has("password") ? std::string::npos : user.find(':');
+  if (!user.empty()) out += " --user=" + shell_word(user.substr(0, name_end));
+  if (is_for_lockstep && (flags.has("password") || name_end != std::string::npos)) out += " --password=\"$PASSWORD\"";
+  return out;
 }
 
 base::Result<ClientOptions> client_options(const Flags& flags, std::string_view endpoints) {

@@ -1,4 +1,4 @@
-// apps/lockstep/client/client_flags.h: etcdctl's global flags and their ETCDCTL_* variables, for `lockstep snapshot` and `lockstep doctor`.
+// apps/lockstep/client/client_flags.h: etcdctl's global flags and their ETCDCTL_* variables, for the commands that operate a cluster.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ inline constexpr runs::Flag kUserFlag{"user", "NAME[:PASSWORD]", "user to log in
 inline constexpr runs::Flag kPasswordFlag{"password", "PASSWORD", "password of the user, if --user does not include it"};
 
 inline constexpr std::string_view kVariablesHelp =
-    "\n\nEnvironment variables such as ETCDCTL_ENDPOINTS and ETCDCTL_CACERT supply etcdctl's flags that are not given.";
+    "\n\nEnvironment variables such as ETCDCTL_ENDPOINTS and ETCDCTL_CACERT supply the connection flags that are not given.";
 
 // A command's `own` flags, followed by the other global flags of etcdctl and etcdutl, which the command accepts and ignores.
 std::vector<runs::Flag> with_global_flags(std::vector<runs::Flag> own);
@@ -35,6 +35,10 @@ std::string flag_or_variable(const runs::Flags& flags, std::string_view name);
 
 // The command's arguments and --endpoints, or else ETCDCTL_ENDPOINTS, as one list.
 std::string named_endpoints(const runs::Flags& flags);
+
+// The TLS and login flags that were given, each after a space, for a suggested command. The shell variables $TOKEN and $PASSWORD stand
+// for secrets. Unless `is_for_lockstep`, the command is etcdctl's, which prompts for the password.
+std::string repeated_flags(const runs::Flags& flags, bool is_for_lockstep);
 
 struct ClientOptions {
   std::vector<io::Address> endpoints;

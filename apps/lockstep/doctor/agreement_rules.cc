@@ -26,7 +26,7 @@ void judge_versions(const ClusterFacts& facts, Findings& findings) {
                       {},
                       joined(seen, "; "),
                       "Finish the upgrade, one member at a time. New features are unavailable until all members are upgraded",
-                      {command(facts, "endpoint status -w table", all_endpoints(facts))}});
+                      {show_status(facts)}});
 }
 
 void judge_service_versions(const ClusterFacts& facts, const ServiceFacts& service, Findings& findings) {

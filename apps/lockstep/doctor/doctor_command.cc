@@ -12,7 +12,6 @@
 #include "apps/lockstep/doctor/gather.h"
 #include "apps/lockstep/doctor/report.h"
 #include "apps/lockstep/doctor/rules.h"
-#include "apps/runs/shell_word.h"
 
 namespace lockstep {
 
@@ -24,7 +23,8 @@ constexpr int kBadUsage = 2;
 
 struct DoctorOptions {
   GatherOptions gather;
-  std::string tool = "etcdctl";
+  std::string etcdctl_flags;
+  std::string lockstep_flags;
   std::string bundle;
   bool is_json = false;
 };
@@ -41,11 +41,8 @@ base::Result<DoctorOptions> doctor_options(const runs::Flags& flags) {
                 client->user,
                 {client->dial_timeout.value_or(usual.dial), client->command_timeout.value_or(usual.command)},
                 client->token};
-  // The suggested etcdctl commands repeat only flags: etcdctl reads the variables itself, and rejects a flag whose variable is set.
-  for (const std::string_view name : {"cacert", "cert", "key"}) {
-    if (flags.has(name)) out.tool.append(" --").append(name).append("=").append(shell_word(flags.text(name)));
-  }
-  if (flags.has("user") && !client->user.name.empty()) out.tool += " --user=" + shell_word(client->user.name);
+  out.etcdctl_flags = repeated_flags(flags, false);
+  out.lockstep_flags = repeated_flags(flags, true);
   out.bundle = flags.text("bundle");
   if (flags.has("bundle") && !out.bundle.ends_with(".tar.gz")) return runs::usage_error("--bundle takes a name that ends with .tar.gz");
   out.is_json = flags.has("json") || flags.text("write-out") == "json";
@@ -69,7 +66,7 @@ int examine(const DoctorOptions& options) {
     const bool is_bad_file = facts.error().code == base::Code::invalid || facts.error().code == base::Code::not_found;
     return refuse_doctor(is_bad_file ? kBadUsage : kWrong, facts.error().detail);
   }
-  facts->tool = options.tool;
+  facts->tool_flags = service_of(*facts) != nullptr ? options.lockstep_flags : options.etcdctl_flags;
   const Findings findings = judge(*facts);
   const std::string text = options.is_json ? json_text(*facts, findings) : text_of(*facts, findings, ::isatty(STDOUT_FILENO) == 1);
   std::fputs(text.c_str(), stdout);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <string_view>
+#include <utility>
 
 #include "apps/lockstep/bench/options.h"
 #include "apps/lockstep/client/format.h"
@@ -113,6 +115,27 @@ const ServiceFacts* service_of(const ClusterFacts& facts) {
     if (member.answer && member.answer->service && (found == nullptr || found->name.empty())) found = &*member.answer->service;
   }
   return found;
+}
+
+// Status reports alarms as text, such as `memberID:123 alarm:NOSPACE`, and works without a quorum.
+std::set<ActiveAlarm> alarms_of(const ClusterFacts& facts) {
+  std::set<ActiveAlarm> alarms;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer) continue;
+    for (const std::string& error : member.answer->status.errors) {
+      constexpr std::string_view kKind = "alarm:";
+      constexpr std::string_view kMember = "memberID:";
+      const std::size_t kind_at = error.find(kKind);
+      if (kind_at == std::string::npos) continue;
+      const std::string_view kind = std::string_view(error).substr(kind_at + kKind.size());
+      ActiveAlarm alarm{0, std::string(kind.substr(0, kind.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ")))};
+      if (const std::size_t at = error.find(kMember); at != std::string::npos) {
+        std::from_chars(error.data() + at + kMember.size(), error.data() + error.size(), alarm.member);
+      }
+      alarms.insert(std::move(alarm));
+    }
+  }
+  return alarms;
 }
 
 std::string hex(std::uint64_t id) { return format("%llx", wide(id)); }

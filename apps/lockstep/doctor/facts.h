@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "apps/lockstep/doctor/metrics.h"
@@ -88,7 +90,7 @@ struct ClusterFacts {
   std::int64_t now = 0;              // seconds since 1970
   std::vector<io::real::tls::Validity> own_certificates;
   bool shows_certificate = false;  // this tool presents a client certificate
-  std::string tool;                // the start of suggested commands, without endpoints: `etcdctl --cacert=…`
+  std::string tool_flags;          // for suggested commands, each after a space: ` --cacert=…`
 };
 
 // Returns the cluster's members with their responses. The result is empty if no endpoint returned a member list.
@@ -103,6 +105,14 @@ std::optional<StatusFacts> status_in(const Metrics& metrics);
 std::optional<ServiceFacts> service_in(const Metrics& metrics);
 // The service of the cluster's members, or null for lockstepd and etcd.
 const ServiceFacts* service_of(const ClusterFacts& facts);
+
+struct ActiveAlarm {
+  std::uint64_t member = 0;  // 0: unknown
+  std::string kind;
+  friend bool operator<(const ActiveAlarm& a, const ActiveAlarm& b) { return std::tie(a.kind, a.member) < std::tie(b.kind, b.member); }
+};
+// The alarms that any member reports.
+std::set<ActiveAlarm> alarms_of(const ClusterFacts& facts);
 
 // The member's name, or its id if it has no name.
 std::string name_of(const ListedMember& member);

@@ -23,7 +23,8 @@ std::vector<std::string> start_commands(const ClusterFacts& facts) {
 }
 
 std::string show_processes(const ClusterFacts& facts) {
-  return "ps -C " + (service_of(facts) != nullptr ? unit_of(facts) : "lockstepd,etcd") + " -o pid,stat,wchan";
+  const bool serves_keys = !facts.members.empty() && service_of(facts) == nullptr;
+  return "ps -C " + (serves_keys ? "lockstepd,etcd" : unit_of(facts)) + " -o pid,stat,wchan";
 }
 
 std::string why_silent(const MemberFacts& member) {
@@ -145,7 +146,7 @@ void judge_leader(const ClusterFacts& facts, Findings& findings) {
                         {},
                         joined(seen, "; "),
                         "Run this check again in a few seconds. If the result is the same, the network between the members is partitioned",
-                        {command(facts, "endpoint status -w table", all_endpoints(facts))}});
+                        {show_status(facts)}});
   }
 }
 
@@ -160,7 +161,7 @@ void judge_silent(const ClusterFacts& facts, Findings& findings) {
           {Cause::never_started,
            "A member was added but has never started",
            {name},
-           "it has no name yet, and its peer URLs are " + peers + " for its peers",
+           "it has no name yet, and its peer URLs are " + peers,
            member.listed.is_learner ? "Start it or remove it" : "Start it or remove it. Until then it counts as a failed voter",
            {command(facts, "member remove " + name)}});
       continue;
@@ -228,7 +229,7 @@ void judge_lag(const ClusterFacts& facts, Findings& findings) {
                         format("it has applied %llu, and %llu are committed", wide(member.answer->status.applied), wide(newest)),
                         "The member catches up automatically unless its disk, CPU or network is too slow. "
                         "Run this check again in a minute: the lag should be smaller",
-                        {command(facts, "endpoint status -w table", all_endpoints(facts))}});
+                        {show_status(facts)}});
   }
 }
 
@@ -249,12 +250,11 @@ void judge_no_response(const ClusterFacts& facts, Findings& findings) {
   finding.what = facts.answers.size() == 1 ? "No member responds at " + facts.answers[0].url : "No member responds at any endpoint";
   finding.seen = joined(seen, "; ");
   if (wants_user) {
-    finding.todo = "Pass a user with --user";
+    finding.todo = "Pass a user with --user, or a service's token with --auth-jwt-token";
   } else if (is_secure) {
     finding.todo = "Pass the members' CA with --cacert, and a client certificate with --cert and --key";
   } else if (is_taken) {
-    finding.todo =
-        "The server at this endpoint does not speak etcd's protocol in plain text. If it uses TLS, put https:// before the address";
+    finding.todo = "The server at this endpoint does not speak gRPC in plain text. If it uses TLS, put https:// before the address";
   } else if (is_any_mute) {
     finding.todo = std::string(kMute) +
                    ". If the member uses TLS, put https:// before the address. "

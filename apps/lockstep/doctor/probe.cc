@@ -214,7 +214,7 @@ void Probe::finish() {
 
 std::string Probe::why_not() const {
   if (answer_.wants_user) return "requires authentication";
-  if (status_.is_answered()) return "responds, but not like an etcd server";
+  if (status_.is_answered()) return "responds, but not like a member of a cluster";
   if (disconnected_) {
     const std::string known = "connect " + io::to_text(address_) + ": ";
     return disconnected_->starts_with(known) ? disconnected_->substr(known.size()) : *disconnected_;

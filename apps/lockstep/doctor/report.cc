@@ -27,17 +27,6 @@ std::string coloured(std::string_view text, std::string_view colour, bool has_co
   return has_colours ? std::string(colour) + std::string(text) + "\x1b[0m" : std::string(text);
 }
 
-// Escapes control characters, with which a name could move the cursor or hide a line.
-std::string printable(std::string_view text) {
-  std::string out;
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    if (byte < 0x20 || byte == 0x7f) out += format("\\x%02x", unsigned{byte});
-    else out += letter;
-  }
-  return out;
-}
-
 // Formats a label such as `seen` and its text, wrapped to the width of a terminal.
 std::string paragraph(std::string_view title, const std::string& text) {
   std::string line = "   " + std::string(title);
@@ -141,6 +130,16 @@ Json json_of(const ProbeResult& answer) {
 }
 
 }  // namespace
+
+std::string printable(std::string_view text) {
+  std::string out;
+  for (const char letter : text) {
+    const auto byte = static_cast<unsigned char>(letter);
+    if (byte < 0x20 || byte == 0x7f) out += format("\\x%02x", unsigned{byte});
+    else out += letter;
+  }
+  return out;
+}
 
 bool is_healthy(const Findings& findings) {
   return std::all_of(findings.begin(), findings.end(), [](const Finding& one) { return severity_of(one.cause) == Severity::advice; });

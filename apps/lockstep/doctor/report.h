@@ -2,12 +2,16 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "apps/lockstep/bench/json.h"
 #include "apps/lockstep/doctor/facts.h"
 #include "apps/lockstep/doctor/finding.h"
 
 namespace lockstep {
+
+// Escapes control characters, with which a name could move the cursor or hide a line.
+std::string printable(std::string_view text);
 
 // Whether all findings are only advice.
 bool is_healthy(const Findings& findings);

@@ -26,10 +26,17 @@ Findings judge(const ClusterFacts& facts) {
 
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints) {
   std::string url(endpoints);
+  if (service_of(facts) != nullptr) {
+    return "lockstep " + std::string(words) + " --endpoints=" + shell_word(url.empty() ? all_endpoints(facts) : url) + facts.tool_flags;
+  }
   for (const MemberFacts& member : facts.members) {
     if (url.empty() && member.answer) url = member.answer->url;
   }
-  return facts.tool + " --endpoints=" + shell_word(url) + " " + std::string(words);
+  return "etcdctl" + facts.tool_flags + " --endpoints=" + shell_word(url) + " " + std::string(words);
+}
+
+std::string show_status(const ClusterFacts& facts) {
+  return command(facts, service_of(facts) != nullptr ? "status" : "endpoint status -w table", all_endpoints(facts));
 }
 
 std::string all_endpoints(const ClusterFacts& facts) {
@@ -55,6 +62,7 @@ bool is_on_this_machine(std::string_view url) {
 bool is_ours(const ProbeResult& answer) { return answer.service || answer.metrics.value("lockstep_feature_level").has_value(); }
 
 std::string unit_of(const ClusterFacts& facts) {
+  if (facts.members.empty()) return "PROGRAM";
   if (service_of(facts) != nullptr) {
     for (const MemberFacts& member : facts.members) {
       if (!member.answer || member.answer->command_line.empty()) continue;

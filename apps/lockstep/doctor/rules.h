@@ -29,14 +29,17 @@ void judge_standby(const ClusterFacts& facts, Findings& findings);       // lag,
 
 // Helpers for the rules.
 
-// Returns the shell command `etcdctl --endpoints=URL WORDS`. Without `endpoints`, it uses the first member that responds.
+// Returns the shell command `lockstep WORDS --endpoints=URLS` for a service, and `etcdctl --endpoints=URL WORDS` otherwise. Without
+// `endpoints`, lockstep gets all members that respond, and etcdctl the first.
 std::string command(const ClusterFacts& facts, std::string_view words, std::string_view endpoints = {});
+std::string show_status(const ClusterFacts& facts);    // the command that shows the status of all members
 std::string all_endpoints(const ClusterFacts& facts);  // of the members that respond
 std::string joined(const std::vector<std::string>& texts, std::string_view between = ", ");
 bool is_on_this_machine(std::string_view url);
 // Whether the server is lockstepd or a service, rather than etcd.
 bool is_ours(const ProbeResult& answer);
-// The name of the members' program, which is taken to be that of their systemd unit too, as one shell word.
+// The name of the members' program, which is taken to be that of their systemd unit too, as one shell word. It is PROGRAM if no
+// member has revealed it.
 std::string unit_of(const ClusterFacts& facts);
 // The highest commit index that any member reports.
 std::uint64_t newest_index(const ClusterFacts& facts);

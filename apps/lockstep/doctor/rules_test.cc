@@ -260,6 +260,10 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
       {"nothing", [](ClusterFacts&) {}, "", "healthy: 3 members of jobs.Queue version 1, the leader is m1\n"},
       {"one is dead", [](ClusterFacts& facts) { silence(facts, 2); }, "member-silent", "systemctl start queued\n"},
       {"one is hung", [](ClusterFacts& facts) { silence(facts, 2, "timed out", true); }, "member-silent", "ps -C queued "},
+      {"one lags", [](ClusterFacts& facts) { answer_of(facts, 2).status.applied = 1; }, "lagging",
+       "lockstep status --endpoints=http://127.0.0.1:1001,http://127.0.0.1:1002,http://127.0.0.1:1003\n"},
+      {"one is a learner", [](ClusterFacts& facts) { facts.members[2].listed.is_learner = true; }, "learner-waits two-voters",
+       "lockstep member promote 3 --endpoints="},
       {"the program is unknown",
        [](ClusterFacts& facts) {
          for (std::size_t i = 0; i < 2; ++i) answer_of(facts, i).command_line.clear();
@@ -325,11 +329,20 @@ TEST_CASE("the problems of a service get advice that applies to a service") {
     CAPTURE(report);
     CHECK_NE(report.find(one.text), std::string::npos);
     for (const std::string_view word :
-         {"lockstepd", "ompact", "defrag", "hashkv", "keys", "lease", "auth enable", "puts", "Check its disk"}) {
+         {"lockstepd", "etcdctl", "ompact", "defrag", "hashkv", "keys", "lease", "auth enable", "puts", "Check its disk"}) {
       CAPTURE(word);
       CHECK_EQ(report.find(word), std::string::npos);
     }
     CHECK_EQ(Json::parse(json_text(facts, judge(facts)))["service"], "jobs.Queue");
+  }
+}
+
+TEST_CASE("no program is named while no member responds") {
+  for (const bool is_mute : {false, true}) {
+    ClusterFacts facts = healthy_cluster(1);
+    silence(facts, 0, "timed out", is_mute);
+    facts.members.clear();
+    CHECK_EQ(judge(facts)[0].commands[0], is_mute ? "ps -C PROGRAM -o pid,stat,wchan" : "systemctl start PROGRAM");
   }
 }
 

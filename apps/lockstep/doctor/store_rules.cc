@@ -1,8 +1,5 @@
 // Rules for alarms, and for the full quotas and disks that cause them.
 #include <algorithm>
-#include <charconv>
-#include <set>
-#include <tuple>
 #include <utility>
 
 #include "apps/lockstep/client/format.h"
@@ -20,33 +17,6 @@ constexpr double kRefusingBytes = 64e6;
 constexpr double kTightBytes = 512e6;
 constexpr std::string_view kShrinkService =
     "Delete data through the service's own methods, or restart all members with a larger --quota-backend-bytes";
-
-struct Alarm {
-  std::uint64_t member = 0;  // 0: unknown
-  std::string kind;
-  friend bool operator<(const Alarm& a, const Alarm& b) { return std::tie(a.kind, a.member) < std::tie(b.kind, b.member); }
-};
-
-// Status reports alarms as text, such as `memberID:123 alarm:NOSPACE`, and works without a quorum.
-std::set<Alarm> alarms_of(const ClusterFacts& facts) {
-  std::set<Alarm> alarms;
-  for (const MemberFacts& member : facts.members) {
-    if (!member.answer) continue;
-    for (const std::string& error : member.answer->status.errors) {
-      constexpr std::string_view kKind = "alarm:";
-      constexpr std::string_view kMember = "memberID:";
-      const std::size_t kind_at = error.find(kKind);
-      if (kind_at == std::string::npos) continue;
-      const std::string_view kind = std::string_view(error).substr(kind_at + kKind.size());
-      Alarm alarm{0, std::string(kind.substr(0, kind.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ")))};
-      if (const std::size_t at = error.find(kMember); at != std::string::npos) {
-        std::from_chars(error.data() + at + kMember.size(), error.data() + error.size(), alarm.member);
-      }
-      alarms.insert(std::move(alarm));
-    }
-  }
-  return alarms;
-}
 
 const MemberFacts* find_member(const ClusterFacts& facts, std::uint64_t id) {
   const auto found = std::find_if(facts.members.begin(), facts.members.end(), [id](const MemberFacts& one) { return one.listed.id == id; });
@@ -111,7 +81,7 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   const ProbeResult* const answer = fullest(facts);
   if (answer == nullptr) return;
   Finding finding{Cause::no_space, "The store is full: " + rejected_writes(*answer) + " are rejected until the NOSPACE alarm is disarmed"};
-  for (const Alarm& alarm : alarms_of(facts)) {
+  for (const ActiveAlarm& alarm : alarms_of(facts)) {
     const MemberFacts* const member = find_member(facts, alarm.member);
     if (alarm.kind == "NOSPACE" && member != nullptr) finding.members.push_back(name_of(member->listed));
   }
@@ -130,7 +100,7 @@ void judge_no_space(const ClusterFacts& facts, Findings& findings) {
   findings.push_back(std::move(finding));
 }
 
-void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& findings) {
+void judge_corrupt(const ClusterFacts& facts, const ActiveAlarm& alarm, Findings& findings) {
   Finding finding{Cause::corrupt};
   finding.seen = "alarm CORRUPT for " + (alarm.member == 0 ? "an unidentified member" : hex(alarm.member));
   const MemberFacts* const member = find_member(facts, alarm.member);
@@ -156,10 +126,11 @@ void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& find
       finding.todo =
           "Keep a copy of its data directory. Then remove the member, delete its data directory, add the member again, "
           "start it, and disarm the alarm";
-      finding.commands = {
-          command(facts, "member remove " + hex(alarm.member)),
-          command(facts, "member add " + shell_word(name) + " --peer-urls=" + shell_word(joined(member->listed.peer_urls, ","))),
-          command(facts, "alarm disarm")};
+      std::string add = "member add " + shell_word(name) + " --peer-urls=" + shell_word(joined(member->listed.peer_urls, ","));
+      std::vector<std::string> client_urls = member->listed.client_urls;
+      std::erase_if(client_urls, [](const std::string& url) { return !url.starts_with("http"); });
+      if (is_service && !client_urls.empty()) add += " --client-urls=" + shell_word(joined(client_urls, ","));
+      finding.commands = {command(facts, "member remove " + hex(alarm.member)), command(facts, add), command(facts, "alarm disarm")};
     }
   }
   if (is_service && facts.members.size() > 1) {
@@ -173,7 +144,7 @@ void judge_corrupt(const ClusterFacts& facts, const Alarm& alarm, Findings& find
 
 void judge_alarms(const ClusterFacts& facts, Findings& findings) {
   bool has_no_space = false;
-  for (const Alarm& alarm : alarms_of(facts)) {
+  for (const ActiveAlarm& alarm : alarms_of(facts)) {
     has_no_space = has_no_space || alarm.kind == "NOSPACE";
     if (alarm.kind == "CORRUPT") judge_corrupt(facts, alarm, findings);
   }

@@ -13,7 +13,6 @@ inline constexpr std::int64_t kTestNow = 1'800'000'000;
 inline ClusterFacts healthy_cluster(std::size_t size) {
   ClusterFacts facts;
   facts.now = kTestNow;
-  facts.tool = "etcdctl";
   for (std::size_t i = 1; i <= size; ++i) {
     MemberFacts member;
     const std::string url = "http://127.0.0.1:" + std::to_string(1000 + i);

@@ -1,0 +1,16 @@
+// apps/lockstep/cluster/commands.h: the commands that show and change the members and alarms of any cluster.
+#pragma once
+
+#include "apps/runs/command_table.h"
+
+namespace lockstep {
+
+runs::Command status_command();
+runs::Command member_list_command();
+runs::Command member_add_command();
+runs::Command member_promote_command();
+runs::Command member_update_command();
+runs::Command member_remove_command();
+runs::Command alarm_disarm_command();
+
+}  // namespace lockstep
