@@ -26,6 +26,7 @@
 #include "apps/daemon/settings/command_line.h"
 #include "apps/daemon/settings/config_file.h"
 #include "apps/daemon/settings/foreign_variables.h"
+#include "apps/daemon/settings/open_administration.h"
 #include "apps/daemon/settings/options.h"
 #include "apps/daemon/settings/usage.h"
 #include "apps/daemon/settings/values.h"
@@ -108,6 +109,7 @@ int run(const Program& program, const std::vector<std::string>& arguments, const
   const Parsed<std::vector<std::string>> ignored = check_foreign_variables(*settings, environment(), options.has_log);
   if (!ignored) return refused_settings(ignored.error(), *settings, is_check);
   options.warnings.insert(options.warnings.end(), ignored->begin(), ignored->end());
+  if (const auto open = open_administration_warning(*settings, *member, is_check)) options.warnings.push_back(*open);
   const bool imports = importer != nullptr && importer->is_needed(options);
   if (is_check) {
     const base::Result<std::string> import_text = imports ? importer->describe(*settings, host) : std::string();

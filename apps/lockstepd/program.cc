@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "apps/daemon/settings/open_administration.h"
+#include "apps/lockstepd/authentication_warning.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/feature_gates.h"
 #include "apps/lockstepd/options.h"
@@ -252,12 +254,15 @@ std::string EtcdProgram::version_text() const {
 Parsed<Member> EtcdProgram::make_member(const Settings& settings, const Host& host, bool is_replay) const {
   const Parsed<Options> options = make_valid_options(settings, host, is_replay);
   if (!options) return tl::unexpected(options.error());
-  const auto make_application = [own = options->config](const io::World& world, const node::Config& shared) {
+  Member member{static_cast<const ProcessOptions&>(*options), static_cast<const node::Config&>(options->config), {}};
+  const std::optional<std::string> warning = shell::no_authentication_warning(member);
+  member.make_application = [own = options->config, warning](const io::World& world, const node::Config& shared) {
     etcd::ServerConfig config = own;
     static_cast<node::Config&>(config) = shared;
-    return etcd::make_application(world, std::move(config));
+    std::unique_ptr<node::Application> application = etcd::make_application(world, std::move(config));
+    return warning ? with_authentication_warning(std::move(application), world.observer, *warning) : std::move(application);
   };
-  return Member{static_cast<const ProcessOptions&>(*options), static_cast<const node::Config&>(options->config), make_application};
+  return member;
 }
 
 }  // namespace
