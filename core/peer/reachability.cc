@@ -16,7 +16,7 @@ std::string urls_of(const std::vector<io::Address>& addresses) {
 }
 
 std::string remedy(base::MemberId member) {
-  return "; open the firewall, or correct the URL with `etcdctl member update " + base::to_text(member) + " --peer-urls=URL`";
+  return "; open the firewall, or correct the URL with `lockstep member update " + base::to_text(member) + " --peer-urls=URL`";
 }
 
 }  // namespace

@@ -652,7 +652,7 @@ bool Backend::Impl::has_room_for(std::uint64_t row_bytes) {
   if (room_.has_room_for(tail_->bytes() + row_bytes, sizes_)) return true;
   if (!std::exchange(refuses_data_, true)) {
     world_.observer.log(io::Level::error, "the disk is nearly full; rejecting new data and reserving the remaining space for deletes and compaction",
-                        {{"what-helps", "delete keys and compact, or enlarge the disk"}});
+                        {{"what-helps", "delete data and compact its history if it has one, or enlarge the disk"}});
   }
   // The next look at the disk comes with a checkpoint.
   if (!checkpoint_timer_.is_armed() && closed_ == nullptr && stage_ != Stage::failed) arm(checkpoint_timer_, options_.room_delay);

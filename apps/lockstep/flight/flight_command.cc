@@ -85,7 +85,7 @@ runs::Command flight_list_command() {
           .arguments = "DATA-DIR",
           .summary = "list a member's flight recordings",
           .description =
-              "Lists the recordings in a data directory or in a --flight-recorder-dir, and shows how each one ended. lockstepd "
+              "Lists the recordings in a data directory or in a --flight-recorder-dir, and shows how each one ended. A member "
               "records if it is started with --flight-recorder-bytes.",
           .flags = {runs::kJsonFlag},
           .example = "flight list /var/lib/lockstep/member",

@@ -94,7 +94,7 @@ TEST_CASE("the error for a path that is not a data directory says what it is") {
   fs::create_symlink("/nowhere/at/all", folder.path / "half/wal");
   CHECK(contains(folder.why("half"), "links to /nowhere/at/all, which does not exist"));
   folder.write("home/notes.txt");
-  CHECK(contains(folder.why("home"), "contains \"notes.txt\" but no lockstepd WAL"));
+  CHECK(contains(folder.why("home"), "contains \"notes.txt\" but no WAL"));
   folder.write("cut/unfinished-restore/wal/1.log");
   CHECK(contains(folder.why("cut"), "restore again"));
 }

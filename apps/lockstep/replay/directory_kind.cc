@@ -78,7 +78,7 @@ base::Status check_data_directory(const std::string& given) {
   if (const std::string service = shell::service_of(path); !service.empty()) {
     return base::fail(base::Code::not_found,
                       name + " is a data directory of the service " + service +
-                          ", and this command runs only lockstepd's code; to replay its flight recording, run the service's "
+                          ", whose code this tool does not contain; to replay its flight recording, run the service's "
                           "own program with `replay " +
                           shell_word(name) + "`");
   }
@@ -101,7 +101,7 @@ base::Status check_data_directory(const std::string& given) {
   }
   if (has_store(*names)) return is_not(name + " has a store but no WAL: " + log.string() + " is missing; move the WAL back there");
   if (names->empty() || *names == EntryNames{"LOCK"}) return is_not(name + " is empty: no member has started there");
-  return is_not(name + " is not a member's data directory: it contains \"" + names->front() + "\" but no lockstepd WAL");
+  return is_not(name + " is not a member's data directory: it contains \"" + names->front() + "\" but no WAL");
 }
 
 }  // namespace lockstep

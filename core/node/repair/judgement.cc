@@ -133,7 +133,7 @@ std::string obstacle_for(const Census& census, const SurveyResult& result, bool 
     add("member " + to_text(member) + (is_silent ? " does not respond, so start it if it is down" : " is not promoted yet"));
   }
   if (!has_leader) add("no sound member is the leader");
-  else if (2 * sound > census.voters.size()) add("the sound voters lag or have different states, so check `etcdctl alarm list`");
+  else if (2 * sound > census.voters.size()) add("the sound voters lag or have different states, so check `lockstep status` for alarms");
   return text;
 }
 

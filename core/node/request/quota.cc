@@ -97,7 +97,7 @@ void Quota::on_new_leader(base::MemberId /*leader*/) {
 
 void Quota::on_applied(std::string /*response*/) {
   const std::int64_t used = store_size_in_use(context_.machine.backend());
-  const std::string help = std::string(context_.tuning.how_to_free_space) + ", then etcdctl alarm disarm; or raise --quota-backend-bytes";
+  const std::string help = std::string(context_.tuning.how_to_free_space) + ", then lockstep alarm disarm; or raise --quota-backend-bytes";
   context_.world.observer.log(io::Level::warn,
                               "the store has reached its quota: the NOSPACE alarm is active and the cluster rejects new data",
                               {{"quota-size-bytes", bytes_}, {"size-in-use-bytes", used}, {"what-helps", help}});
