@@ -132,6 +132,12 @@ doctor_test = [files('interop/doctor_test.py'), lockstep_exe]
 test('doctor_few', python, suite: 'process', timeout: 300, args: doctor_test + [lockstepd_exe, 'few'])
 test('doctor_incidents', python, suite: 'long', timeout: 600, args: doctor_test + [lockstepd_exe])
 test('doctor_incidents_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + doctor_test + [etcd_3_7])
+# `lockstep status`, `member` and `alarm` at each kind of cluster.
+admin_test = [files('interop/admin_test.py'), lockstep_exe]
+test('admin_lockstepd', python, suite: 'process', timeout: 300, args: admin_test + [lockstepd_exe])
+test('admin_service', python, suite: 'process', timeout: 300, args: admin_test + [bankd_exe])
+test('admin_tokens', python, suite: 'process', timeout: 300, args: admin_test + [ordersd_exe, 'Rights.test_bearer_tokens'])
+test('admin_etcd', needs, suite: 'long', timeout: 600, args: with_etcd_3_7 + admin_test + [etcd_3_7])
 bench_users_test = [files('interop/bench_users_test.py'), lockstep_exe]
 test('bench_users', python, suite: 'process', timeout: 300, args: bench_users_test + [lockstepd_exe])
 test('bench_users_etcd', needs, suite: 'long', timeout: 300,
