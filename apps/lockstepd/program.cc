@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "apps/daemon/settings/open_administration.h"
-#include "apps/lockstepd/authentication_warning.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/feature_gates.h"
 #include "apps/lockstepd/options.h"
@@ -255,12 +254,12 @@ Parsed<Member> EtcdProgram::make_member(const Settings& settings, const Host& ho
   const Parsed<Options> options = make_valid_options(settings, host, is_replay);
   if (!options) return tl::unexpected(options.error());
   Member member{static_cast<const ProcessOptions&>(*options), static_cast<const node::Config&>(options->config), {}};
-  const std::optional<std::string> warning = shell::no_authentication_warning(member);
-  member.make_application = [own = options->config, warning](const io::World& world, const node::Config& shared) {
+  etcd::ServerConfig own = options->config;
+  own.warning_without_authentication = shell::no_authentication_warning(member).value_or("");
+  member.make_application = [own](const io::World& world, const node::Config& shared) {
     etcd::ServerConfig config = own;
     static_cast<node::Config&>(config) = shared;
-    std::unique_ptr<node::Application> application = etcd::make_application(world, std::move(config));
-    return warning ? with_authentication_warning(std::move(application), world.observer, *warning) : std::move(application);
+    return etcd::make_application(world, std::move(config));
   };
   return member;
 }

@@ -85,6 +85,7 @@ struct ServerConfig : node::Config {
   base::Duration watch_progress_notify_interval = std::chrono::minutes(10);  // for watchers that want to hear even when there is nothing; at least 100 ms
   std::vector<FeatureGate> feature_gates;  // for metrics: all that there are
   AuthConfig auth;
+  std::string warning_without_authentication;  // logged at each start if authentication is disabled; empty: none
   StandbyConfig standby;
   // Comparisons of the members' keys (behaviour reference §8.3).
   base::Duration corrupt_check_time{};      // between those that the leader makes; 0: none

@@ -104,6 +104,9 @@ base::Status RunningEtcd::on_serving() {
                       "this cluster has data of its own, so it cannot become a standby; "
                       "remove --standby-source, or start with an empty data directory");
   }
+  // Until the member has caught up, its store may lack the entry that enabled authentication.
+  const std::string& warning = context_.config.warning_without_authentication;
+  if (!warning.empty() && !machine.users().is_enabled()) context_.world.observer.log(io::Level::warn, warning);
   if (!context_.config.listen_interim.empty()) follower_->open_after_promotion([this] { return port_->listen_on_deferred(); });
   return {};
 }
