@@ -1,0 +1,308 @@
+#!/usr/bin/python3
+"""Handlers that really crash (faulty.cc): what the last log line says, and how real members and their operator recover.
+
+usage: crashes_test.py FAULTY LOCKSTEP [TEST...]
+
+The tests print how long each cluster could not serve.
+"""
+import json
+import os
+import shlex
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import grpc
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'service'))
+from rig import ROOT, ServiceCluster, messages_of, run, wait_until  # noqa: E402
+
+FAULTY, LOCKSTEP = (str(Path(word).resolve()) for word in sys.argv[1:3])
+CHECKS = messages_of(ROOT / 'core/api/checks.proto')
+ALL_BUGS = 'null call recursion memory loop'
+INTERNAL, FAILED_PRECONDITION, UNAVAILABLE = 13, 9, 14
+
+
+def another_build(directory: str) -> str:
+    """A copy of the program with another build ID."""
+    path = shutil.copy(FAULTY, os.path.join(directory, 'faulty'))
+    with open(path, 'r+b') as file:
+        file.seek(file.read(4096).index(b'\3\0\0\0GNU\0') + 8)
+        file.write(b'next')
+    return str(path)
+
+
+class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
+    """Starts a member again as soon as it ends, unless the test has taken it down."""
+
+    def __init__(self, directory: str, size: int, *flags: str) -> None:
+        super().__init__(FAULTY, directory, size, flags=flags)
+        self.bugs = dict.fromkeys(self.names, ALL_BUGS)
+        self.down: set[str] = set()
+        self.ends: list[float] = []
+        self.lock = threading.Lock()
+        self.is_over = threading.Event()
+        self.supervisor = threading.Thread(target=self.supervise)
+
+    def command(self, name: str) -> list[str]:
+        return ['prlimit', '--core=0', 'env', 'FAULTY_BUGS=' + self.bugs[name], *super().command(name)]
+
+    def supervise(self) -> None:
+        while not self.is_over.wait(0.01):
+            with self.lock:
+                for name in set(self.dead()) - self.down:
+                    self.ends.append(time.monotonic())
+                    self.start(name)
+
+    def take_down(self, *names: str) -> None:
+        with self.lock:
+            self.down.update(names)
+            for name in names:
+                self.processes[name].send_signal(signal.SIGKILL)
+            for name in names:
+                self.kill(name)
+
+    def bring_up(self, *names: str) -> None:
+        with self.lock:
+            for name in names:
+                self.start(name)
+                self.down.discard(name)
+
+    def serves(self, name: str) -> bool:
+        return bool(self.page(name, '/readyz') == 'ok\n')
+
+    def wait_until_all_serve(self) -> None:
+        wait_until(lambda: all(self.serves(name) for name in self.names if name not in self.down), 'all members to serve')
+
+    def call(self, name: str, method: str, body: object, *headers: str) -> Any:
+        """Returns None if the connection fails."""
+        output = run(*self.curl(name, '/faulty.Rows/' + method, body, *headers), '--max-time', '20').stdout
+        return json.loads(output) if output else None
+
+    def call_until_answered(self, method: str, body: object, *headers: str) -> Any:
+        """As a client that fails over."""
+        names = [name for name in self.names if name not in self.down]
+
+        def attempt() -> list[Any]:
+            names.append(names.pop(0))
+            response = self.call(names[0], method, body, *headers)
+            return [] if response is None or response.get('code') == UNAVAILABLE else [response]
+        return wait_until(attempt, 'a response')[0]
+
+    def tool(self, *words: str) -> Any:
+        return run(LOCKSTEP, *words, '--endpoints', self.endpoints)
+
+    def crashes(self) -> Any:
+        return json.loads(self.tool('crashes', 'list', '--json').stdout or '{"blocked": []}')
+
+    def wait_until_blocked(self, reason: str) -> int:
+        def entries() -> list[int]:
+            found = [one['entry'] for one in self.crashes()['blocked'] if reason in one['reason']]
+            return found if len(found) == len(self.names) - len(self.down) else []
+        return int(wait_until(entries, 'the members to be blocked: ' + reason)[0])
+
+    def state_hash(self, name: str) -> tuple[int, int, int]:
+        """The newest index and its hash, as members report them to each other."""
+        with grpc.insecure_channel(f'127.0.0.1:{self.peer_ports[name]}', [('grpc.enable_http_proxy', 0)]) as channel:
+            sealed = channel.unary_unary('/lockstep.etcd.Peers/State')(b'', timeout=20)
+        mark = CHECKS.StateMarks.FromString(sealed[:-4]).marks[-1]
+        return mark.index, mark.high, mark.low
+
+    def fatal_lines(self, name: str) -> list[Any]:
+        return [json.loads(line) for line in self.last_words(name, lines=0).splitlines() if line.startswith('{"level":"fatal"')]
+
+
+class CrashTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = self.enterContext(tempfile.TemporaryDirectory())
+
+    def cluster(self, size: int, *flags: str, bugs: dict[str, str] | None = None) -> SupervisedCluster:
+        cluster = SupervisedCluster(self.directory, size, *flags)
+        cluster.bugs |= bugs or {}
+        self.enterContext(cluster)
+        cluster.supervisor.start()
+        self.addCleanup(cluster.supervisor.join)
+        self.addCleanup(cluster.is_over.set)
+        cluster.wait_until_all_serve()
+        wait_until(lambda: cluster.metric('m0', 'lockstep_feature_level') >= 14, 'the feature level')
+        return cluster
+
+    def assert_equal_state(self, cluster: SupervisedCluster, **rows: str) -> None:
+        cluster.wait_until_all_serve()
+        for name in cluster.names:
+            for key, value in rows.items():
+                self.assertEqual(cluster.call(name, 'Get', {'key': key}).get('value', ''), value)
+
+        def are_hashes_equal() -> bool:
+            return len({cluster.state_hash(name) for name in cluster.names}) == 1
+        wait_until(are_hashes_equal, 'equal state hashes')
+
+
+class NamingTest(CrashTest):
+    def test_the_last_log_line_names_the_handler(self) -> None:
+        for key, cause, function in [('null', 'SIGSEGV', 'Faulty::put'), ('recursion', 'SIGSEGV', 'faulty::recurse'),
+                                     ('memory', 'SIGABRT', ''), ('call', 'SIGSEGV', '')]:
+            with self.subTest(key), SupervisedCluster(tempfile.mkdtemp(dir=self.directory), 1) as cluster:
+                cluster.wait_until_all_serve()
+                self.assertIsNone(cluster.call('m0', 'Put', {'key': key}))
+                wait_until(cluster.dead, 'the crash')
+                line = json.loads(cluster.last_words('m0', lines=1))
+                self.assertEqual((line['msg'], line['handler'], line['kind']), ('a handler has crashed', 'Put', 'write'))
+                self.assertGreater(int(line['log-index']), 0)
+                self.assertIn(function, line['stacktrace'])
+                self.assertIn(cause, line['error'])
+
+    def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:
+        with SupervisedCluster(self.directory, 1) as cluster:
+            cluster.wait_until_all_serve()
+            run(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'loop'}), '--max-time', '1')
+            wait_until(lambda: cluster.count_logged('has been running for five seconds'), 'the report')
+            self.assertIn('Faulty::put', cluster.last_words('m0', lines=1))
+            cluster.processes['m0'].send_signal(signal.SIGABRT)
+            wait_until(cluster.dead, 'the end')
+            self.assertIn('another process aborted', cluster.last_words('m0', lines=1))
+            self.assertFalse(Path(self.directory, 'm0/crashes').exists())
+
+    def test_the_simulator_and_the_property_test_name_it_too(self) -> None:
+        def failure(bug: str) -> str:
+            done = run(FAULTY, 'simulator', 'sim', '--seeds', '1', '--json', '--hang-limit', '1', '--traces', self.directory, FAULTY_BUGS=bug)
+            return str(json.loads(done.stdout)['failures'][0]['message'])
+        self.assertRegex(failure('null'), r'the handler Put has crashed \(write, entry \d+, called by c\d; SIGSEGV in faulty::misbehave')
+        self.assertRegex(failure('loop'), r'the handler Put has not returned \(write, entry \d+')
+        text = run('prlimit', '--core=0', FAULTY, 'property', FAULTY_BUGS='null').stderr
+        self.assertRegex(text, r'Faulty::put.* at faulty\+0x(.|\n)*the handler Put has crashed.*\n.*RC_PARAMS=seed=')
+
+    def test_replay_tells_nondeterminism_from_another_build(self) -> None:
+        with SupervisedCluster(self.directory, 1, '--flight-recorder-bytes', '100MiB') as cluster:
+            cluster.bugs['m0'] = 'random'
+            cluster.kill('m0')
+            cluster.start('m0')
+            cluster.wait_until_all_serve()
+            cluster.call('m0', 'Put', {'key': 'random'})
+            cluster.processes['m0'].terminate()
+            wait_until(cluster.dead, 'the end')
+        recording = Path(self.directory, 'm0/flight/current')
+        self.assertIn('probably not deterministic', run(FAULTY, 'replay', recording).stdout)
+        self.assertIn('Another executable', run(another_build(self.directory), 'replay', recording).stdout)
+
+        run(FAULTY, 'simulator', 'sim', '--seeds', '1', '--traces', self.directory, FAULTY_BUGS='null')
+        trace = next(Path(self.directory).glob('*.trace.json'))
+        self.assertIn('so the code is not deterministic', run(FAULTY, 'simulator', 'replay', trace).stdout)
+        self.assertIn('a different build', run(Path(self.directory, 'faulty'), 'simulator', 'replay', trace).stdout)
+
+
+class AutomaticTest(CrashTest):
+    def recover(self, cluster: SupervisedCluster, what: str, provoke: Callable[[], None]) -> None:
+        cluster.ends.clear()
+        provoke()
+        wait_until(lambda: len(cluster.ends) >= len(cluster.names), 'all members to crash')
+        self.assertNotIn('code', cluster.call_until_answered('Put', {'key': what, 'value': 'after'}))
+        print(f'{what}: {len(cluster.names)} members served again {time.monotonic() - cluster.ends[0]:.1f} s after the first crash')
+        self.assert_equal_state(cluster, **{what: 'after'})
+        self.assertEqual(len(cluster.ends), len(cluster.names))
+
+    def fail_in_session(self, cluster: SupervisedCluster, key: str) -> None:
+        session = cluster.post('m0', '/lockstep.Sessions/Open', {})['id']
+        response = cluster.call_until_answered('Put', {'key': key}, f'lockstep-session: {session}', 'lockstep-sequence: 1')
+        self.assertEqual(response['code'], INTERNAL)
+
+    def test_a_request_a_loop_and_a_timer(self) -> None:
+        cluster = self.cluster(3, '--handler-timeout', '1s')
+        self.recover(cluster, 'request', lambda: self.fail_in_session(cluster, 'null'))
+        self.assertEqual(cluster.tool('crashes', 'enable', 'Put').returncode, 0)  # or the next crash would disable it
+        self.recover(cluster, 'limit', lambda: self.fail_in_session(cluster, 'loop'))
+        self.recover(cluster, 'timer', lambda: cluster.call('m1', 'Remind', {'key': 'null'}))
+        self.assertEqual([line['msg'] for line in cluster.fatal_lines('m2')],
+                         ['a handler has crashed', 'a handler has run for longer than --handler-timeout', 'a handler has crashed'])
+        skipped = [(one['handler'], one['key'], one['decided_by']) for one in cluster.crashes()['skipped']]
+        self.assertEqual(skipped, [('reminders', '"null"', 'cluster'), ('Put', '', 'cluster'), ('Put', '', 'cluster')])
+        self.assertEqual(cluster.metric('m0', 'lockstep_service_skipped_entries_total'), 3)
+        self.assertIn('the last was reminders', cluster.tool('doctor').stdout)
+
+    def test_a_cluster_of_one(self) -> None:
+        cluster = self.cluster(1)
+        self.recover(cluster, 'alone', lambda: self.fail_in_session(cluster, 'null'))
+        cluster.call('m0', 'Send', {'key': 'null'})
+        wait_until(lambda: cluster.metric('m0', 'lockstep_service_disabled_method{method="sends"}'), 'the outbox to be disabled')
+        self.assertEqual(cluster.fatal_lines('m0')[-1]['kind'], 'delivery')
+        self.assertNotIn('code', cluster.call_until_answered('Put', {'key': 'a'}))
+
+    def test_a_crash_on_one_member_skips_nothing(self) -> None:
+        cluster = self.cluster(3, bugs={'m0': '', 'm1': ''})
+        cluster.call_until_answered('Put', {'key': 'null', 'value': 'kept'})
+        wait_until(lambda: cluster.ends, 'the crash')
+        self.assert_equal_state(cluster, null='kept')
+        self.assertIn('applied snapshot', cluster.last_words('m2', lines=0))
+        self.assertEqual(cluster.crashes()['skipped'], [])
+
+
+class OperatorTest(CrashTest):
+    def test_with_one_member_down_the_operator_decides(self) -> None:
+        cluster = self.cluster(3)
+        cluster.take_down('m2')
+        cluster.call_until_answered('Put', {'key': 'a', 'value': 'before'})
+        cluster.call('m0', 'Put', {'key': 'null', 'value': 'lost'})
+        entry = str(cluster.wait_until_blocked('does not respond'))
+        self.assertIn(f'A handler has crashed in log entry {entry}', cluster.tool('doctor').stdout)
+        self.assertEqual(cluster.tool('status').returncode, 3)
+        unconfirmed = cluster.tool('crashes', 'skip', entry)
+        self.assertEqual(unconfirmed.returncode, 2)
+        self.assertIn('that write will be lost', unconfirmed.stderr)
+        self.assertIn('so nothing is skipped', cluster.tool('crashes', 'skip', '1', '--accept-data-loss').stderr)
+        skipped = cluster.tool('crashes', 'skip', entry, '--accept-data-loss')
+        self.assertEqual((skipped.returncode, skipped.stdout), (0, f'The cluster has skipped entry {entry}.\n'), skipped.stderr)
+        cluster.bring_up('m2')
+        self.assert_equal_state(cluster, a='before', null='')
+        self.assertEqual(cluster.fatal_lines('m2'), [])
+
+    def test_a_new_build_that_crashes_in_a_replay_is_rolled_back(self) -> None:
+        cluster = self.cluster(3, bugs=dict.fromkeys(['m0', 'm1', 'm2'], ''))
+        new_build = another_build(self.directory)
+
+        def deploy(program: str, bugs: str) -> None:
+            cluster.take_down(*cluster.names)
+            cluster.program, cluster.bugs = program, dict.fromkeys(cluster.names, bugs)
+            cluster.bring_up(*cluster.names)
+
+        def is_stuck_in_replay() -> bool:
+            """Only if no member's store has the write yet when they are killed."""
+            cluster.call_until_answered('Put', {'key': 'null', 'value': 'acknowledged'})
+            deploy(new_build, 'null')
+            wait_until(lambda: cluster.serves('m0') or any('may have applied' in one['reason'] for one in cluster.crashes()['blocked']), 'an outcome')
+            if len(cluster.crashes()['blocked']) == 3:
+                return True
+            deploy(FAULTY, '')
+            return False
+        self.assertTrue(any(is_stuck_in_replay() for _ in range(20)))
+        cluster.wait_until_blocked('may have applied the entry before it crashed')
+        deploy(FAULTY, '')
+        self.assert_equal_state(cluster, null='acknowledged')
+        self.assertEqual(cluster.crashes()['skipped'], [])
+
+    def test_a_read_that_kills_members_is_disabled_until_doctors_advice_is_followed(self) -> None:
+        cluster = self.cluster(3)
+        self.assertEqual(cluster.call_until_answered('Get', {'value': 'null'})['code'], FAILED_PRECONDITION)
+        cluster.wait_until_all_serve()
+        findings = json.loads(cluster.tool('doctor', '--json').stdout)['findings']
+        advice = next(one for one in findings if one['cause'] == 'method-disabled')['commands'][0]
+        self.assertEqual(run(LOCKSTEP, *shlex.split(advice)[1:]).returncode, 0)
+        self.assert_equal_state(cluster, a='')
+
+    def test_the_flag_leaves_the_decision_to_the_operator_who_may_retry(self) -> None:
+        cluster = self.cluster(1, '--skip-crashed-entries=false')
+        cluster.bugs['m0'] = ''  # from the next start on
+        cluster.call('m0', 'Put', {'key': 'memory', 'value': 'kept'})
+        entry = cluster.wait_until_blocked('--skip-crashed-entries=false')
+        self.assertEqual(cluster.tool('crashes', 'retry', str(entry)).returncode, 0)
+        self.assert_equal_state(cluster, memory='kept')
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -69,7 +69,8 @@ void HandlerMonitor::enter(const service::RunningHandler& handler) {
 }
 
 void HandlerMonitor::leave() {
-  if (!running_handler.load(std::memory_order_relaxed)->may_block) {
+  const service::RunningHandler* const handler = running_handler.load(std::memory_order_relaxed);
+  if (handler != nullptr && !handler->may_block) {
     runs_.store(runs_.load(std::memory_order_relaxed) + 1, std::memory_order_release);
   }
   running_handler.store(nullptr, std::memory_order_release);

@@ -55,6 +55,22 @@ base::Result<MemberList> AdminClient::list() {
 
 base::Status AdminClient::change(const Attempt& attempt) { return run(Mode::change, attempt); }
 
+std::vector<std::string> AdminClient::visit_all(const Attempt& attempt) {
+  std::vector<std::string> failures;
+  for (const io::Address& endpoint : options_.endpoints) {
+    MemberList current;
+    rpc::Status status = open(endpoint, Mode::local_read, current);
+    if (status.code == rpc::StatusCode::ok) status = attempt(current);
+    if (status.code != rpc::StatusCode::ok) failures.push_back(io::to_url(endpoint) + ": " + explain_failure(status).text);
+  }
+  return failures;
+}
+
+bool AdminClient::pause_before_retry() {
+  pause();
+  return !world_.is_interrupted() && now() < began_ + timeout_;
+}
+
 // A read tries each endpoint once, and fails with `not_leader` if a member was reached but could not serve it.
 base::Status AdminClient::run(Mode mode, const Attempt& attempt) {
   const base::Instant deadline = now() + timeout_;

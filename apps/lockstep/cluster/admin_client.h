@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "apps/lockstep/bench/run.h"
 #include "apps/lockstep/client/client_flags.h"
@@ -35,6 +36,10 @@ class AdminClient final : private rpc::ChannelListener {
   // Repeats `attempt` until it succeeds, is refused, or the command's timeout has passed. Fails with `outcome_unknown` if one of its
   // requests may have had an effect.
   base::Status change(const Attempt& attempt);
+  // Runs `attempt` once at each endpoint, which needs no quorum. Returns the failures, each with its endpoint and advice.
+  std::vector<std::string> visit_all(const Attempt& attempt);
+  // Waits briefly, and returns false if the command's time is over.
+  bool pause_before_retry();
   // Blocks until the current endpoint responds. Requires: an attempt is running.
   rpc::Status call(std::string_view path, const google::protobuf::MessageLite& request, google::protobuf::MessageLite& response);
 
@@ -52,6 +57,7 @@ class AdminClient final : private rpc::ChannelListener {
   BenchWorld& world_;
   const ClientOptions& options_;
   const base::Duration timeout_;
+  const base::Instant began_ = now();
   std::optional<std::uint64_t> cluster_;  // of the first endpoint that responded
   rpc::CallOptions call_options_;
   bool is_connected_ = false;  // the current endpoint has completed the HTTP/2 handshake

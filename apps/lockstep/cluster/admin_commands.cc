@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/lockstep/cluster/admin_options.h"
 #include "apps/lockstep/cluster/changes.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/cluster/status_report.h"
@@ -18,67 +19,7 @@ namespace lockstep {
 
 namespace {
 
-constexpr std::string_view kChangeExitCodes =
-    "0 success; 1 the change was refused, or no member could make it; 2 invalid command line; 3 the outcome is unknown, so check "
-    "`lockstep status` or repeat the command.";
 constexpr std::string_view kNamingHelp = " MEMBER is a name or an ID.";
-
-struct AdminOptions {
-  ClientOptions client;
-  bool is_json = false;
-};
-
-std::vector<runs::Flag> admin_flags(std::vector<runs::Flag> own = {}) {
-  own.insert(own.end(), {{"endpoints", "HOST:PORT,...", "members to contact; if one fails, the command tries the next"},
-                         {"dial-timeout", "TIME", "timeout for connecting to a member", "2s"},
-                         {"command-timeout", "TIME", "time for which the command retries; one request gets a third of it", "15s"},
-                         runs::kJsonFlag,
-                         {"write-out", "FORMAT", "table or json", "", 'w'},
-                         {"auth-jwt-token", "TOKEN", "JWT or a service's bearer token to authenticate with, instead of --user"}});
-  return with_client_flags(std::move(own));
-}
-
-base::Result<AdminOptions> admin_options(const runs::Flags& flags, std::string_view endpoints) {
-  base::Result<ClientOptions> client = client_options(flags, endpoints);
-  if (!client) return base::fail(client.error());
-  if (client->endpoints.empty()) return runs::usage_error("name the client URL of a member with --endpoints HOST:PORT");
-  const std::string form = flag_or_variable(flags, "write-out");
-  if (!form.empty() && form != "simple" && form != "table" && form != "json") {
-    return runs::usage_error("--write-out takes table or json, not `" + form + "`");
-  }
-  for (const std::string& warning : client->warnings) std::fprintf(stderr, "lockstep: warning: %s\n", warning.c_str());
-  return AdminOptions{std::move(*client), flags.has("json") || form == "json"};
-}
-
-// `argument` describes the command's only positional argument, and is empty if it has none.
-base::Result<AdminOptions> options_with_argument(const runs::Flags& flags, std::string_view argument) {
-  const std::size_t count = argument.empty() ? 0 : 1;
-  if (flags.words().size() < count) return runs::usage_error("pass " + std::string(argument));
-  if (flags.words().size() > count) {
-    return runs::usage_error("unexpected argument `" + flags.words()[count] + "`; endpoints belong in --endpoints");
-  }
-  return admin_options(flags, flag_or_variable(flags, "endpoints"));
-}
-
-int print_result(const AdminOptions& options, const std::string& text, const Json& json) {
-  std::fputs((options.is_json ? dumped(json) : text).c_str(), stdout);
-  return 0;
-}
-
-int print_failure(const base::Error& error) {
-  std::fprintf(stderr, "lockstep: %s\n", printable(error.detail).c_str());
-  return error.code == base::Code::outcome_unknown ? 3 : 1;
-}
-
-// Calls `work` with a client, and then `print` with the value of its result. Returns the exit code.
-template <typename Work, typename Print>
-base::Result<int> with_client(const AdminOptions& options, Work work, Print print) {
-  BenchWorld world;
-  if (const base::Status secured = world.secure(options.client.tls); !secured) return runs::usage_error(secured.error().detail);
-  AdminClient client(world, options.client);
-  const auto result = work(client);
-  return result ? print(*result) : print_failure(result.error());
-}
 
 Json change_json(const MemberChange& change) {
   Json json = member_list_json(change.list);

@@ -82,6 +82,13 @@ ClusterStatus cluster_status(const ClusterFacts& facts) {
       if (!is_reported) status.problems.push_back(name_of(member.listed) + " reports: " + error);
     }
   }
+  Findings crashes;
+  judge_crashes(facts, crashes);
+  for (const Finding& finding : crashes) {
+    // A blocked member has reported its entry above.
+    is_unavailable = is_unavailable || finding.cause == Cause::crashed_entry;
+    if (finding.cause == Cause::method_disabled) status.problems.push_back(finding.what);
+  }
   if (!status.problems.empty()) status.health = is_unavailable ? ClusterHealth::unavailable : ClusterHealth::degraded;
   return status;
 }

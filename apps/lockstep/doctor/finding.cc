@@ -10,15 +10,14 @@ namespace {
 
 // In the order of the enumeration.
 constexpr std::array<std::string_view, kCauseCount> kWords = {
-    "certificate-ended", "nobody-answers",  "no-quorum",        "no-leader",        "two-services",
-    "two-clusters",      "corrupt",         "no-space",         "disk-full",        "promotion-unfinished",
-    "standby-stopped",   "standby-differs", "member-silent",    "repairing",        "repaired",
-    "never-started",     "cut-off",         "leaders-differ",   "certificate-ends", "quota-nearly-full",
-    "disk-nearly-full",  "few-descriptors", "lagging",          "standby-lagging",  "wrong-address",
-    "learner-waits",     "two-voters",      "clocks-differ",    "versions-differ",  "downgrade",
-    "leader-changes",    "slow-links",      "slow-disk",        "little-memory",    "user-needed",
-    "out-of-reach",      "standby",         "number-of-voters", "earlier-level",    "open-to-all",
-    "open-pages",        "login-refused"};
+    "certificate-ended", "nobody-answers",  "no-quorum",       "no-leader",        "crashed-entry",     "method-disabled",
+    "two-services",      "two-clusters",    "corrupt",         "no-space",         "disk-full",         "promotion-unfinished",
+    "standby-stopped",   "standby-differs", "member-silent",   "member-blocked",   "repairing",         "repaired",
+    "never-started",     "cut-off",         "leaders-differ",  "certificate-ends", "quota-nearly-full", "disk-nearly-full",
+    "few-descriptors",   "lagging",         "standby-lagging", "wrong-address",    "learner-waits",     "two-voters",
+    "clocks-differ",     "versions-differ", "downgrade",       "leader-changes",   "slow-links",        "slow-disk",
+    "little-memory",     "user-needed",     "out-of-reach",    "entry-skipped",    "standby",           "number-of-voters",
+    "earlier-level",     "open-to-all",     "open-pages",      "login-refused"};
 static_assert(!kWords.back().empty());
 
 }  // namespace

@@ -22,6 +22,8 @@ enum class Cause : std::uint8_t {
   nobody_answers,
   no_quorum,
   no_leader,
+  crashed_entry,
+  method_disabled,
   two_services,
   two_clusters,
   corrupt,
@@ -32,6 +34,7 @@ enum class Cause : std::uint8_t {
   standby_differs,
   // at risk
   member_silent,
+  member_blocked,
   repairing,
   repaired,
   never_started,
@@ -56,6 +59,7 @@ enum class Cause : std::uint8_t {
   user_needed,
   // advice
   out_of_reach,
+  entry_skipped,
   standby,
   number_of_voters,
   earlier_level,

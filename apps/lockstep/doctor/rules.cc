@@ -11,8 +11,8 @@ namespace lockstep {
 namespace {
 
 constexpr void (*kRules[])(const ClusterFacts&, Findings&) = {
-    &judge_members,   &judge_membership, &judge_addresses,    &judge_store,     &judge_process,
-    &judge_agreement, &judge_speed,      &judge_certificates, &judge_listeners, &judge_standby,
+    &judge_members, &judge_membership,   &judge_addresses, &judge_store,   &judge_process, &judge_agreement,
+    &judge_speed,   &judge_certificates, &judge_listeners, &judge_standby, &judge_crashes,
 };
 
 }  // namespace

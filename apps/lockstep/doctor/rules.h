@@ -26,6 +26,7 @@ void judge_speed(const ClusterFacts& facts, Findings& findings);         // disk
 void judge_certificates(const ClusterFacts& facts, Findings& findings);  // expiry
 void judge_listeners(const ClusterFacts& facts, Findings& findings);     // access control
 void judge_standby(const ClusterFacts& facts, Findings& findings);       // lag, agreement with the source, promotion
+void judge_crashes(const ClusterFacts& facts, Findings& findings);       // of a service's handlers
 
 // Helpers for the rules.
 

@@ -14,7 +14,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Writes are rejected because of a {{ $labels.alarm_type }} alarm'
-          description: 'For NOSPACE, compact and then run etcdctl alarm disarm. For CORRUPT, replace the member that etcdctl alarm list shows.'
+          description: 'For NOSPACE, compact and then run lockstep alarm disarm. For CORRUPT, replace the member that lockstep status shows.'
       - alert: LockstepMemberDown
         expr: up{job="lockstep"} == 0
         for: 1m

@@ -65,8 +65,8 @@ bool CrashService::is_blocked_by(rpc::UnaryCall& call, std::uint64_t entry) {
 
 void CrashService::skip(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {
   if (!is_blocked_by(call, request.entry())) return;
-  const std::optional<std::string> refusal = recovery_.skip_for_operator();
-  refusal ? call.fail(failure(rpc::StatusCode::failed_precondition, *refusal)) : call.respond(std::string_view());
+  const rpc::Status status = recovery_.skip_for_operator();
+  status.code == rpc::StatusCode::ok ? call.respond(std::string_view()) : call.fail(status);
 }
 
 void CrashService::retry(rpc::UnaryCall& call, const lockstep::BlockedEntryRequest& request) {

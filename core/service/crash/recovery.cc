@@ -83,16 +83,18 @@ std::string CrashRecovery::waits_for() const {
   return judged_->second.kind == CrashJudgement::Kind::skip ? "the leader is about to skip the entry" : judged_->second.reason;
 }
 
-std::optional<std::string> CrashRecovery::skip_for_operator() {
+rpc::Status CrashRecovery::skip_for_operator() {
   const base::LogIndex entry = gate().pending()->entry;
   const bool is_judged = judged_ && judged_->first == entry && context_.leadership.leader() != base::MemberId::none;
-  if (!is_judged || judged_->second.kind == CrashJudgement::Kind::applied_elsewhere || judged_->second.kind == CrashJudgement::Kind::wait) {
-    return waits_for();
+  if (!is_judged) return failure(rpc::StatusCode::unavailable, waits_for());
+  const CrashJudgement::Kind kind = judged_->second.kind;
+  if (kind == CrashJudgement::Kind::applied_elsewhere || kind == CrashJudgement::Kind::wait) {
+    return failure(rpc::StatusCode::failed_precondition, waits_for());
   }
   operator_skips_until_ = {entry, context_.world.clock.now() + kOperatorSkipLifetime};
   context_.world.observer.log(io::Level::warn, "an operator asks to skip an entry, which may lose an acknowledged write",
                               {{"log-index", to_text(entry)}});
-  return std::nullopt;
+  return {};
 }
 
 lockstep::CrashReport CrashRecovery::own_report() const {

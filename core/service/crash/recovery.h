@@ -51,8 +51,8 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   std::string blocking_handler() const;
   // What the member waits for, in words.
   std::string waits_for() const;
-  // The operator wants the entry skipped. Returns the reason if that is refused.
-  std::optional<std::string> skip_for_operator();
+  // The operator wants the entry skipped. An UNAVAILABLE error may pass by itself.
+  rpc::Status skip_for_operator();
 
  private:
   void on_timer() override;

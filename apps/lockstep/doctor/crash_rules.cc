@@ -1,0 +1,76 @@
+// Rules for the crashes of a service's handlers: entries that block members, disabled handlers, and skipped entries.
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "apps/lockstep/doctor/rules.h"
+#include "apps/runs/shell_word.h"
+
+namespace lockstep {
+
+namespace {
+
+std::string whole_number(double value) { return std::to_string(static_cast<std::uint64_t>(value)); }
+
+void judge_blocked(const ClusterFacts& facts, Findings& findings) {
+  Finding finding{Cause::crashed_entry};
+  double entry = 0;
+  for (const MemberFacts& member : facts.members) {
+    if (!member.answer) continue;
+    const double own = member.answer->metrics.value("lockstep_service_blocked_entry").value_or(0);
+    if (own == 0) {
+      if (!member.listed.is_learner) finding.cause = Cause::member_blocked;
+      continue;
+    }
+    entry = own;
+    finding.members.push_back(name_of(member.listed));
+    for (const std::string& error : member.answer->status.errors) {
+      if (error.starts_with("the handler ")) finding.seen = name_of(member.listed) + ": " + error;
+    }
+  }
+  if (entry == 0) return;
+  finding.what = "A handler has crashed in log entry " + whole_number(entry) + ", so " + joined(finding.members) + " cannot serve clients";
+  finding.todo = "The log of " + unit_of(facts) +
+                 " has the stack trace. Start the members that are down, or run a build that does not crash in this entry. As the last "
+                 "resort, `lockstep crashes skip` fails the entry, which may lose an acknowledged write";
+  finding.commands = {command(facts, "crashes list")};
+  findings.push_back(std::move(finding));
+}
+
+// Null if no member responds.
+const ProbeResult* most_applied(const ClusterFacts& facts) {
+  const ProbeResult* found = nullptr;
+  for (const MemberFacts& member : facts.members) {
+    if (member.answer && (found == nullptr || member.answer->status.applied > found->status.applied)) found = &*member.answer;
+  }
+  return found;
+}
+
+}  // namespace
+
+void judge_crashes(const ClusterFacts& facts, Findings& findings) {
+  judge_blocked(facts, findings);
+  const ProbeResult* const newest = most_applied(facts);
+  if (newest == nullptr) return;
+  for (const Metrics::Sample& sample : newest->metrics.all("lockstep_service_disabled_method")) {
+    if (sample.value == 0) continue;
+    const std::string name(sample.label("method"));
+    findings.push_back(
+        {.cause = Cause::method_disabled,
+         .what = "The handler " + name + " is disabled, because it has crashed twice",
+         .seen = "its calls are refused, and its timers and outbox requests wait",
+         .todo = "Run a fixed build of " + unit_of(facts) + " on all members, which enables it. If the cause is gone, enable it now",
+         .commands = {command(facts, "crashes enable " + shell_word(name))}});
+  }
+  for (const Metrics::Sample& last : newest->metrics.all("lockstep_service_last_skipped_entry")) {
+    const std::string count = whole_number(newest->metrics.sum("lockstep_service_skipped_entries_total"));
+    findings.push_back({.cause = Cause::entry_skipped,
+                        .what = "The cluster has skipped handlers that crashed (" + count + " so far)",
+                        .seen = "the last was " + std::string(last.label("method")) + " in log entry " + whole_number(last.value) +
+                                ", as the " + std::string(last.label("decided_by")) + " decided",
+                        .todo = "Fix the handler, and make up for any timer, task or outbox result that was dropped",
+                        .commands = {command(facts, "crashes list")}});
+  }
+}
+
+}  // namespace lockstep
