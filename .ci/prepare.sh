@@ -9,7 +9,7 @@ packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
   libjemalloc-dev libcxxopts-dev libyaml-dev libexpected-dev libabsl-dev libxxhash-dev zlib1g-dev librapidcheck-dev doctest-dev)
 # Real clients that the tests drive against a real server; and what reads new files (property_tests/lint).
 packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client curl libcurl4-openssl-dev openssl iproute2
-  clang-format-14 python3-flake8 python3-mypy)
+  clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv)
 # The second compiler and its linter.
 packages_clang=(clang clang-tidy-14)
 # The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake.

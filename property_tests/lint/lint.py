@@ -78,6 +78,7 @@ def check_python(root: str, paths: list[str]) -> list[str]:
 def check_types(root: str, paths: list[str]) -> list[str]:
     """Folder by folder: a program's neighbours are its modules, and another folder may have some of the same names."""
     command = [*python_module('mypy'), '--strict', '--allow-untyped-calls', '--ignore-missing-imports', '--follow-imports=silent',
+               '--disable-error-code=import',  # --ignore-missing-imports does not cover protobuf, for which mypy knows of stubs
                '--config-file=', '--no-error-summary', f'--cache-dir={os.path.join(root, "build", "mypy")}']
     findings = []
     for folder in sorted({os.path.dirname(path) for path in paths}):

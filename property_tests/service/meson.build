@@ -34,6 +34,11 @@ test('service_check', python, args: drive_test + ['CheckTest'], timeout: 120)
 test('service_drive', python, args: drive_test + ['DriveTest'], suite: 'process', timeout: 300)
 test('service_stage', python, args: drive_test + ['StageTest'], suite: 'process', timeout: 300)
 
+# The Python client, installed with pip: beside Debian's grpcio and protobuf, and with the newest ones.
+python_client_test = [files('python_install_test.py'), meson.project_source_root() / 'apps/python', featuresd_exe, ordersd_exe]
+test('python_client', python, args: python_client_test, suite: 'process', timeout: 300)
+test('python_client_fresh', python, args: python_client_test + ['--fresh'], suite: 'long', timeout: 900)
+
 # Two releases of a service whose messages differ.
 catalog_old_proto = custom_target('catalog_old_proto', input: 'catalog.proto', output: 'catalog.proto', capture: true,
   command: ['grep', '-v', '// new$', '@INPUT@'])
