@@ -15,8 +15,8 @@ packages_clang=(clang clang-tidy-14)
 # The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake.
 packages_all=(libclang-rt-14-dev systemd cmake)
 # A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
-# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it.
-packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun)
+# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it. That of a new project's image makes its own base.
+packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap)
 
 # require_packages NAME...: installs those that dpkg does not know as installed; usually none.
 require_packages() {

@@ -108,6 +108,8 @@ image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.
 run_target('image-root', command: [python, files('make_image.py'), 'root', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 run_target('image', command: [python, files('make_image.py'), 'archive', image_arguments], depends: [lockstepd_exe, lockstep_exe])
 test('image', python, suite: 'long', timeout: 600, depends: [lockstepd_exe, lockstep_exe], args: [files('image_test.py'), image_arguments])
+test('new_image', python, suite: 'long', timeout: 1800, is_parallel: false, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
+  args: [files('new_image_test.py'), meson.project_build_root(), version_text])
 
 # Builds a fresh clone, and a third-party project that uses it as a subproject.
 test('source', python, suite: 'long', timeout: 2400, is_parallel: false, args: [files('source_test.py'), meson.project_source_root(), lockstep_exe])

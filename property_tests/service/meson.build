@@ -39,6 +39,10 @@ python_client_test = [files('python_install_test.py'), meson.project_source_root
 test('python_client', python, args: python_client_test, suite: 'process', timeout: 300)
 test('python_client_fresh', python, args: python_client_test + ['--fresh'], suite: 'long', timeout: 900)
 
+# The Kubernetes manifests of `lockstep new`.
+test('deployment', python, args: [files('deployment_test.py'), lockstep_exe, lockstepd_exe, queued_exe], suite: 'long', timeout: 900,
+  is_parallel: false)
+
 # Two releases of a service whose messages differ.
 catalog_old_proto = custom_target('catalog_old_proto', input: 'catalog.proto', output: 'catalog.proto', capture: true,
   command: ['grep', '-v', '// new$', '@INPUT@'])

@@ -2,9 +2,12 @@
 templates = ''
 foreach template, path : {
   'CMakeLists.txt': 'CMakeLists.txt',
+  'Containerfile': 'Containerfile',
   'README.md': 'README.md',
   'campaign.yml': '.github/workflows/campaign.yml',
+  'dockerignore': '.dockerignore',
   'gitignore': '.gitignore',
+  'kubernetes.yaml': 'kubernetes.yaml',
   'lockstep.wrap': 'subprojects/lockstep.wrap',
   'main.cc': 'main.cc',
   'meson.build': 'meson.build',

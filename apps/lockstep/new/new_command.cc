@@ -71,34 +71,35 @@ base::Result<int> run_new(const runs::Flags& flags) {
   if (const base::Status created = create_project_directory(directory); !created) return base::fail(created.error());
   for (const ProjectTemplate& file : project_templates()) {
     if (url->empty() && file.path.ends_with(".wrap")) continue;
-    const std::string text = with_placeholder_filled(with_placeholder_filled(file.text, "@name@", *name), "@url@", *url);
+    std::string text = with_placeholder_filled(file.text, "@name@", *name);
+    text = with_placeholder_filled(text, "@label@", kubernetes_name(*name));
+    text = with_placeholder_filled(text, "@url@", *url);
     const base::Status created = create_project_file(directory / with_placeholder_filled(file.path, "@name@", *name), text);
     if (!created) return base::fail(created.error());
   }
   const char* const build = url->empty() ? "cmake -B build && cmake --build build -j2" : "meson setup build && meson compile -C build";
   std::printf("Created %s. To build and simulate it:\n\n  cd %s\n  %s\n  build/%s_sim sim --seeds 1..20\n\n", directory.c_str(),
               directory.c_str(), build, name->c_str());
-  std::puts("README.md there shows how to run three members.");
+  std::puts("README.md there shows how to run three members, and how to deploy them.");
   return 0;
 }
 
 }  // namespace
 
 runs::Command new_command() {
-  return {
-      .name = "new",
-      .arguments = "NAME",
-      .summary = "create a project for your own replicated service",
-      .description =
-          "Creates the directory NAME with a small working service: its .proto file, its class, a daemon, a simulator, a property "
-          "test, build files for CMake and Meson, and a GitHub Actions workflow for a nightly campaign. The directory must be missing or "
-          "empty.\n"
-          "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
-          "package and the programs.",
-      .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
-      .example = "new tally",
-      .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
-      .run = run_new};
+  return {.name = "new",
+          .arguments = "NAME",
+          .summary = "create a project for your own replicated service",
+          .description =
+              "Creates the directory NAME with a small working service: its .proto file, its class, a daemon, a simulator, a property "
+              "test, build files for CMake and Meson, a Containerfile, Kubernetes manifests, and a GitHub Actions workflow for a nightly "
+              "campaign. The directory must be missing or empty.\n"
+              "NAME consists of lower-case letters, digits, `-` and `_`. With `_` for `-`, it also names the C++ namespace, the protobuf "
+              "package and the programs.",
+          .flags = {{"lockstep-url", "URL", "Lockstep's git repository, which Meson builds if liblockstep-dev is not installed"}},
+          .example = "new tally",
+          .exit_codes = "0 the project was created; 2 invalid command line, or the project could not be written.",
+          .run = run_new};
 }
 
 }  // namespace lockstep

@@ -35,8 +35,13 @@ class NewTest(unittest.TestCase):
         self.assertIn('build/hit_count2_sim sim', self.new('hit-count2', '--lockstep-url', url).stdout)
         texts = [path.read_text(encoding='utf-8').replace('@name@', 'hit_count2').replace('@url@', url) for path in TEMPLATES.iterdir()]
         files = self.files()
-        self.assertCountEqual(files.values(), texts)
+        self.assertCountEqual(files.values(), [text.replace('@label@', 'hit-count2') for text in texts])
         self.assertLessEqual({'hit-count2/.gitignore', 'hit-count2/hit_count2.proto', 'hit-count2/subprojects/lockstep.wrap'}, set(files))
+
+    def test_the_name_becomes_a_valid_kubernetes_name(self) -> None:
+        for name, label in (('a_b', 'a-b'), ('c_', 'c'), ('d' * 64, 'd' * 52), ('e' * 51 + '-f', 'e' * 51)):
+            self.assertEqual(self.new(name).returncode, 0)
+            self.assertIn(f'kind: StatefulSet\nmetadata:\n  name: "{label}"\n', self.files()[f'{name}/kubernetes.yaml'])
 
     def test_an_empty_directory_is_used_and_a_wrap_needs_a_url(self) -> None:
         (self.folder / 'tally').mkdir()

@@ -10,6 +10,8 @@ namespace lockstep {
 namespace {
 
 constexpr std::size_t kProjectNameSizeMax = 64;
+// A label has 63 characters, and Kubernetes labels each pod with its StatefulSet's name and a suffix of 11.
+constexpr std::size_t kStatefulSetNameSizeMax = 52;
 
 // In these lists a space precedes and follows each word.
 constexpr std::string_view kCppKeywords =
@@ -57,6 +59,13 @@ base::Result<std::string> project_identifier(std::string_view name) {
   const std::string_view problem = problem_of_identifier(identifier);
   if (problem.empty()) return identifier;
   return base::fail(base::Code::invalid, "a project cannot be named `" + std::string(name) + "`: " + std::string(problem));
+}
+
+std::string kubernetes_name(std::string_view identifier) {
+  std::string name(identifier.substr(0, kStatefulSetNameSizeMax));
+  std::replace(name.begin(), name.end(), '_', '-');
+  if (name.ends_with('-')) name.pop_back();  // An identifier never has two in a row.
+  return name;
 }
 
 }  // namespace lockstep

@@ -6,7 +6,7 @@
 
 namespace lockstep {
 
-// `@name@` and `@url@` are placeholders.
+// `@name@`, `@label@` (the name in Kubernetes) and `@url@` are placeholders.
 struct ProjectTemplate {
   std::string_view path;  // relative to the project's directory
   std::string_view text;
