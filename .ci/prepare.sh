@@ -9,14 +9,14 @@ packages_build=(g++ meson ninja-build pkg-config ccache dpkg-dev
   libjemalloc-dev libcxxopts-dev libyaml-dev libexpected-dev libabsl-dev libxxhash-dev zlib1g-dev librapidcheck-dev doctest-dev)
 # Real clients that the tests drive against a real server; and what reads new files (property_tests/lint).
 packages_test=(etcd-client python3-etcd3 python3-cryptography nghttp2-client curl libcurl4-openssl-dev openssl iproute2
-  clang-format-14 python3-flake8 python3-mypy)
+  clang-format-14 python3-flake8 python3-mypy python3-pip python3-venv)
 # The second compiler and its linter.
 packages_clang=(clang clang-tidy-14)
 # The sanitizers' runtimes. The test of the packages verifies the service's unit, and builds a project with CMake.
 packages_all=(libclang-rt-14-dev systemd cmake)
 # A browser for the pages of `lockstep report` and of servers, a proxy, and an application of etcd. The release a10446b, which an upgrade
-# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it.
-packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun)
+# test builds, needs yaml-cpp. The test of the container image packs, unpacks and runs it. That of a new project's image makes its own base.
+packages_nightly=(chromium haproxy patroni libyaml-cpp-dev buildah umoci crun debootstrap)
 
 # require_packages NAME...: installs those that dpkg does not know as installed; usually none.
 require_packages() {
