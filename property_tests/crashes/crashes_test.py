@@ -112,7 +112,7 @@ class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
         """The newest index and its hash, as members report them to each other."""
         with grpc.insecure_channel(f'127.0.0.1:{self.peer_ports[name]}', [('grpc.enable_http_proxy', 0)]) as channel:
             sealed = channel.unary_unary('/lockstep.etcd.Peers/State')(b'', timeout=20)
-        mark = CHECKS.StateMarks.FromString(sealed[:-4]).marks[-1]
+        mark = CHECKS.StateMarks.FromString(sealed[8:]).marks[-1]
         return mark.index, mark.high, mark.low
 
     def fatal_lines(self, name: str) -> list[Any]:
@@ -172,7 +172,8 @@ class NamingTest(CrashTest):
 
     def test_the_simulator_and_the_property_test_name_it_too(self) -> None:
         def failure(bug: str) -> str:
-            done = run(FAULTY, 'simulator', 'sim', '--seeds', '1', '--json', '--hang-limit', '1', '--traces', self.directory, FAULTY_BUGS=bug)
+            flags = ['--seeds', '1', '--json', '--hang-limit', '1', '--traces', self.directory]
+            done = run(FAULTY, 'simulator', 'sim', *flags, FAULTY_BUGS=bug)
             return str(json.loads(done.stdout)['failures'][0]['message'])
         self.assertRegex(failure('null'), r'the handler Put has crashed \(write, entry \d+, called by c\d; SIGSEGV in faulty::misbehave')
         self.assertRegex(failure('loop'), r'the handler Put has not returned \(write, entry \d+')
@@ -199,7 +200,7 @@ class NamingTest(CrashTest):
 
 
 class AutomaticTest(CrashTest):
-    def recover(self, cluster: SupervisedCluster, what: str, provoke: Callable[[], None]) -> None:
+    def recover(self, cluster: SupervisedCluster, what: str, provoke: Callable[[], object]) -> None:
         cluster.ends.clear()
         provoke()
         wait_until(lambda: len(cluster.ends) >= len(cluster.names), 'all members to crash')
@@ -275,7 +276,7 @@ class OperatorTest(CrashTest):
             """Only if no member's store has the write yet when they are killed."""
             cluster.call_until_answered('Put', {'key': 'null', 'value': 'acknowledged'})
             deploy(new_build, 'null')
-            wait_until(lambda: cluster.serves('m0') or any('may have applied' in one['reason'] for one in cluster.crashes()['blocked']), 'an outcome')
+            wait_until(lambda: cluster.serves('m0') or 'may have applied' in str(cluster.crashes()['blocked']), 'an outcome')
             if len(cluster.crashes()['blocked']) == 3:
                 return True
             deploy(FAULTY, '')
