@@ -1,5 +1,5 @@
-# The tool reads endpoints in the same way.
-endpoint_lib = static_library('lockstep_endpoint', 'endpoint.cc', kwargs: library_settings, dependencies: io_dep)
+# What the tool shares with the client and with a service's `dump`.
+endpoint_lib = static_library('lockstep_endpoint', 'backup_source.cc', 'endpoint.cc', 'part_file.cc', kwargs: library_settings, dependencies: io_dep)
 endpoint_dep = declare_dependency(link_with: endpoint_lib, include_directories: root_inc, dependencies: io_dep)
 
 # lockstep/client.h

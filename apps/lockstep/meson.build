@@ -12,8 +12,8 @@ test('bench', executable('bench_test', 'bench/lease_tracker_test.cc', 'bench/lea
 
 # snapshot/, and the parts of client/ that imitate etcdctl's flags and output.
 snapshot_deps = [bench_dep, etcd_dep, service_dep, flags_dep, json_dep]
-snapshot_lib = static_library('lockstep_snapshot', 'snapshot/part_file.cc', 'snapshot/fetch.cc', 'snapshot/save.cc',
-  'snapshot/advertised_check.cc', 'snapshot/backup_source.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
+snapshot_lib = static_library('lockstep_snapshot', 'snapshot/fetch.cc', 'snapshot/save.cc',
+  'snapshot/advertised_check.cc', 'client/client_flags.cc', 'snapshot/new_data_directory.cc', 'snapshot/restore_options.cc', 'snapshot/hashkv.cc', 'snapshot/restore.cc',
   'snapshot/status.cc', 'snapshot/export.cc', 'snapshot/member_copy.cc', 'snapshot/skipping_rows.cc', 'client/value_output.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: snapshot_deps)
 snapshot_dep = declare_dependency(link_with: snapshot_lib, include_directories: root_inc, dependencies: snapshot_deps)

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
+#include "apps/client/part_file.h"
 #include "apps/daemon/directory/markers.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/member_copy.h"
-#include "apps/lockstep/snapshot/part_file.h"
 #include "apps/lockstep/snapshot/skipping_rows.h"
 #include "core/api/membership.pb.h"
 #include "core/base/text.h"

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "apps/client/part_file.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/session.h"
-#include "apps/lockstep/snapshot/part_file.h"
 #include "apps/runs/progress_line.h"
 #include "core/node/backup/sha256.h"
 

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "apps/client/backup_source.h"
 #include "apps/daemon/settings/values.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
-#include "apps/lockstep/snapshot/backup_source.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "core/etcd/restore/file_hash.h"
 #include "core/service/restore/backup_file.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/client/backup_source.h"
 #include "apps/lockstep/snapshot/advertised_check.h"
-#include "apps/lockstep/snapshot/backup_source.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "apps/lockstep/snapshot/new_data_directory.h"
 #include "apps/lockstep/snapshot/restore_options.h"

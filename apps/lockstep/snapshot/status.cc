@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/client/backup_source.h"
 #include "apps/lockstep/client/client_flags.h"
 #include "apps/lockstep/client/value_output.h"
-#include "apps/lockstep/snapshot/backup_source.h"
 #include "apps/lockstep/snapshot/commands.h"
 #include "core/base/text.h"
 #include "core/etcd/restore/checksum.h"

@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/part_file.h: replaces a file atomically, by writing `NAME.part` and renaming it when it is complete.
+// apps/client/part_file.h: replaces a file atomically, by writing `NAME.part` and renaming it when it is complete.
 #pragma once
 
 #include <string>
@@ -19,13 +19,14 @@ class PartFile {
   ~PartFile();
 
   base::Status write(std::string_view bytes);
+  // A library that needs a path may write the file instead of write().
+  std::string part_path() const { return path_ + ".part"; }
   bool is_empty() const { return is_empty_; }
   // Syncs and renames the file. Requires: no earlier call has failed.
   base::Status finish();
 
  private:
   PartFile(std::string path, io::real::Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
-  std::string part_path() const { return path_ + ".part"; }
 
   std::string path_;
   io::real::Descriptor file_;  // holds the lock; closed after finish() or a move

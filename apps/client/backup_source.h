@@ -1,4 +1,4 @@
-// apps/lockstep/snapshot/backup_source.h: a local backup file, opened read-only.
+// apps/client/backup_source.h: a local backup file, opened read-only.
 #pragma once
 
 #include <cstdint>
@@ -6,13 +6,15 @@
 #include <utility>
 
 #include "core/base/result.h"
+#include "core/base/source.h"
 #include "io/real/descriptor.h"
-#include "storage/bbolt/source.h"
 
 namespace lockstep {
 
-class BackupSource final : public bbolt::Source {
+class BackupSource final : public base::Source {
  public:
+  // `path` is only for errors.
+  BackupSource(std::string path, io::real::Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
   // An error names the path.
   static base::Result<BackupSource> open(const std::string& path);
 
@@ -20,8 +22,6 @@ class BackupSource final : public bbolt::Source {
   base::Result<std::uint64_t> size() override;
 
  private:
-  BackupSource(std::string path, io::real::Descriptor file) : path_(std::move(path)), file_(std::move(file)) {}
-
   std::string path_;
   io::real::Descriptor file_;
 };

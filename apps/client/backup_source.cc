@@ -1,4 +1,4 @@
-#include "apps/lockstep/snapshot/backup_source.h"
+#include "apps/client/backup_source.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-#include "apps/lockstep/snapshot/part_file.h"
+#include "apps/client/part_file.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
