@@ -27,8 +27,7 @@ etcd_sources = files(
   'state/leases.cc', 'state/open_store.cc', 'state/range.cc', 'state/range_scan.cc', 'state/response_parts.cc', 'state/state_machine.cc',
   'state/apply_standby.cc', 'state/txn.cc', 'state/users.cc',
   'tracing/busy_groups.cc', 'tracing/key_groups.cc', 'tracing/kv_request_observer.cc', 'tracing/request_key.cc', 'tracing/request_text.cc',
-  'ui/group_sizes.cc', 'ui/history.cc', 'ui/json_endpoint.cc', 'ui/load_endpoint.cc', 'ui/sizes_endpoint.cc', 'ui/stats_endpoint.cc',
-  'ui/ui_page.cc',
+  'ui/group_sizes.cc', 'ui/history.cc', 'ui/load_endpoint.cc', 'ui/sizes_endpoint.cc', 'ui/stats_endpoint.cc',
   'watch/catch_up.cc', 'watch/pending_events.cc', 'watch/watch_events.cc', 'watch/watch_hub.cc', 'watch/watch_index.cc',
   'watch/watch_service.cc', 'watch/watch_stream.cc',
   'standby/change_stream.cc', 'standby/connection.cc', 'standby/follower.cc', 'standby/lease_copy.cc', 'standby/own_rows.cc',
@@ -37,9 +36,9 @@ etcd_sources = files(
   'standby/source_member.cc',
   'import/import_announcer.cc', 'import/import_record.cc',  # the rest of that folder is a library of its own
 )
-ui_files = files('ui/page.html', 'ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
-ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_files,
-  command: [find_program('python3'), files('ui/assemble.py'), '@OUTPUT@', '@INPUT@'], depend_files: files('ui/assemble.py'))
+ui_files = files('ui/page.html', 'ui/page.css', 'ui/bytes.js', 'ui/standby.js', 'ui/figures.js', 'ui/load.js', 'ui/keys.js', 'ui/leases.js', 'ui/main.js')
+ui_assets = custom_target('ui_assets', output: 'ui_assets.cc', input: ui_shared_files + ui_files,
+  command: ui_assemble + ['@OUTPUT@', 'etcd', '@INPUT@'])
 etcd_lib = static_library('lockstep_etcd', etcd_sources, ui_assets, kwargs: library_settings, dependencies: etcd_deps)
 etcd_dep = declare_dependency(link_with: etcd_lib, include_directories: root_inc, dependencies: etcd_deps)
 

@@ -33,6 +33,7 @@ node_lib = static_library('lockstep_node',
   'repair/files.cc', 'repair/judgement.cc', 'repair/repair_context.cc', 'repair/replacement.cc', 'repair/self_repair.cc',
   'repair/store_repair.cc', 'repair/successors.cc', 'repair/survey.cc',
   'restart/planned_restart.cc',
+  'ui/health_facts.cc', 'ui/json_endpoint.cc', 'ui/ui_page.cc',
   kwargs: library_settings, dependencies: node_deps)
 # Verifies tokens, and keeps them out of recordings.
 credentials_lib = static_library('lockstep_credentials',
@@ -40,6 +41,10 @@ credentials_lib = static_library('lockstep_credentials',
   'redaction/hpack.cc', 'redaction/http1.cc', 'redaction/http2.cc', 'redaction/query.cc', 'redaction/redaction.cc',
   kwargs: library_settings, dependencies: node_deps)
 node_dep = declare_dependency(link_with: [node_lib, credentials_lib], include_directories: root_inc, dependencies: node_deps)
+
+# An application's /ui begins with these parts.
+ui_shared_files = files('ui/page.css', 'ui/api.js', 'ui/verdict.js', 'ui/members.js')
+ui_assemble = [find_program('python3'), files('ui/assemble.py')]
 
 json_test_proto = custom_target('json_test_proto', input: 'gateway/standard_json_test.proto',
   output: ['standard_json_test.pb.cc', 'standard_json_test.pb.h'],

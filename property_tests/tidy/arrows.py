@@ -34,6 +34,7 @@ TABLE = {
     'core/node/gateway': ['core/node/request'],
     'core/node/metrics': ['core/node/request'],
     'core/node/tracing': ['core/node/request'],
+    'core/node/ui': ['core/node/request'],
     'core/node/debug': ['core/node/metrics'],
     'core/node/cluster': ['core/node/forwarding'],
     'core/node/discovery': ['core/node'],
@@ -47,7 +48,7 @@ TABLE = {
     'core/node/repair': ['core/node/cluster', 'core/node/lineage', 'core/node/maintenance'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
                          'core/node/lineage', 'core/node/repair', 'core/node/restart', 'core/node/restore', 'core/node/tracing',
-                         'core/node/jwt', 'core/node/redaction'],
+                         'core/node/jwt', 'core/node/redaction', 'core/node/ui'],
     'lockstep': ['core/api', 'core/base'],
     'core/service': ['core/node/server', 'lockstep'],
     'core/service/testing': ['core/service', 'io/sim'],
@@ -107,7 +108,9 @@ TABLE = {
     'apps/daemon/process': ['apps/daemon/settings'],
     'apps/flight/replay': ['apps/daemon/settings', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
-    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/process', 'apps/flight/replay', 'core/service'],
+    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/process', 'apps/flight/replay', 'core/service', 'apps/dump'],
+    'apps/dump': ['apps/client', 'apps/daemon/directory', 'apps/runs'],  # of apps/runs, only the command table
+    'apps/dump/testing': ['core/service/testing'],
     'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
     'apps/runs': ['sim'],
     'apps/client': ['core/service', 'io/real'],
@@ -131,19 +134,19 @@ OUTSIDE = {
     'nghttp2/': ['core/rpc', 'core/node', 'core/etcd/redaction', 'property_tests'],
     'curl/': ['apps/examples'],
     'zlib.h': ['core/rpc', 'io/real'],
-    'sqlite3.h': ['storage/sqlite', 'property_tests'],
+    'sqlite3.h': ['storage/sqlite', 'apps/dump', 'property_tests'],
     'xxhash.h': ['core/base'],
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
-                  'apps/simulation', 'property_tests', 'test'],
+                  'core/service', 'apps/dump', 'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/client', 'apps/simulation', 'property_tests'],
+                         'sim/service', 'apps/client', 'apps/dump', 'apps/simulation', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/client', 'apps/daemon', 'apps/flight', 'apps/runs', 'apps/simulation', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs', 'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

@@ -41,7 +41,6 @@ function listOf(groups, valueOf, whole, show) {
   return list;
 }
 const withNames = (groups) => groups.map((group) => ({...group, name: atob(group.name)}));
-const percent = (part, whole) => `${Math.round(100 * part / whole)} %`;
 
 function showBusiest(load) {
   const show = (value, group) => {

@@ -8,9 +8,9 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/measures.h"
 #include "core/etcd/tracing/key_groups.h"
-#include "core/etcd/ui/json_endpoint.h"
 #include "core/node/gateway/gateway_caller.h"
 #include "core/node/gateway/gateway_response.h"
+#include "core/node/ui/json_endpoint.h"
 #include "core/rpc/base64.h"
 
 namespace etcd {
@@ -78,7 +78,7 @@ void LoadEndpoint::handle(rpc::HttpCall& call) {
   page["watchers"] = measures.of(measure::kWatchers);
   page["watchers_behind"] = measures.of(measure::kWatchers) - measures.of(measure::kSyncedWatchers);
   page["streams"] = is_root ? lagging_streams(watchers_.lagging(kStreamsShown)) : nlohmann::json::array();
-  call.respond(json_page(page));
+  call.respond(node::json_page(page));
 }
 
 }  // namespace etcd

@@ -1,7 +1,5 @@
-// The periodic refresh, the member table and the event handlers.
+// The periodic refresh and the event handlers.
 'use strict';
-
-const REFRESH_INTERVAL_MS = 5000;
 
 // Runs `work` and shows any error in the element with the id `place`.
 async function guarded(place, work) {
@@ -18,44 +16,6 @@ function showLogin() {
   byId('login').hidden = false;
 }
 
-const nameOf = (member) => member.name || (member.peerURLs || ['a new member'])[0];
-
-// The size of the database files against the quota. A member without a quota reports a negative one.
-function databaseSizeOf(status) {
-  const [size, quota] = [Number(status.dbSize || 0), Number(status.dbSizeQuota || 0)];
-  if (quota <= 0) return inBytes(size) + (quota < 0 ? ' (no quota)' : '');
-  return `${inBytes(size)} of ${inBytes(quota)} quota (${size < quota / 100 ? '< 1 %' : percent(size, quota)})`;
-}
-
-// Requests the status from each member directly. If the browser cannot reach one, this member's peer connection to it decides.
-async function refreshMembers(stats) {
-  const list = await callApi('cluster/member/list', {linearizable: false});
-  const self = list.header.member_id;
-  const status = await Promise.all((list.members || []).map((member) =>
-    callApi('maintenance/status', {}, member.ID === self ? '' : (member.clientURLs || [''])[0])
-        .then((one) => (one.header.member_id === member.ID ? one : null)).catch(() => null)));
-  const indices = status.filter(Boolean).map((one) => Number(one.raftAppliedIndex || 0));
-  const isReached = (id) => stats.reached_members.includes(id);
-  const members = (list.members || []).map((member, index) => ({
-    id: member.ID, name: nameOf(member), isLearner: Boolean(member.isLearner), url: (member.clientURLs || [''])[0], status: status[index],
-    isReachable: status[index] !== null || isReached(member.ID),
-    behind: status[index] ? Math.max(...indices) - Number(status[index].raftAppliedIndex || 0) : 0,
-  })).sort((a, b) => a.name.localeCompare(b.name));
-  const leader = status.find((one) => one && one.leader && one.leader !== '0')?.leader;
-  byId('members').replaceChildren(...members.map((member) => {
-    const {status: own} = member;
-    const state = own ? element('span', 'responding', 'good') : member.isReachable
-      ? element('span', 'connected, but not reachable from this browser', 'open') : element('span', 'unreachable', 'bad');
-    const link = element('a', member.url);
-    if (/^https?:\/\//.test(member.url)) link.href = member.url + '/ui';
-    const name = element('strong', member.name + (member.id === self ? ' (this member)' : ''));
-    const role = member.id === leader ? 'leader' : member.isLearner ? 'learner' : member.isReachable ? 'follower' : '–';
-    const details = own ? [grouped(member.behind), databaseSizeOf(own), inBytes(own.dbSizeInUse || 0), own.version] : Array(4).fill('–');
-    return row(name, role, state, ...details, link);
-  }));
-  return {members, hasLeader: Boolean(leader), self};
-}
-
 async function fetchAlarms(members) {
   const response = await callApi('maintenance/alarm');
   return (response.alarms || []).map((alarm) => ({
@@ -69,12 +29,13 @@ async function refresh() {
     const stats = await refreshCharts();
     const facts = {
       hasLeader: stats.has_leader, members: [], alarms: [], used: stats.store_bytes, quota: stats.quota_bytes,
-      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max, repairs: stats.repairs, standby: stats.standby};
+      descriptors: stats.descriptors, descriptorsMax: stats.descriptors_max, repairs: stats.repairs, howToFreeSpace: 'Compact old revisions',
+      ownCauses: stats.standby ? [standbyCause(stats.standby)] : []};
     isStandby = Boolean(stats.standby);
     byId('where').textContent = location.host;
     if (!isMetricsOnly && byId('login').hidden) {
       try {
-        const seen = await refreshMembers(stats);
+        const seen = await refreshMembers(stats, (status) => [status ? status.version : '–']);
         Object.assign(facts, {members: seen.members, hasLeader: seen.hasLeader || facts.hasLeader, alarms: await fetchAlarms(seen.members)});
       } catch (error) {
         if (/user name is empty|invalid auth token/.test(error.message)) showLogin();
@@ -88,9 +49,7 @@ async function refresh() {
     for (const section of document.querySelectorAll('.with-keys')) section.hidden = isMetricsOnly || !byId('login').hidden;
     showVerdict(facts);
   } catch {
-    byId('verdict').className = 'bad';
-    byId('verdict').textContent = document.title = 'This member is unreachable';
-    byId('causes').replaceChildren(element('li', 'Check its log. The process may have exited, or may still be starting.'));
+    showUnreachable();
   }
   setTimeout(refresh, REFRESH_INTERVAL_MS);
 }

@@ -9,8 +9,8 @@
 #include "core/etcd/errors.h"
 #include "core/etcd/request/callers.h"
 #include "core/etcd/tracing/key_groups.h"
-#include "core/etcd/ui/json_endpoint.h"
 #include "core/node/gateway/gateway_response.h"
+#include "core/node/ui/json_endpoint.h"
 #include "core/rpc/base64.h"
 #include "io/slice.h"
 
@@ -92,7 +92,7 @@ void SizesWalk::respond() {
       groups.push_back({{"name", rpc::base64_encode(group.name)}, {"keys", group.size.keys}, {"bytes", group.size.bytes}});
     }
   }
-  finish().respond(json_page(page));
+  finish().respond(node::json_page(page));
 }
 
 rpc::HttpCall& SizesWalk::finish() {

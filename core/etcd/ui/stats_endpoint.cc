@@ -8,9 +8,8 @@
 #include <utility>
 
 #include "core/etcd/standby/status.h"
-#include "core/etcd/ui/json_endpoint.h"
-#include "core/node/request/quota.h"
-#include "core/node/state/store_size.h"
+#include "core/node/ui/health_facts.h"
+#include "core/node/ui/json_endpoint.h"
 #include "io/work_list.h"
 
 namespace etcd {
@@ -51,22 +50,10 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   const std::deque<HistorySample>& samples = history_.samples();
   context_.loop.budget().pay(io::Work::row_copied, samples.size());
   const base::Instant now = context_.world.clock.now();
-  nlohmann::json page;
-  page["has_leader"] = context_.leadership.leader() != base::MemberId::none;
-  page["store_bytes"] = node::store_size_in_use(context_.machine.backend());
-  page["quota_bytes"] = context_.quota == nullptr ? 0 : context_.quota->bytes();
-  if (context_.repairs != nullptr) {
-    for (const node::RepairRecord& repair : context_.repairs->records()) {
-      if (node::is_recent(repair, context_.world.clock.wall_now())) page["repairs"].push_back(to_text(repair.cause));
-    }
-  }
+  nlohmann::json page = node::health_facts(context_);
   if (context_.is_standby()) page["standby"] = standby_json(context_);
   page["descriptors"] = history_.process().descriptors;
   page["descriptors_max"] = history_.process().descriptors_max;
-  nlohmann::json& reached = page["reached_members"] = nlohmann::json::array();
-  for (const raft::Member& member : context_.replica.configuration().members) {
-    if (context_.links != nullptr && context_.links->active_since(member.id)) reached.push_back(std::to_string(member.id.value()));
-  }
   Columns history(samples);
   history.add("milliseconds_ago", [now](const HistorySample& sample) { return milliseconds(now - sample.ended); });
   history.add("milliseconds", [](const HistorySample& sample) { return milliseconds(sample.length); });
@@ -81,7 +68,7 @@ void StatsEndpoint::handle(rpc::HttpCall& call) {
   history.add("memory_bytes", [](const HistorySample& sample) { return sample.memory_bytes; });
   history.add("watchers", [](const HistorySample& sample) { return sample.watchers; });
   history.add("slow_watchers", [](const HistorySample& sample) { return sample.slow_watchers; });
-  rpc::HttpResponse response = json_page(page);
+  rpc::HttpResponse response = node::json_page(page);
   response.body.pop_back();  // the closing brace
   response.body += ",\"history\":{" + history.text() + "}}";
   call.respond(std::move(response));

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Assembles the /ui page from its parts and writes it as a C++ source file.
 
-usage: assemble.py OUT.cc PAGE.html STYLE.css SCRIPT.js…   (the scripts are concatenated in this order)
+usage: assemble.py OUT.cc NAMESPACE PAGE.html STYLE.css… SCRIPT.js…   (styles and scripts are concatenated in this order)
 
 The Content-Security-Policy lists the hashes of this script and this style sheet, so browsers reject any other.
 """
@@ -24,19 +24,20 @@ def array(name: str, text: str) -> str:
 
 
 def main() -> None:
-    page, style, *scripts = (Path(name).read_text(encoding='utf-8') for name in sys.argv[2:])
-    script = '\n'.join(scripts)
+    target, namespace, *parts = sys.argv[1:]
+    page, style, script = ('\n'.join(Path(name).read_text(encoding='utf-8') for name in parts if name.endswith(suffix))
+                           for suffix in ('.html', '.css', '.js'))
     policy = '; '.join([
         "default-src 'none'", 'script-src ' + source_of(script), 'style-src ' + source_of(style), 'img-src data:',
         "connect-src 'self' http: https:", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"])
     whole = page.replace('@style@', style).replace('@script@', script)
-    with open(sys.argv[1], 'w', encoding='ascii') as out:
-        out.write('#include "core/etcd/ui/ui_page.h"\n\nnamespace etcd {\nnamespace {\n')
+    with open(target, 'w', encoding='ascii') as out:
+        out.write(f'#include <string_view>\n\nnamespace {namespace} {{\nnamespace {{\n')
         out.write(array('kPage', whole) + array('kPolicy', policy))
         out.write('}  // namespace\n\n')
         for name in ('kPage', 'kPolicy'):
-            out.write(f'const std::string_view kUi{name[1:]}({name}Bytes, sizeof({name}Bytes));\n')
-        out.write('\n}  // namespace etcd\n')
+            out.write(f'extern const std::string_view kUi{name[1:]}({name}Bytes, sizeof({name}Bytes));\n')
+        out.write(f'\n}}  // namespace {namespace}\n')
 
 
 if __name__ == '__main__':

@@ -1,29 +1,16 @@
 // API calls and formatting. Keys, values and names are untrusted, so element() sets them as text and never as HTML.
 'use strict';
 
-let isStandby = false;  // such a cluster serves only serializable reads
+const REFRESH_INTERVAL_MS = 5000;
+
 let token = '';  // the auth token; kept only in memory, until the page is closed
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', {fatal: true});
-
-function bytesOf(base64) { return Uint8Array.from(atob(base64 || ''), (character) => character.charCodeAt(0)); }
-function toBase64(bytes) {
-  let text = '';
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return btoa(text);
+class ApiError extends Error {
+  constructor(message, status = 0) {
+    super(message);
+    this.status = status;  // of the HTTP response
+  }
 }
-// Decodes printable UTF-8 as text. Otherwise escapes each non-printable byte.
-function readable(base64) {
-  const bytes = bytesOf(base64);
-  try {
-    const text = decoder.decode(bytes);
-    if (!/[\u0000-\u0008\u000b-\u001f\u007f]/.test(text)) return text;
-  } catch { /* not UTF-8 */ }
-  return Array.from(bytes, (byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '\\x' + byte.toString(16).padStart(2, '0'))).join('');
-}
-
-class ApiError extends Error {}
 
 // Calls the JSON gateway. `at` is the client URL of another member, or empty for this member.
 async function callApi(path, request = {}, at = '', timeoutMs = 5000) {
@@ -31,7 +18,7 @@ async function callApi(path, request = {}, at = '', timeoutMs = 5000) {
   const response = await fetch(at + '/v3/' + path,
       {method: 'POST', headers, body: JSON.stringify(request), signal: AbortSignal.timeout(timeoutMs)});
   const body = await response.json();
-  if (!response.ok) throw new ApiError(body.message || response.statusText);
+  if (!response.ok) throw new ApiError(body.message || response.statusText, response.status);
   return body;
 }
 
@@ -39,7 +26,7 @@ async function callApi(path, request = {}, at = '', timeoutMs = 5000) {
 async function fetchJson(path, timeoutMs = 5000) {
   const response = await fetch(path, {headers: token ? {Authorization: token} : {}, signal: AbortSignal.timeout(timeoutMs)});
   const body = await response.json();
-  if (!response.ok) throw new ApiError(body.message || response.statusText);
+  if (!response.ok) throw new ApiError(body.message || response.statusText, response.status);
   return body;
 }
 
@@ -76,6 +63,7 @@ function inSeconds(seconds) {
   if (seconds < 1) return (seconds * 1e3).toFixed(seconds < 0.01 ? 1 : 0) + ' ms';
   return seconds.toFixed(1) + ' s';
 }
+const percent = (part, whole) => `${Math.round(100 * part / whole)} %`;
 function grouped(number) { return Math.round(number).toLocaleString('en'); }
 function inFew(number) { return number > 0 && number < 10 ? number.toFixed(1) : grouped(number); }
 function counted(number, one) { return number === 1 ? `1 ${one}` : `${grouped(number)} ${one}s`; }

@@ -3,27 +3,8 @@
 
 const WARNING_SHARE = 0.8;
 
-const STANDBY_LAG_SECONDS_MAX = 10;
-
-function standbyCause(standby) {
-  const cause = (level, what, help) => ({level, what, help});
-  const lag = standby.lag_seconds === undefined ? "The leader's page shows the lag."
-    : `The lag is ${counted(standby.lag_revisions, 'revision')} and at most ${standby.lag_seconds.toFixed(1)} s.`;
-  const state = lag + (standby.verified_revision > 0 ? ` The hashes were equal at revision ${grouped(standby.verified_revision)}.` : '');
-  if (standby.problem === 'stopped') return cause('bad', 'The standby has stopped following its source', `Cause: ${standby.reason}.`);
-  if (standby.problem === 'differs') return cause('bad', 'The standby differs from its source', `Cause: ${standby.reason}.`);
-  if (!['copying', 'following'].includes(standby.phase)) {
-    return cause('bad', 'A promotion is unfinished, so the source may be refusing writes',
-        'Unless `lockstep promote` is still running, run it again, with or without --abort.');
-  }
-  if (standby.problem) return cause('open', 'The standby cannot follow its source', `Cause: ${standby.reason}. ${state}`);
-  if (standby.phase === 'copying') return cause('open', 'The standby is copying its source', 'It serves no keys until the copy is complete.');
-  if (standby.lag_seconds > STANDBY_LAG_SECONDS_MAX) return cause('open', 'The standby lags behind its source', state);
-  return cause('good', 'This cluster is a standby, and follows its source', state);
-}
-
 // `facts`: {hasLeader, members: [{name, isLearner, isReachable, behind}], alarms: [{kind, member}], used, quota, descriptors, descriptorsMax, needsLogin,
-// repairs: the causes of those within 24 hours, standby: as in /ui/figures}
+// repairs: the causes of those within 24 hours, howToFreeSpace: an imperative, ownCauses: the application's [{level, what, help}]}
 function causesOf(facts) {
   const causes = [];
   const add = (level, what, help) => causes.push({level, what, help});
@@ -38,7 +19,7 @@ function causesOf(facts) {
   }
   for (const alarm of facts.alarms) {
     if (alarm.kind === 'NOSPACE') add('bad', 'Writes are rejected: the database quota is exceeded (NOSPACE alarm)',
-        'Compact old revisions or restart with a larger --quota-backend-bytes. Then run `etcdctl alarm disarm`.');
+        facts.howToFreeSpace + ' or restart with a larger --quota-backend-bytes. Then run `etcdctl alarm disarm`.');
     if (alarm.kind === 'CORRUPT') add('bad', `Writes are rejected: ${alarm.member} is corrupt (CORRUPT alarm)`,
         'Replace that member, then run `etcdctl alarm disarm`.');
   }
@@ -54,7 +35,7 @@ function causesOf(facts) {
   }
   if (facts.quota > 0 && facts.used >= WARNING_SHARE * facts.quota && !facts.alarms.some((alarm) => alarm.kind === 'NOSPACE')) {
     add('open', `The database uses ${Math.round(100 * facts.used / facts.quota)} % of its quota`,
-        'Compact old revisions, or raise --quota-backend-bytes.');
+        facts.howToFreeSpace + ', or raise --quota-backend-bytes.');
   }
   if (facts.descriptorsMax > 0 && facts.descriptors >= WARNING_SHARE * facts.descriptorsMax) {
     add('open', 'This member is running out of file descriptors', 'Raise LimitNOFILE, or find the client that opens too many connections.');
@@ -63,7 +44,7 @@ function causesOf(facts) {
     add('open', `This member has repaired itself (${facts.repairs.join(', ')})`,
         'Check its disk and memory, because a third repair within 24 hours is refused. The old files are in quarantine/.');
   }
-  if (facts.standby) causes.push(standbyCause(facts.standby));
+  causes.push(...facts.ownCauses);
   const order = {bad: 0, open: 1, good: 2};
   return causes.sort((a, b) => order[a.level] - order[b.level]);
 }
@@ -78,4 +59,10 @@ function showVerdict(facts) {
   else title.textContent = `Healthy: ${counted(members, 'member')} available`;
   document.title = title.textContent;
   byId('causes').replaceChildren(...causes.map((cause, index) => element('li', index === 0 ? cause.help : `${cause.what}. ${cause.help}`)));
+}
+
+function showUnreachable() {
+  byId('verdict').className = 'bad';
+  byId('verdict').textContent = document.title = 'This member is unreachable';
+  byId('causes').replaceChildren(element('li', 'Check its log. The process may have exited, or may still be starting.'));
 }
