@@ -19,6 +19,7 @@
 #include "lockstep/delivery.h"
 #include "lockstep/field_order.h"
 #include "lockstep/result.h"
+#include "lockstep/shape.h"
 
 namespace lockstep::detail {
 
@@ -83,6 +84,8 @@ struct TableDefinition {
   bool is_internal = false;               // the library has named it
   const void* object = nullptr;           // the member of the service that declares it
   std::vector<std::size_t> indexes = {};  // of this table: positions in Definition::indexes
+  Shape (*key_shape)() = shape_of<void>;
+  Shape (*value_shape)() = shape_of<void>;  // of an outbox: that of its requests
 };
 
 // The handler of a timer or a task cannot wait. If it reads an index that is being filled, it runs again this much later.

@@ -140,7 +140,12 @@ void RawIndex::add_index(const void* table, IndexDefinition index) {
   index.state = tables.size();
   index.fill = index.state + 1;
   const auto fill = [this](Write& at, std::string_view /*key*/) { fill_some(definition_, definition_.indexes[position_], at); };
-  tables.push_back({.name = "$" + name + ".state", .key_text = string_text, .value_text = string_text, .is_internal = true});
+  tables.push_back({.name = "$" + name + ".state",
+                    .key_text = string_text,
+                    .value_text = string_text,
+                    .is_internal = true,
+                    .key_shape = shape_of<std::string>,
+                    .value_shape = shape_of<std::string>});
   tables.push_back({.name = "$" + name + ".fill", .on_timer = fill, .has_tasks = true, .is_internal = true});
   definition_.hooks.push_back({"index " + name + " since(" + std::to_string(index.since) + ")", index.since,
                                [this](Write& at) { activate(definition_, definition_.indexes[position_], at); }});

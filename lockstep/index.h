@@ -66,7 +66,7 @@ class BasicIndex : private RawIndex {
 
   template <typename Function>
   BasicIndex(Service* service, std::string name, const Table<Key, Mapped>& table, Function key_of, Since first = {})
-      : RawIndex(service, {std::move(name), bytes_text<Entry>}, table,
+      : RawIndex(service, {.name = std::move(name), .key_text = bytes_text<Entry>, .key_shape = shape_of<Entry>}, table,
                  {.since = first.version, .is_unique = kIsUnique, .prefix_of = erase_type(std::move(key_of))}) {}
 
   // The rows with this index key; the second form omits those before `first_key`.

@@ -29,8 +29,12 @@ Result<std::string> run_outside_handlers(const std::function<Result<std::string>
   }
 }
 
-RawOutbox::RawOutbox(Service* service, std::string name, std::string (*row_text)(std::string_view))
-    : RawTable(service, {std::move(name), bytes_text<OutboxRowKey>, row_text}) {}
+RawOutbox::RawOutbox(Service* service, std::string name, std::string (*row_text)(std::string_view), Shape (*request_shape)())
+    : RawTable(service, {.name = std::move(name),
+                         .key_text = bytes_text<OutboxRowKey>,
+                         .value_text = row_text,
+                         .key_shape = shape_of<OutboxRowKey>,
+                         .value_shape = request_shape}) {}
 
 std::string RawOutbox::add_encoded(const std::string& request) {
   const Write& at = writer();

@@ -61,7 +61,7 @@ class RawOutbox : protected RawTable {
   bool empty() const { return size() == 0; }
 
  protected:
-  RawOutbox(Service* service, std::string name, std::string (*row_text)(std::string_view));
+  RawOutbox(Service* service, std::string name, std::string (*row_text)(std::string_view), Shape (*request_shape)());
   ~RawOutbox() = default;
   std::string add_encoded(const std::string& request);
 };
@@ -78,7 +78,7 @@ class Outbox final : public detail::RawOutbox {
 
   template <typename Owner, typename Deliver, typename Handler>
   Outbox(Owner* service, std::string name, Deliver deliver, Handler handler, OutboxOptions options = {})
-      : RawOutbox(service, std::move(name), row_text) {
+      : RawOutbox(service, std::move(name), row_text, detail::shape_of<Request>) {
     constexpr bool kDelivers = std::is_invocable_r_v<Result<Response>, const Deliver&, const Request&, const Delivery&>;
     constexpr bool kHandles = std::is_invocable_v<Handler, Owner&, Write&, const Request&, const Response&>;
     static_assert(kDelivers,

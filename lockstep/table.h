@@ -123,7 +123,11 @@ class Ordered : protected RawTable {
 
  protected:
   Ordered(Service* service, std::string name)
-      : RawTable(service, {std::move(name), bytes_text<Key>, std::is_void_v<Mapped> ? nullptr : bytes_text<Mapped>}) {}
+      : RawTable(service, {.name = std::move(name),
+                           .key_text = bytes_text<Key>,
+                           .value_text = std::is_void_v<Mapped> ? nullptr : bytes_text<Mapped>,
+                           .key_shape = shape_of<Key>,
+                           .value_shape = shape_of<Mapped>}) {}
   ~Ordered() = default;
 
  private:
@@ -198,7 +202,8 @@ class Value final : private detail::RawTable {
   static_assert(detail::check_value_type<T>());
 
  public:
-  Value(Service* service, std::string name) : RawTable(service, {std::move(name), nullptr, detail::bytes_text<T>}) {}
+  Value(Service* service, std::string name)
+      : RawTable(service, {.name = std::move(name), .value_text = detail::bytes_text<T>, .value_shape = detail::shape_of<T>}) {}
 
   detail::Copy<T> get() const { return value_at<T>({}).value_or(T{}); }
   void set(const T& value) { put_value({}, value); }

@@ -1,0 +1,86 @@
+// lockstep/shape.h: describes the type of a key or a value, so that the library can decode rows without the service's templates. Nothing
+// here is public API.
+#pragma once
+
+#include <chrono>
+#include <concepts>
+#include <cstdint>
+#include <ratio>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <vector>
+
+#include <google/protobuf/generated_enum_reflection.h>
+#include <google/protobuf/message.h>
+
+#include "lockstep/encoding.h"
+
+namespace lockstep::detail {
+
+struct Shape {
+  enum class Kind : std::uint8_t {
+    nothing,  // has no bytes, like the key of a Value
+    unknown,  // no bytes fit it
+    boolean,
+    integer,
+    enumeration,
+    duration,  // also a time point of any clock but the system's
+    date,
+    string,
+    tuple,
+    message,
+  };
+
+  Kind kind = Kind::nothing;
+  bool is_signed = true;  // as it is stored; false only for some integers
+  unsigned bits = 64;     // of an integer or an enumeration
+  // The unit of a duration or a date. One of the two is 1.
+  std::int64_t seconds_per_unit = 1;
+  std::int64_t units_per_second = 1;
+  const google::protobuf::EnumDescriptor* enumerators = nullptr;  // null unless a .proto file declares the enumeration
+  const google::protobuf::Message* prototype = nullptr;
+  std::vector<Shape> elements = {};  // of a tuple
+  std::string_view name = {};        // of an element; only the library's own tuples have names
+};
+
+template <typename Period>
+Shape shape_of_time(Shape::Kind kind) {
+  constexpr bool kIsWholeSeconds = Period::den == 1 && Period::num <= std::giga::num;
+  constexpr bool kIsWholeNanoseconds = Period::num == 1 && std::giga::num % Period::den == 0;
+  if constexpr (!kIsWholeSeconds && !kIsWholeNanoseconds) return {.kind = Shape::Kind::integer};
+  return {.kind = kind, .seconds_per_unit = Period::num, .units_per_second = Period::den};
+}
+
+template <typename T>
+Shape shape_of() {
+  using Kind = Shape::Kind;
+  if constexpr (std::is_void_v<T>) {
+    return {};
+  } else if constexpr (ProtobufMessage<T>) {
+    return {.kind = Kind::message, .prototype = &T::default_instance()};
+  } else if constexpr (!Encodable<T>) {
+    return {.kind = Kind::unknown};  // a static_assert elsewhere explains it
+  } else if constexpr (std::is_same_v<T, std::string>) {
+    return {.kind = Kind::string};
+  } else if constexpr (std::is_same_v<T, bool>) {
+    return {.kind = Kind::boolean, .is_signed = false, .bits = 1};
+  } else if constexpr (std::integral<T>) {
+    return {.kind = Kind::integer, .is_signed = std::is_signed_v<T>, .bits = 8 * sizeof(T)};
+  } else if constexpr (google::protobuf::is_proto_enum<T>::value) {
+    return {.kind = Kind::enumeration, .bits = 8 * sizeof(T), .enumerators = google::protobuf::GetEnumDescriptor<T>()};
+  } else if constexpr (std::is_enum_v<T>) {
+    return {.kind = Kind::enumeration, .bits = 8 * sizeof(T)};
+  } else if constexpr (requires { typename T::clock; }) {
+    constexpr bool kIsDate = std::is_same_v<T, std::chrono::sys_time<typename T::duration>>;
+    return shape_of_time<typename T::period>(kIsDate ? Kind::date : Kind::duration);
+  } else if constexpr (requires { typename T::period; }) {
+    return shape_of_time<typename T::period>(Kind::duration);
+  } else {
+    const auto describe = [](const auto&... elements) { return std::vector<Shape>{shape_of<std::decay_t<decltype(elements)>>()...}; };
+    return {.kind = Kind::tuple, .elements = std::apply(describe, T{})};
+  }
+}
+
+}  // namespace lockstep::detail
