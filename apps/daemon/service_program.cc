@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "core/service/application.h"
 #include "core/service/callers.h"
+#include "core/service/ui/rows_endpoint.h"
 #include "core/service/validation.h"
 
 namespace shell {
@@ -38,6 +39,23 @@ Parsed<std::vector<std::string>> read_admins(const Settings& settings, const Mem
   return names;
 }
 
+// Without --admin-names every client of a service without an authenticator is an administrator. Rows are not for all of a network.
+Parsed<bool> read_ui_rows(const Settings& settings, const node::Config& config, bool has_admins, bool has_authenticator) {
+  if (!boolean_of(settings, "enable-ui-rows")) return false;
+  if (!config.has_json_gateway) return refuse(ExitCode::failed, "--enable-ui-rows requires --enable-grpc-gateway");
+  if (has_admins) return true;
+  if (has_authenticator)
+    return refuse(ExitCode::failed, "--enable-ui-rows shows rows only to administrators; name them with --admin-names");
+  for (const std::vector<io::Address>* const addresses : {&config.listen_client, &config.listen_http}) {
+    for (const io::Address& address : *addresses) {
+      if (io::is_unix_socket(address) || service::is_loopback_host(address.host)) continue;
+      return refuse(ExitCode::failed, "--enable-ui-rows would show rows to every client that reaches " + to_text(address) +
+                                          "; name the administrators with --admin-names, or listen for clients only on 127.0.0.1");
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 ServiceProgram::ServiceProgram(std::string name, const std::string& service, std::uint32_t version, lockstep::ServiceFactory make_service,
@@ -49,13 +67,17 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                     "--client-cert-auth and --trusted-ca-file; default: every client may"}});
   add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
                                     "let administrators read the replicated log, which holds every write request; the simulator's "
-                                    "`drive` command needs it"}});
+                                    "`drive` command needs it"},
+                                   {"enable-ui-rows", Kind::boolean, Support::used, "false",
+                                    "let administrators read the tables' rows in /ui; requires --admin-names, unless the member listens "
+                                    "for clients only on the loopback interface"}});
   if (has_authenticator_) {
     set_help("admin-names",
              "comma-separated names of the authenticated callers, or common names of client certificates, that may change the cluster and "
              "take backups; default: no client may");
   }
   set_help("data-dir", "path of the data directory; default: <name>." + service);
+  set_default("metrics", "extensive");  // /ui shows the latency of each method
   set_default("initial-cluster-token", service);
   set_default("distributed-tracing-service-name", service);
 }
@@ -95,7 +117,8 @@ Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
 
 std::string ServiceProgram::usage() const {
   return name() + ": one member of the replicated service " + service() + "\n\nusage: " + name() + " [flags]\n       " + name() +
-         " replay RECORDING [flags]    run the service again on a flight recording; see `" + name() + " replay --help`\n";
+         " replay RECORDING [flags]    run the service again on a flight recording; see `" + name() + " replay --help`\n       " + name() +
+         " dump SOURCE [flags]         print the service's tables; see `" + name() + " dump --help`\n";
 }
 
 std::string ServiceProgram::version_text() const { return service() + " version " + std::to_string(version_) + "\n" LOCKSTEP_BUILD "\n"; }
@@ -112,14 +135,18 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   Parsed<std::vector<std::string>> admins = read_admins(settings, member, has_authenticator_);
   if (!admins) return tl::unexpected(admins.error());
+  const Parsed<bool> has_ui_rows = read_ui_rows(settings, member.config, !admins->empty(), has_authenticator_);
+  if (!has_ui_rows) return tl::unexpected(has_ui_rows.error());
   if (!are_variables_set_) filled = set_variables(own_flags_, settings);
   // A replay has neither the secrets nor the files, and calls no function that needs them.
   if (filled && !is_replay) filled = check_service(settings);
   if (!filled) return tl::unexpected(filled.error());
   if (!are_variables_set_) are_variables_set_ = !is_replay;
   const bool has_log_api = boolean_of(settings, "enable-log-api");
-  member.make_application = [this, has_log_api, names = std::move(*admins)](const io::World& world, const node::Config& config) {
-    return service::make_application(world, make_service_(), {.config = config, .admins = names, .has_log_api = has_log_api});
+  member.make_application = [this, has_log_api, shows_rows = *has_ui_rows, names = std::move(*admins)](const io::World& world,
+                                                                                                       const node::Config& config) {
+    return service::make_application(world, make_service_(),
+                                     {.config = config, .admins = names, .has_log_api = has_log_api, .has_ui_rows = shows_rows});
   };
   return member;
 }

@@ -105,6 +105,22 @@ TEST_CASE("--admin-names needs verified client certificates") {
   CHECK_EQ(refusal({"--client-cert-auth", "--trusted-ca-file=ca", https, "--cert-file=a", "--key-file=b"}), "");
 }
 
+TEST_CASE("--enable-ui-rows needs named administrators, unless only this machine can connect") {
+  const auto refusal = [](Texts arguments) {
+    arguments.insert(arguments.begin(), {"--enable-ui-rows", "--advertise-client-urls=http://a:7"});
+    const Parsed<Member> member = member_of(arguments);
+    return member ? "" : member.error().text;
+  };
+  CHECK_EQ(refusal({}), "");
+  CHECK_EQ(refusal({"--listen-client-urls=http://127.0.0.1:7,http://[::1]:7"}), "");
+  CHECK(refusal({"--listen-client-urls=http://0.0.0.0:7"}).starts_with("--enable-ui-rows would show rows to every client"));
+  CHECK(refusal({"--listen-client-http-urls=http://192.0.2.1:7"}).starts_with("--enable-ui-rows would show rows to every client"));
+  CHECK_EQ(refusal({"--enable-grpc-gateway=false"}), "--enable-ui-rows requires --enable-grpc-gateway");
+  CHECK_EQ(refusal({"--listen-client-urls=https://0.0.0.0:7", "--admin-names=root", "--client-cert-auth", "--trusted-ca-file=ca",
+                    "--cert-file=a", "--key-file=b"}),
+           "");
+}
+
 TEST_CASE("every value of every flag is accepted or refused with a message") {
   for (const Flag& flag : kQueued.flags()) {
     for (const char* const value : {"", "0", "-1", "true", "18446744073709551615", "-2562047h", ",", "\xFC", "http://[::]:0"}) {

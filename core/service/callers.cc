@@ -89,7 +89,7 @@ bool Callers::is_admin(std::string_view name) const {
 }
 
 std::optional<node::ErrorId> Callers::refused_as_admin(const rpc::CallContext& call) {
-  if (is_admin(call.verified_identity()) || (admins_.empty() && !authenticator_)) return std::nullopt;
+  if (is_admin(call.verified_identity()) || is_every_client_admin()) return std::nullopt;
   const tl::expected<std::string, rpc::Status> caller = identify(call);
   if (!caller) return kUnauthenticated;
   return is_admin(*caller) ? std::nullopt : std::optional(node::ErrorId::permission_denied);

@@ -30,6 +30,7 @@ class Callers final : public node::Authenticator {
   }
   std::optional<node::ErrorId> refused_as_admin(const rpc::CallContext& call) override;
   std::optional<node::ErrorId> refused_as_any_user(const rpc::CallContext& call) override;
+  bool is_every_client_admin() const { return admins_.empty() && !authenticator_; }
 
  private:
   bool is_admin(std::string_view name) const;

@@ -3,6 +3,8 @@ service_protocol_lib = static_library('lockstep_service_protocol', 'protocol.cc'
 service_protocol_dep = declare_dependency(link_with: service_protocol_lib, dependencies: [rpc_dep, public_dep])
 subdir('reflection')
 
+service_ui_assets = custom_target('service_ui_assets', output: 'ui_assets.cc', command: ui_assemble + ['@OUTPUT@', 'service', '@INPUT@'],
+  input: ui_shared_files + files('ui/page.html', 'ui/page.css', 'ui/metrics.js', 'ui/health.js', 'ui/methods.js', 'ui/tables.js', 'ui/main.js'))
 service_deps = [node_dep, reflection_dep, service_protocol_dep, absl_btree_dep]
 service_lib = static_library('lockstep_service',
   'change_history.cc', 'command.cc', 'fingerprint.cc', 'handler_reports.cc', 'header.cc', 'machine.cc', 'machine_handlers.cc',
@@ -11,6 +13,7 @@ service_lib = static_library('lockstep_service',
   'waiters.cc', 'write_call.cc',
   'application.cc', 'backup.cc', 'divergence_search.cc', 'log_api.cc', 'outbox_sender.cc', 'running_service.cc', 'ticker.cc',
   'restore/backup_file.cc',
+  'inspect/catalog.cc', 'inspect/datum.cc', 'inspect/key_prefix.cc', 'inspect/row_json.cc', 'ui/rows_endpoint.cc', 'ui/ui.cc', service_ui_assets,
   kwargs: library_settings, dependencies: service_deps)
 service_dep = declare_dependency(link_with: service_lib, include_directories: root_inc, dependencies: service_deps)
 
@@ -30,3 +33,10 @@ subdir('client')
 test('service_features', executable('service_features_test', 'callers_test.cc', 'index_test.cc', 'outbox_sender_test.cc',
   'read_call_test.cc', 'read_set_test.cc', 'stream_test.cc', implicit_include_directories: false,
   dependencies: [features_dep, service_dep, service_client_dep, io_sim_dep, test_dep]), timeout: 120)
+
+kinds_proto = custom_target('kinds_proto', input: 'kinds.proto', output: ['kinds.pb.cc', 'kinds.pb.h'],
+  command: api_generate + [protoc, meson.current_source_dir(), '@OUTDIR@', 'kinds.proto'])
+kinds_dep = declare_dependency(sources: kinds_proto[1], dependencies: features_dep,
+  link_with: static_library('kinds', kinds_proto, dependencies: protobuf_dep, build_by_default: false))
+test('service_inspect', executable('service_inspect_test', 'inspect/inspect_test.cc', 'ui/rows_endpoint_test.cc',
+  implicit_include_directories: false, dependencies: [kinds_dep, service_dep, io_sim_dep, test_dep]))

@@ -9,6 +9,7 @@
 #include "core/service/log_api.h"
 #include "core/service/methods.h"
 #include "core/service/reflection/reflection.h"
+#include "core/service/ui/ui.h"
 
 namespace service {
 
@@ -54,6 +55,7 @@ std::string version_path(const Schema& schema) { return "/lockstep.service.Peers
 
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
     : has_log_api_(options.has_log_api),
+      has_ui_rows_(options.has_ui_rows),
       callers_(parts.world, machine.schema().definition(), options.admins),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
@@ -82,6 +84,7 @@ void RunningService::add_to(node::ClientPort& port) {
   if (has_log_api_) port.add<LogApi>(context_);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
+  add_ui(port, context_, has_ui_rows_);
   if (!context_.config.has_json_gateway) return;
   add_json(port, context_, context_.machine.schema().descriptor());
   add_json(port, context_, *google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("lockstep.Sessions"));

@@ -58,6 +58,7 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_all_changed() override { context_.waiters.notify_all(); }
 
   const bool has_log_api_;
+  const bool has_ui_rows_;
   Callers callers_;
   CallContext context_;
   const std::string version_path_;

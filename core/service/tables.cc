@@ -13,12 +13,6 @@ namespace {
 // More garbage costs disk space. Less of it leaves fewer rows to delete per page.
 constexpr std::uint64_t kRowsPerGarbageRow = 4;
 
-struct RowParts {
-  std::string_view table;
-  std::string_view key;
-  std::string_view value;
-};
-
 std::string encode_row(const RowParts& parts) {
   std::string row;
   row.reserve(parts.table.size() + parts.key.size() + parts.value.size() + 6);
@@ -27,6 +21,8 @@ std::string encode_row(const RowParts& parts) {
   row.append(parts.key).append(parts.value);
   return row;
 }
+
+}  // namespace
 
 std::optional<RowParts> decode_row(std::string_view row) {
   RowParts parts;
@@ -39,8 +35,6 @@ std::optional<RowParts> decode_row(std::string_view row) {
   parts.value = row;
   return parts;
 }
-
-}  // namespace
 
 bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main == 0 && row.sub == 0 && decode_row(row.value); }
 
@@ -65,6 +59,7 @@ bool Tables::load(const sqlite::RowView& row) {
   if (place.row == 0) ++row_count_;
   else garbage_.insert(place.row);
   place = {row.id, place.row};
+  note_size(row.id, row.value.size() + row.omitted_bytes);
   return true;
 }
 
@@ -89,6 +84,17 @@ base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::st
   const std::optional<RowParts> parts = *row ? decode_row(**row) : std::nullopt;
   if (parts && parts->key == key) return parts->value;
   return base::fail(base::Code::damaged, "the store has lost row " + std::to_string(id) + " of the table \"" + name(table) + "\"");
+}
+
+void Tables::note_size(std::uint64_t row, std::size_t bytes) {
+  if (bytes > kSmallRowBytesMax) large_rows_.emplace(row, bytes);
+}
+
+std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view key) const {
+  ASSERT(changes_.empty());
+  const auto found = tables_[table].keys.find(key);
+  const auto large = found == tables_[table].keys.end() ? large_rows_.end() : large_rows_.find(found->second.row);
+  return large == large_rows_.end() ? std::nullopt : std::optional(large->second);
 }
 
 void Tables::put(TableId table, std::string_view key, std::string_view value) {
@@ -131,6 +137,7 @@ void Tables::commit() {
     if (garbage_.erase(change.before.previous) > 0) obsolete_.push_back(change.before.previous);
     if (!change.is_put) obsolete_.push_back(change.before.row);
     else if (change.before.row != 0) garbage_.insert(change.before.row);
+    if (change.is_put) note_size(next_row_, change.row.size());
     if (change.is_put) backend_.put({sqlite::Bucket::key, next_row_, 0, 0, std::move(change.row)}, nullptr);
     ++next_row_;
   }
@@ -148,6 +155,7 @@ void Tables::commit() {
 void Tables::delete_obsolete_rows() {
   ASSERT(changes_.empty());
   for (const std::uint64_t row : obsolete_) backend_.discard(sqlite::Bucket::key, row);
+  for (const std::uint64_t row : obsolete_) large_rows_.erase(row);
   obsolete_.clear();
 }
 

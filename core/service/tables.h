@@ -23,6 +23,14 @@ namespace service {
 
 using lockstep::detail::TableId;
 
+struct RowParts {
+  std::string_view table;
+  std::string_view key;
+  std::string_view value;
+};
+
+// Splits the value of a row of the bucket `key`. nullopt: it is not a table's row.
+std::optional<RowParts> decode_row(std::string_view row);
 // Whether a row of the bucket `key` has the form of a table's row.
 bool is_table_row(const sqlite::RowView& row);
 // The value in such a row, for sqlite::BackendOptions.
@@ -30,6 +38,8 @@ std::string_view bulk_of(std::string_view row);
 
 class Tables {
  public:
+  static constexpr std::size_t kSmallRowBytesMax = 4U << 10U;
+
   // The tables get their IDs in this order. Tables that exist only in the store get later ones.
   Tables(sqlite::Backend& backend, const std::vector<std::string>& names);
 
@@ -47,6 +57,8 @@ class Tables {
   std::optional<std::string_view> seek(TableId table, std::string_view key, lockstep::detail::Seek where) const;
   // An error is the disk's.
   base::Result<std::optional<std::string_view>> get(TableId table, std::string_view key);
+  // The size of the stored row if it exceeds kSmallRowBytesMax, without reading it. Requires: the open transaction has no changes.
+  std::optional<std::size_t> size_if_large(TableId table, std::string_view key) const;
 
   // The ID of the next row. The store records it, because the highest row may be erased.
   std::uint64_t next_row() const { return next_row_; }
@@ -87,6 +99,7 @@ class Tables {
 
   static std::string_view key_of(const Change& change);
   void commit();
+  void note_size(std::uint64_t row, std::size_t bytes);
 
   sqlite::Backend& backend_;
   std::vector<Table> tables_;
@@ -94,6 +107,7 @@ class Tables {
   std::uint64_t next_row_ = 1;
   std::vector<Change> changes_;  // the one at position i has the row ID next_row_ + i
   absl::btree_set<std::uint64_t> garbage_;
+  absl::btree_map<std::uint64_t, std::size_t> large_rows_;  // the sizes of the large rows in the store, by ID
   std::uint64_t swept_to_ = 0;
   std::vector<std::uint64_t> obsolete_;  // rows that delete_obsolete_rows() must delete
 };

@@ -9,7 +9,8 @@ namespace node::redaction {
 namespace {
 
 // Every name that an endpoint passes to rpc::HttpRequest::parameter(). A replay needs their values.
-constexpr std::array<std::string_view, 6> kReadParameters = {"debug", "exclude", "prefix", "seconds", "serializable", "verbose"};
+constexpr std::array<std::string_view, 8> kReadParameters = {"debug",   "exclude",      "from",  "prefix",
+                                                             "seconds", "serializable", "table", "verbose"};
 constexpr std::size_t kParameterNameMax = 16;
 
 // RFC 7541, appendix B. The code is canonical, so the number of codes of each length defines it. Longer codes than these letters' have no

@@ -167,7 +167,9 @@ base::Result<BackupSummary> BackupFile::read_rows(node::RowConsumer* consumer) c
     parser.feed(std::move(piece));
   }
   if (!parser.has_ended()) return damaged_backup("ends before its last row");
-  return check.finish(parser.header()->rows);
+  base::Result<BackupSummary> summary = check.finish(parser.header()->rows);
+  if (summary) summary->applied = parser.header()->applied.index;
+  return summary;
 }
 
 }  // namespace service

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/ids.h"
 #include "core/base/result.h"
 #include "core/base/source.h"
 #include "core/node/restore/row_consumer.h"
@@ -20,6 +21,7 @@ struct BackupSummary {
   std::uint64_t version = 0;
   std::uint64_t row_count = 0;  // of the store, so it includes sessions, timers and superseded rows that are not yet deleted
   std::uint64_t file_bytes = 0;
+  base::LogIndex applied = {};  // the last log entry whose changes it has
 };
 
 class BackupFile {

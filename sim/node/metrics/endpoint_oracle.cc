@@ -15,6 +15,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kOk = 200;
+constexpr int kNotFound = 404;
 constexpr int kTooManyRequests = 429;
 constexpr int kUnavailable = 503;
 
@@ -61,6 +62,9 @@ std::string EndpointOracle::fault_in(const EndpointResponse& answer) const {
   // A client can only reach the client port of a member that has started.
   if (path == "/readyz") return fault_in_checks(answer, answer.body.ends_with("[-]serving failed: the member is stopping\n\n") ? 5 : 4);
   if (path == "/health") return fault_in_health(answer);
+  if (path == "/ui/figures" && (answer.status == kNotFound || (answer.status == kOk && !Json::accept(answer.body)))) {
+    return "its status is " + std::to_string(answer.status) + ", and its body is " + std::string(answer.body);
+  }
   if (path != "/debug/vars") return own_.fault_in_page(answer);
   const Json page = Json::parse(answer.body, nullptr, false);
   if (answer.status != kOk || !page.is_object())

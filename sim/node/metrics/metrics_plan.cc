@@ -1,5 +1,6 @@
 #include "sim/node/metrics/metrics_plan.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@ namespace sim {
 namespace {
 constexpr std::string_view kMetricsWord = "metrics";
 constexpr std::string_view kPageWord = "page";
+constexpr std::string_view kFiguresPath = "/ui/figures";
 constexpr std::uint32_t kMachineMax = 1000;
 }  // namespace
 
@@ -39,6 +41,9 @@ void draw_metrics(io::sim::Decisions& decisions, std::span<const std::string_vie
   constexpr std::uint64_t kPagesMin = 10;
   constexpr std::uint64_t kPagesMore = 40;
   if (!plan.is_focused && (!has_more_faults(decisions) || !decisions.happens("plan-metrics", {}, kHalfOfThem))) return;
+  // Every application serves this endpoint, although each has its own.
+  std::vector<std::string_view> paths(pages.begin(), pages.end());
+  if (std::find(paths.begin(), paths.end(), kFiguresPath) == paths.end()) paths.push_back(kFiguresPath);
   std::vector<Operation> lines;
   const std::uint64_t count = kPagesMin + decisions.below("plan-metrics-count", {}, kPagesMore);
   for (std::uint64_t i = 0; i < count; ++i) {
@@ -47,8 +52,8 @@ void draw_metrics(io::sim::Decisions& decisions, std::span<const std::string_vie
     const auto number = static_cast<std::uint32_t>(i);
     MetricsLine line{number, at, machine};
     // Half of the lines read /metrics.
-    const std::uint64_t page = decisions.below("plan-metrics-page", {i}, 2 * pages.size());
-    if (page < pages.size()) line.path = pages[page];
+    const std::uint64_t page = decisions.below("plan-metrics-page", {i}, 2 * paths.size());
+    if (page < paths.size()) line.path = paths[page];
     lines.push_back({plan.clients, number, at, to_text(line)});
   }
   append_client(std::move(lines), plan);

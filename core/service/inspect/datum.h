@@ -1,0 +1,39 @@
+// core/service/inspect/datum.h: decodes a key or a value by its shape, as lockstep/encoding.h does by its type.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lockstep/shape.h"
+
+namespace service {
+
+using lockstep::detail::Shape;
+
+// One part of a key or a value that is no tuple.
+struct Datum {
+  const Shape* shape = nullptr;
+  std::uint64_t number = 0;  // a signed number has the same bits
+  std::string bytes = {};    // of a string, or of a message, which is not checked yet
+
+  std::int64_t signed_number() const { return static_cast<std::int64_t>(number); }
+};
+
+// Returns the parts from left to right, through nested tuples. They point into `shape`. nullopt: the bytes do not fit it.
+std::optional<std::vector<Datum>> decode_data(const Shape& shape, std::string_view bytes);
+
+// Whether a boolean or an integer of this shape can have the value.
+bool is_in_range(const Shape& shape, std::uint64_t number);
+
+// The name of an enumeration's value, or an empty string if it has none.
+std::string enumerator_name(const Datum& datum);
+
+// A duration or a date as protobuf's JSON has it: `1.500s`, `2030-01-31T12:00:00Z`. Beyond 10 000 years it is the number of units.
+std::string time_text(const Datum& datum);
+// The reverse, without that last form. nullopt if the text is malformed, or more precise than the unit.
+std::optional<std::int64_t> parse_time(const Shape& shape, const std::string& text);
+
+}  // namespace service

@@ -1,0 +1,17 @@
+// core/service/inspect/row_json.h: keys and values as JSON (docs/operating/looking-inside.md).
+//
+// The forms are those of protobuf's JSON mapping where it has one, so integers of 64 bits are strings. No bytes make it fail.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "lockstep/shape.h"
+
+namespace service {
+
+// Appends `,"NAME":JSON`, or nothing for a shape without bytes. If the bytes do not fit the shape, it appends `,"raw_NAME":"BASE64"` and
+// returns false.
+bool append_json_member(std::string& out, std::string_view name, const lockstep::detail::Shape& shape, std::string_view bytes);
+
+}  // namespace service

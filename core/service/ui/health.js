@@ -1,0 +1,51 @@
+// A service's part of the health summary.
+'use strict';
+
+function serviceCauses(metrics) {
+  const causes = [];
+  const add = (level, what, help) => causes.push({level, what, help});
+  const blocked = metrics.sum('lockstep_service_blocked_entry');
+  if (blocked > 0) {
+    add('bad', `This member is blocked at log entry ${blocked}, whose handler crashed`,
+        'It applies no further entry. Its log names the handler, and says how to continue.');
+  }
+  for (const {labels, value} of metrics.samples('lockstep_service_disabled_method')) {
+    if (value > 0) {
+      add('bad', `Calls of ${labels.method} are refused, because its handler crashed`, 'The log has the stack trace. Deploy a build that fixes it.');
+    }
+  }
+  const skipped = metrics.sum('lockstep_service_skipped_entries_total');
+  if (skipped > 0) {
+    add('open', `${skipped === 1 ? '1 log entry was' : `${grouped(skipped)} log entries were`} skipped after a handler crashed`,
+        'The log names the entries and their handlers.');
+  }
+  if (metrics.sum('lockstep_repair_in_progress') > 0) add('bad', 'This member is repairing itself', 'It serves no clients meanwhile.');
+  return causes;
+}
+
+// What this member knows of its peers, for a page that cannot list the members.
+function peerCauses(metrics) {
+  const silent = metrics.samples('etcd_network_active_peers').filter((sample) => sample.value === 0);
+  if (silent.length === 0) return [];
+  return [{level: 'open', what: `This member cannot reach ${counted(silent.length, 'other member')}`, help: 'Check their logs and the network.'}];
+}
+
+// Finds problems that no metric names, such as a leader that cannot confirm reads.
+async function readinessCauses() {
+  let help = 'The check /readyz timed out.';
+  try {
+    const response = await fetch('/readyz?exclude=non_learner', {signal: AbortSignal.timeout(3000)});
+    if (response.ok) return [];
+    help = (await response.text()).split('\n').filter((line) => line.startsWith('[-]')).map((line) => line.slice(3)).join('; ');
+  } catch (error) {
+    if (error.name !== 'TimeoutError') throw error;
+  }
+  return [{level: 'bad', what: 'This member is not ready', help}];
+}
+
+function alarmsOf(metrics, members) {
+  return metrics.samples('etcd_debugging_server_alarms').map(({labels}) => {
+    const id = BigInt('0x' + labels.server_id).toString();
+    return {kind: labels.alarm_type, member: members.find((member) => member.id === id)?.name || 'a member'};
+  });
+}
