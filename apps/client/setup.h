@@ -16,7 +16,8 @@ struct Setup {
   std::vector<io::Address> members;
 };
 
-// Fails with `invalid` if the options are wrong.
-base::Result<Setup> set_up(const lockstep::Client::Options& options);
+// Fails with `invalid` if the options are wrong. With `Verification::skipped` it uses TLS, and accepts any server certificate.
+enum class Verification : bool { required, skipped };
+base::Result<Setup> set_up(const lockstep::Client::Options& options, Verification verification = Verification::required);
 
 }  // namespace client

@@ -10,6 +10,7 @@
 
 #include "apps/daemon/run.h"
 #include "apps/daemon/service_program.h"
+#include "apps/dump/dump_command.h"
 #include "apps/flight/replay/replay_command.h"
 #include "apps/runs/command_table.h"
 #include "core/service/validation.h"
@@ -31,10 +32,14 @@ int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFact
   if (const base::Status valid = ::service::validate(*sample); !valid) return refuse(valid.error().detail);
   const detail::Definition& definition = detail::definition_of(*sample);
   shell::ServiceProgram program(name, definition.name, definition.version, make_service, definition.authenticator.has_value());
+  std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
+  if (!arguments.empty() && arguments.front() == "dump") {
+    const ::service::Schema schema(std::move(sample));
+    return runs::dispatch({name, "", {{"Commands", {shell::dump_command(name, schema)}}}}, std::move(arguments));
+  }
   sample.reset();
   if (const base::Status added = program.add_own_flags(flags); !added) return refuse(added.error().detail);
 
-  std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   if (!arguments.empty() && arguments.front() == "replay") {
     return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
   }

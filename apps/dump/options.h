@@ -1,0 +1,41 @@
+// apps/dump/options.h: the command line of `dump`.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/client/setup.h"
+#include "apps/dump/sources.h"
+#include "apps/runs/flags.h"
+#include "core/base/result.h"
+#include "core/service/inspect/catalog.h"
+#include "lockstep/scan.h"
+
+namespace shell::dump {
+
+// The rows that --table and --prefix select.
+struct Selection {
+  // Empty: all tables but the internal ones, including those that this build lacks.
+  std::map<std::string, lockstep::detail::KeyRange, std::less<>> ranges;
+
+  bool has_table(std::string_view table) const;
+  bool has_row(std::string_view table, std::string_view key) const;
+};
+
+struct Options {
+  std::string path;                      // of a backup or a data directory; empty exactly if there is a cluster
+  std::optional<client::Setup> cluster;  // not connected yet
+  DownloadOptions download;
+  Selection selection;
+  std::string sqlite_path;  // empty: JSON on stdout
+};
+
+std::vector<runs::Flag> dump_flags();
+// Fails with `invalid` and a one-line message.
+base::Result<Options> read_options(const runs::Flags& flags, const std::vector<service::TableInfo>& catalog);
+
+}  // namespace shell::dump
