@@ -6,6 +6,7 @@ if yaml_dep.found()
   subdir('daemon/settings')
   subdir('flight/replay')
   subdir('flight/incident')
+  subdir('dump')
   subdir('daemon')
   # What a user's service gets: the libraries without their compiler flags (core/base/inline_namespace.h). The compiler searches a system
   # directory last, so a project's own "core/..." and "io/..." headers win.
@@ -21,5 +22,6 @@ if not is_subproject
   subdir('lockstepd')
   subdir('lockstep')
   subdir('examples')
+  subdir('dump/testing')
   subdir('packages')
 endif
