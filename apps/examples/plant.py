@@ -55,6 +55,27 @@ SWITCHED = {
     'bank-no-rollback': ('core/service/transaction.cc', 'if (outcome.index() != 0) tables_.roll_back();',
                          'if (!BUG && outcome.index() != 0) tables_.roll_back();'),
 
+    # A member that has crashed while it replayed an entry claims that it was its first attempt.
+    'features-replay-is-proof': ('core/service/crash/gate.cc', 'std::min(never_completed_from_, request.first_new);',
+                                 'std::min(never_completed_from_, BUG ? base::LogIndex(1) : request.first_new);'),
+    # The leader takes a member that does not respond for one that has crashed.
+    'features-silence-is-proof': ('core/service/crash/judgement.cc', 'if (!member.report) return " does not respond',
+                                  'if (!member.report) return BUG ? "" : " does not respond'),
+    # The leader takes its own record for that of each member that responds.
+    'features-own-proof-for-all': ('core/service/crash/judgement.cc', '  if (!member.report) return nullptr;',
+                                    '  if (!member.report || BUG) return member.report ? &own : nullptr;'),
+    # A member runs an entry again without a `retry` in the log, so an earlier promise of its own may still skip it.
+    'features-retry-at-once': ('core/service/crash/gate.cc', 'if (machine_.members().level() < node::Level::crashes) return true;',
+                               'if (BUG || machine_.members().level() < node::Level::crashes) return true;'),
+    # Only the members that have crashed in an entry honour its skip.
+    'features-skip-needs-record': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::skip) skips_.push_back(command);',
+                                   'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
+    # A skip drops all timers of its tick.
+    'features-skips-whole-tick': ('core/service/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
+    # Crashes outside the log are not counted, so a read kills members for ever.
+    'features-reads-not-counted': ('core/service/crash/gate.cc', 'if (record.build == build_ && std::find',
+                                   'if (!BUG && record.build == build_ && std::find'),
+
     # A scan that finds no row does not record its range, so a new row wakes nothing.
     'features-empty-scan': ('lockstep/scan.cc', 'if (!rows.tracks_scans) return next;',
                             'if (!rows.tracks_scans || (BUG && !next)) return next;'),

@@ -36,5 +36,19 @@ foreach bug, expected : {
     args: [files('../mistakes_test.py'), planted_sim_exe, expected[0], 'cluster'])
 endforeach
 
+# These need handlers that crash.
+foreach bug, oracle : {
+  'features-replay-is-proof': 'crashed handlers',
+  'features-silence-is-proof': 'crashed handlers',
+  'features-own-proof-for-all': 'crashed handlers',
+  'features-retry-at-once': 'crashed handlers',
+  'features-skip-needs-record': 'crashed handlers',
+  'features-skips-whole-tick': 'store',
+  'features-reads-not-counted': 'crashed handlers',
+}
+  test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
+    args: [files('../mistakes_test.py'), planted_sim_exe, oracle, 'crashes'])
+endforeach
+
 test('service_bugs', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'PropertyTest'], timeout: 120)
 test('service_bugs_simulated', bank_python, args: [files('service_bugs_test.py'), planted_sim_exe, 'SimulationTest'], suite: 'long', timeout: 1200)

@@ -25,6 +25,7 @@ std::string missing_proof(const ReportedMember& member, const lockstep::CrashRep
   if (!member.report) return " does not respond, and may have applied the entry";
   const lockstep::CrashReport::Record* const record = record_of_entry(member, own);
   if (record == nullptr) return " has not crashed in the entry";
+  if (record->retry_id() != 0) return " is about to run the entry again";
   if (record->step() != own.step()) return " crashed in another handler of the entry";
   if (!record->is_first_attempt()) return " may have applied the entry before it crashed in it";
   if (!member.report->skips_automatically()) return " runs with --skip-crashed-entries=false";
@@ -60,8 +61,6 @@ CrashJudgement judge_crash(const CrashFacts& facts) {
   std::string obstacle = facts.has_membership_change ? "the membership has changed since the entry" : "";
   for (const ReportedMember& member : facts.members) {
     const lockstep::CrashReport::Record* const record = record_of_entry(member, facts.record);
-    if (record != nullptr && record->retry_id() != 0)
-      return {Kind::wait, false, {}, member_text(member) + " is about to run the entry again"};
     operator_skips = operator_skips || (record != nullptr && record->operator_skips());
     const std::string missing = missing_proof(member, facts.record);
     if (obstacle.empty() && !missing.empty()) obstacle = member_text(member) + missing;

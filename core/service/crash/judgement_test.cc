@@ -49,7 +49,7 @@ TEST_CASE("an entry is skipped automatically only with a proof from every member
       {"an earlier entry", [](auto&, auto&, auto& record) { record.set_entry(4); }, Kind::needs_operator, Kind::skip},
       {"flag", [](auto&, auto& report, auto&) { report.set_skips_automatically(false); }, Kind::needs_operator, Kind::skip},
       {"replaced", [](auto& facts, auto&, auto&) { facts.has_membership_change = true; }, Kind::needs_operator, Kind::skip},
-      {"retrying", [](auto&, auto&, auto& record) { record.set_retry_id(1); }, Kind::wait, Kind::wait},
+      {"retrying", [](auto&, auto&, auto& record) { record.set_retry_id(1); }, Kind::needs_operator, Kind::skip},
       {"level", [](auto& facts, auto&, auto&) { facts.has_feature_level = false; }, Kind::wait, Kind::wait},
       {"applied", [](auto&, auto& report, auto&) { report.set_applied(10); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
       {"a later entry", [](auto&, auto&, auto& record) { record.set_entry(11); }, Kind::applied_elsewhere, Kind::applied_elsewhere},
