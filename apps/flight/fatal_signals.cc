@@ -54,14 +54,22 @@ void FatalSignals::on_signal(int number, siginfo_t* info, void* /*context*/) {
 }
 
 FatalSignals::FatalSignals(CrashListener& listener) : listener_(listener), outer_(innermost_signals.exchange(this)) {
+  install_handlers();
   if (outer_ != nullptr) return;
   stack_.resize(kSignalStackBytes);
   const stack_t stack{.ss_sp = stack_.data(), .ss_flags = 0, .ss_size = stack_.size()};
   ::sigaltstack(&stack, &stack_before_);
+}
+
+void FatalSignals::install_handlers() {
   struct sigaction action {};
   action.sa_sigaction = on_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
-  for (FatalSignal& one : fatal_signals) ::sigaction(one.number, &action, &one.before);
+  for (FatalSignal& one : fatal_signals) {
+    struct sigaction replaced {};
+    ::sigaction(one.number, &action, &replaced);
+    if (replaced.sa_sigaction != on_signal) one.before = replaced;
+  }
 }
 
 FatalSignals::~FatalSignals() {

@@ -26,6 +26,8 @@ class FatalSignals {
   FatalSignals& operator=(const FatalSignals&) = delete;
   ~FatalSignals();
 
+  // Puts the listeners before any handler that other code has installed since. Requires: an instance exists.
+  static void install_handlers();
   // For a listener: the return address of the signal handler, which precedes the crashed code in a stack trace.
   static const void* signal_frame();
 

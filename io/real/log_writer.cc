@@ -18,7 +18,9 @@ void wait_for_log(int /*signal*/) {
   constexpr int kWaits = 100;
   constexpr timespec kPause{0, 10'000'000};
   for (int i = 0; i < kWaits && unwritten_at_abort != nullptr && unwritten_at_abort->load() > 0; ++i) ::nanosleep(&kPause, nullptr);
-  // abort() ends the process when this returns.
+  // abort() would end the process when this returns, but another process may have sent the signal.
+  std::signal(SIGABRT, SIG_DFL);
+  static_cast<void>(std::raise(SIGABRT));
 }
 
 }  // namespace

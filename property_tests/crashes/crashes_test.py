@@ -156,7 +156,7 @@ class NamingTest(CrashTest):
                 line = json.loads(cluster.last_words('m0', lines=1))
                 self.assertEqual((line['msg'], line['handler'], line['kind']), ('a handler has crashed', 'Put', 'write'))
                 self.assertGreater(int(line['log-index']), 0)
-                self.assertIn(function, line['stacktrace'])
+                self.assertIn(function, line.get('stacktrace', ''))  # no unwinder gets past a call through a null pointer
                 self.assertIn(cause, line['error'])
 
     def test_a_handler_that_runs_for_seconds_is_named_and_is_no_crash_without_a_limit(self) -> None:

@@ -120,12 +120,12 @@ class DeploymentTest(unittest.TestCase):
 
     def member(self, *words: str) -> str:
         """The leader refuses a change until its peers have been connected for a while."""
-        command = ('etcdctl', 'member', *words, f'--endpoints={client_url(PODS[0])}')
+        command = (LOCKSTEP, 'member', *words, f'--endpoints={client_url(PODS[0])}')
         return str(retry(lambda: output(*command), f'member {words[0]}', interval=1))
 
     def member_id(self, pod: str) -> str:
-        [line] = [line for line in self.member('list').splitlines() if f'//{pod}.' in line]
-        return line.partition(',')[0]
+        [member] = [member for member in json.loads(self.member('list', '--json'))['members'] if f'//{pod}.' in str(member)]
+        return str(member['id'])
 
     def test_the_manifests_form_a_cluster_that_survives_restarts_and_scales(self) -> None:
         # These names are too long for a label, end with `_`, or are no strings in YAML.
@@ -157,7 +157,7 @@ class DeploymentTest(unittest.TestCase):
         self.check_scales_up(manifests)
         self.check_returns_without_its_volume(PODS[1])
 
-        self.member('remove', self.member_id('queue-3'))
+        self.member('remove', 'queue-3')
         self.assertEqual(self.kubelet.pods['queue-3'].process.wait(TIMEOUT), 0)
         text = manifests.read_text(encoding='utf-8').replace('replicas: 4', 'replicas: 3').replace(NEW_MEMBER, '')
         manifests.write_text(text, encoding='utf-8')
@@ -166,7 +166,7 @@ class DeploymentTest(unittest.TestCase):
         self.kubelet.stop_all()
         self.start(*PODS)
         self.check_serves(*PODS)
-        self.assertEqual(len(self.member('list').splitlines()), 3)
+        self.assertEqual(len(json.loads(self.member('list', '--json'))['members']), 3)
 
     def test_with_tls_only_the_administrator_takes_a_backup(self) -> None:
         authority = Authority(str(self.folder / 'tls'))
@@ -200,12 +200,12 @@ class DeploymentTest(unittest.TestCase):
         self.kubectl('apply', '--validate=strict', '-f', manifests)
         self.start('queue-3')
         self.assertEqual(self.get('statefulset', 'queue')['status']['updateRevision'], revision, 'no pod restarts')
-        self.member('promote', self.member_id('queue-3'))
+        self.member('promote', 'queue-3')
         self.check_serves(*PODS, 'queue-3')
 
 
 if __name__ == '__main__':
-    programs = ('kube-apiserver', 'kube-controller-manager', 'kubectl', 'etcdctl')
+    programs = ('kube-apiserver', 'kube-controller-manager', 'kubectl')
     if os.geteuid() != 0 or not all(map(shutil.which, programs)) or not enter_network():
         print(f'SKIP: needs root, network namespaces, and {", ".join(programs)} in PATH')
         sys.exit(77)

@@ -27,7 +27,7 @@ constexpr int kFollowedMessagesMax = 1000;  // a cursor may be endless
 LocalRun::LocalRun(const Workload& workload, bool is_upgrading, std::uint64_t seed) : workload_(workload), seed_(seed) {
   const std::uint32_t version = workload.definition().version;
   const std::uint32_t previous = workload.make_previous ? lockstep::detail::definition_of(*workload.make_previous()).version : version - 1;
-  reference_.moment = {1, 1, {}, kFirstDate};
+  reference_.moment = {.index = 1, .wall_time = kFirstDate, .watch = workload.watch()};
   reach_version(is_upgrading && previous > 0 ? previous : version);
 }
 

@@ -134,7 +134,7 @@ base::Result<LogPlace> look_in_place(const Program& program, const std::string& 
 
 bool is_made_by_member(std::string_view name) {
   return name == io::real::kLockFileName || name == "fixtures" || name == flight::kShelfName || name == peer::SeenPeers::kDirectory ||
-         name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name == node::kLineageDirectory ||
+         name == node::kRepairsDirectory || name == node::kQuarantineDirectory || name == node::kLineageDirectory || name == "crashes" ||
          name.starts_with("store-");
 }
 

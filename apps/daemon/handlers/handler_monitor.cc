@@ -60,6 +60,7 @@ HandlerMonitor::~HandlerMonitor() {
 }
 
 void HandlerMonitor::record_in(const std::string& data_directory) {
+  flight::FatalSignals::install_handlers();  // the log has installed one of its own
   if (!directory_.is_open()) directory_ = io::real::Descriptor(::open(data_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
 }
 

@@ -18,7 +18,7 @@ namespace lockstep {
 namespace {
 
 constexpr std::string_view kSkipWarning =
-    "if any member has applied this entry before, a client may have been told that the write succeeded, and that write will be lost";
+    "if any member has applied this entry before, a client may have received its response, and that write will be lost";
 
 struct MemberCrashes {
   std::string member;  // its name

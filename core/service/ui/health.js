@@ -7,7 +7,7 @@ function serviceCauses(metrics) {
   const blocked = metrics.sum('lockstep_service_blocked_entry');
   if (blocked > 0) {
     add('bad', `This member is blocked at log entry ${blocked}, whose handler crashed`,
-        'It applies no further entry. Its log names the handler, and says how to continue.');
+        'It applies no further entry. `lockstep crashes list` names the handler, and says what the member waits for.');
   }
   for (const {labels, value} of metrics.samples('lockstep_service_disabled_method')) {
     if (value > 0) {
@@ -17,7 +17,7 @@ function serviceCauses(metrics) {
   const skipped = metrics.sum('lockstep_service_skipped_entries_total');
   if (skipped > 0) {
     add('open', `${skipped === 1 ? '1 log entry was' : `${grouped(skipped)} log entries were`} skipped after a handler crashed`,
-        'The log names the entries and their handlers.');
+        '`lockstep crashes list` names the entries and their handlers.');
   }
   if (metrics.sum('lockstep_repair_in_progress') > 0) add('bad', 'This member is repairing itself', 'It serves no clients meanwhile.');
   return causes;
