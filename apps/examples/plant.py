@@ -207,7 +207,7 @@ def planted(name: str, source: Path, text: str, right: str, wrong: str) -> str:
 
 
 def plant_switched(root: Path, output: Path, depfile: Path) -> None:
-    patterns = ('lockstep/*.cc', 'core/service/*.cc', 'core/service/crash/*.cc', 'core/service/restore/*.cc', 'core/service/client/*.cc')
+    patterns = ('lockstep/*.cc', *(f'core/service/{folder}*.cc' for folder in ('', 'crash/', 'inspect/', 'ui/', 'restore/', 'client/')))
     sources = [path for pattern in patterns for path in sorted(root.glob(pattern)) if not path.name.endswith('_test.cc')]
     sources += [root / name for name in (*VARIABLES, BANK, ORDERS, 'apps/examples/bank/simulation.h', 'apps/examples/queue/simulation.h',
                                          'apps/examples/orders/simulation.h', 'property_tests/service/features_simulation.h')]

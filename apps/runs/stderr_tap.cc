@@ -71,7 +71,10 @@ std::string last_words(std::string_view text) {
 }
 
 std::string crash_text(int status, std::string_view text) {
-  const std::string words = last_words(text);
+  // The report of a handler's crash must not hide what the handler itself has printed.
+  const std::size_t report = text.rfind("stack trace of the handler:\n");
+  std::string words = last_words(text.substr(0, report));
+  if (report != std::string_view::npos) words += (words.empty() ? "" : "; ") + last_words(text.substr(report));
   if (!WIFSIGNALED(status)) return "the run's process ended with code " + std::to_string(WEXITSTATUS(status)) + (words.empty() ? "" : ": " + words);
   return std::string("the code under test ended itself: ") + strsignal(WTERMSIG(status)) + (words.empty() ? "" : ": " + words);
 }

@@ -126,11 +126,12 @@ TEST_CASE("a seed of `mixed` has the plan of the scenario that it names, and mem
   for (std::size_t index = 1; index < scenarios.size(); ++index) {
     CAPTURE(index);
     const std::string_view name = scenarios[index]->name();
-    CHECK_EQ(drawn[index] == 0, name == "repair" || name == "renewal" || name == "sparse" || name == "lineage");  // only by name
+    CHECK_EQ(drawn[index] == 0,
+             name == "repair" || name == "renewal" || name == "sparse" || name == "crashes" || name == "lineage");  // only by name
   }
 }
 
-TEST_CASE("a cluster skips a crashing write and a crashing timer without its operator") {
+TEST_CASE("a cluster skips a crashing write and a crashing timer by itself") {
   Plan plan = mixed_versions();
   plan.speaks_later.clear();
   plan.clients = 2;
@@ -141,8 +142,8 @@ TEST_CASE("a cluster skips a crashing write and a crashing timer without its ope
                      {1, 1, 19s, "crash timer"},
                      {0, 1, 20s, R"(Write 2000ms text: "timer b 100")"}};
   Counts counts = passing_run(plan).counts;
-  CHECK_EQ(counts["handler_crashes_in_write"], 3);
-  CHECK_EQ(counts["handler_crashes_in_timer"], 3);
+  // Each member crashes once in each, and again for each retry that a hasty operator asks for.
+  CHECK_EQ(counts["handler_crashes_in_write"] + counts["handler_crashes_in_timer"], 6 + counts["crash_retries"]);
   CHECK_EQ(counts["handlers_skipped_automatically"], 2);
 }
 

@@ -68,7 +68,8 @@ std::string HandlerReport::text() const {
   if (event_ == Event::crashed) details += "; " + cause_.get();
   for (std::size_t i = 0; i < std::min(frames.size(), kFunctionsInSummary); ++i) details += (i == 0 ? " in " : " < ") + frames[i].function;
   const std::string_view predicate = event_ == Event::aborted ? "has not returned" : predicate_of(event_);
-  return stack_text(frames) + "the handler " + name_.get() + " " + std::string(predicate) + " (" + details + ")\n";
+  return "stack trace of the handler:\n" + stack_text(frames) + "the handler " + name_.get() + " " + std::string(predicate) + " (" +
+         details + ")\n";
 }
 
 }  // namespace shell

@@ -84,14 +84,14 @@ TEST_CASE("each problem is reported with its cause, the most severe first") {
       {"a crashed entry blocks one", 3, [](ClusterFacts& facts) { set_metrics(facts, 1, "lockstep_service_blocked_entry 7\n"); },
        "member-blocked"},
       {"a crashed entry blocks the only member", 1,
-       [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_service_blocked_entry 7\n"); }, "crashed-entry"},
+       [](ClusterFacts& facts) { set_metrics(facts, 0, "lockstep_service_blocked_entry 7\n"); }, "crashed-entry number-of-voters"},
       {"a handler has crashed once, and another twice", 1,
        [](ClusterFacts& facts) {
          set_metrics(facts, 0,
                      "lockstep_service_disabled_method{method=\"Get\"} 0\nlockstep_service_disabled_method{method=\"Put\"} 1\n"
                      "lockstep_service_last_skipped_entry{method=\"Put\"} 7\n");
        },
-       "method-disabled entry-skipped"},
+       "method-disabled entry-skipped number-of-voters"},
       {"one is far behind", 3, [](ClusterFacts& facts) { answer_of(facts, 1).status.applied = 10'000; }, "lagging"},
       {"a learner that could vote", 4, [](ClusterFacts& facts) { facts.members[3].listed.is_learner = true; }, "learner-waits"},
       {"a learner that has not caught up", 4,
