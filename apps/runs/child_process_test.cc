@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <csignal>
 #include <cstdio>
 #include <string>
 
@@ -12,7 +13,11 @@ namespace runs {
 namespace {
 
 sim::Verdict failure_of(const ChildProcess::Work& work, double hang_seconds) {
-  ChildProcess child(work, hang_seconds, Stderr::hidden);
+  const auto work_without_doctest = [&work](const ParentLink& parent) {
+    std::signal(SIGABRT, SIG_DFL);  // the parent aborts a child that hangs, which doctest's handler would report as a failed test
+    return work(parent);
+  };
+  ChildProcess child(work_without_doctest, hang_seconds, Stderr::hidden);
   child.wait_for_end();
   REQUIRE_FALSE(child.result());
   return child.failure();
