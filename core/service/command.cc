@@ -122,7 +122,8 @@ std::optional<CrashCommand> decode_crash_command(std::string_view bytes) {
   const std::optional<std::uint64_t> author = base::take_varint(payload);
   const std::optional<std::uint64_t> step = base::take_varint(payload);
   const std::optional<std::uint64_t> id = base::take_varint(payload);
-  if ((author != kByCluster && author != kByOperator) || !step || !id) return std::nullopt;
+  if (!author || !step || !id) return std::nullopt;
+  if (*author != kByCluster && *author != kByOperator) return std::nullopt;
   CrashCommand command{outer->kind, base::LogIndex(outer->number), outer->name, *step, author == kByOperator, *id};
   while (!payload.empty()) {
     const std::optional<std::uint64_t> build = base::take_varint(payload);

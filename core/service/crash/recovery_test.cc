@@ -7,7 +7,7 @@
 
 #include "core/api/cluster.pb.h"
 #include "core/node/level_list.h"
-#include "core/service/testing/crashing_cluster.h"
+#include "core/service/testing/test_crashing_cluster.h"
 
 namespace service::testing {
 namespace {

@@ -1,4 +1,4 @@
-// core/service/testing/crashing_cluster.h: a cluster of the script service whose handlers can crash, under a supervisor.
+// core/service/testing/test_crashing_cluster.h: a cluster of the script service whose handlers can crash, under a supervisor.
 #pragma once
 
 #include <cstddef>
