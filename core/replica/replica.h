@@ -161,8 +161,6 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   void drop_damaged_log() { drops_damaged_log_ = true; }
 
   // --- amendments (amendments.h) ---
-  // The next entry is committed, but the machine's gate or an uncommitted amendment holds it back.
-  bool is_held() const { return is_held_; }
   // Appends the command to this leader's log at once, however full that is. Nothing waits for it, and it is never forwarded. An error is a
   // refusal without effect. Requires: started and not stopped.
   base::Status append_amendment(std::string_view command);
@@ -288,7 +286,7 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   ApplyGate* apply_gate_ = nullptr;  // the machine's
   Amendments amendments_;            // empty without a gate
   base::LogIndex first_new_;         // ApplyGate::Request::first_new
-  bool is_held_ = false;
+  bool is_held_ = false;             // the next entry is committed, but the gate or an uncommitted amendment holds it back
 
   // Proposals wait for their pace.
   struct PaceTimer final : io::Timer {

@@ -123,10 +123,6 @@ std::int64_t Tables::growth(TableId end) const {
 
 std::string_view Tables::key_of(const Change& change) { return decode_row(change.row)->key; }
 
-std::optional<std::string_view> Tables::value_of(const Change& change) {
-  return change.is_put ? std::optional(decode_row(change.row)->value) : std::nullopt;
-}
-
 void Tables::roll_back() {
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
@@ -158,8 +154,10 @@ void Tables::commit() {
 
 void Tables::delete_obsolete_rows() {
   ASSERT(changes_.empty());
-  for (const std::uint64_t row : obsolete_) backend_.discard(sqlite::Bucket::key, row);
-  for (const std::uint64_t row : obsolete_) large_rows_.erase(row);
+  for (const std::uint64_t row : obsolete_) {
+    backend_.discard(sqlite::Bucket::key, row);
+    large_rows_.erase(row);
+  }
   obsolete_.clear();
 }
 

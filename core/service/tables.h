@@ -73,7 +73,9 @@ class Tables {
   template <typename Visit>
   void commit(const Visit& visit) {
     for (const Change& change : changes_) {
-      visit(change.table, key_of(change), value_of(change), base::hash64(change.row, change.is_put ? 0 : 1));
+      const RowParts row = *decode_row(change.row);
+      const std::optional<std::string_view> value = change.is_put ? std::optional(row.value) : std::nullopt;
+      visit(change.table, row.key, value, base::hash64(change.row, change.is_put ? 0 : 1));
     }
     commit();
   }
@@ -98,7 +100,6 @@ class Tables {
   };
 
   static std::string_view key_of(const Change& change);
-  static std::optional<std::string_view> value_of(const Change& change);  // nullopt if it erases the row
   void commit();
   void note_size(std::uint64_t row, std::size_t bytes);
 
