@@ -16,9 +16,10 @@ constexpr std::size_t kRecordNumbers = 6;
 std::array<char, 128> path_of(const CrashRecord& record) {
   std::array<char, 128> path{};
   static_assert(kCrashesDirectory.size() + 1 + kRecordPrefix.size() + kRecordNumbers * 17 < sizeof path);
-  char* end = std::copy(kCrashesDirectory.begin(), kCrashesDirectory.end(), path.data());
+  // Clang 14 may take begin() and end() of an inline constant from two copies of its literal, so this uses the size.
+  char* end = std::copy_n(kCrashesDirectory.data(), kCrashesDirectory.size(), path.data());
   *end++ = '/';
-  end = std::copy(kRecordPrefix.begin(), kRecordPrefix.end(), end);
+  end = std::copy_n(kRecordPrefix.data(), kRecordPrefix.size(), end);
   for (const std::uint64_t number :
        {record.entry.value(), record.request_id, record.step, record.never_completed_from.value(), record.build, record.handler}) {
     *end++ = '-';
