@@ -35,7 +35,7 @@ base::Result<bool> CrashGate::load() {
       continue;
     }
     if (record.build == build_ && std::find(uncounted_.begin(), uncounted_.end(), record) == uncounted_.end()) uncounted_.push_back(record);
-    if (const base::Status removed = remove_crash_record(world_.disk, record); !removed) return later_or_failed(removed.error());
+    if (const base::Status removed = remove(record); !removed) return later_or_failed(removed.error());
   }
   is_loaded_ = true;
   return true;
@@ -91,10 +91,17 @@ base::Result<bool> CrashGate::admit(const Request& request) {
       held_ = request.command.id.index;
       return false;
     }
-    if (const base::Status removed = remove_crash_record(world_.disk, records_.front()); !removed) return later_or_failed(removed.error());
+    if (const base::Status removed = remove(records_.front()); !removed) return later_or_failed(removed.error());
     records_.erase(records_.begin());
   }
-  return true;
+  // A removal syncs on the loop, which is enough for one turn. The simulator also relies on this: a kill there undoes the disk calls of the
+  // last turn, but not what the oracles have seen of it.
+  return removed_at_ != world_.clock.now();
+}
+
+base::Status CrashGate::remove(const CrashRecord& record) {
+  removed_at_ = world_.clock.now();
+  return remove_crash_record(world_.disk, record);
 }
 
 bool CrashGate::is_released(const CrashRecord& record, const Request& request) {

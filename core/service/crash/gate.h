@@ -7,7 +7,7 @@
 //               voids its earlier promises: either a `skip` precedes it, or none is based on them.
 //   removed     The log has a `skip` of the record's step or this member's `retry`, or a snapshot has passed the entry.
 //
-// If the process dies, the next one finds the record blocked, or finds none. The entry runs only after the removal is durable.
+// If the process dies, the next one finds the record blocked, or finds none. The entry runs only on a turn after the durable removal.
 //
 // A record of a handler outside the log is removed at once, and is *uncounted* until the log has its crash.
 #pragma once
@@ -58,6 +58,7 @@ class CrashGate final : public replica::ApplyGate {
 
  private:
   bool is_released(const CrashRecord& record, const Request& request);
+  base::Status remove(const CrashRecord& record);
 
   const io::World& world_;
   const node::Machine& machine_;
@@ -70,6 +71,7 @@ class CrashGate final : public replica::ApplyGate {
   base::LogIndex held_;      // the last entry that a record has held back
   base::LogIndex retrying_;  // the entry whose record is retrying
   std::uint64_t retry_id_ = 0;
+  std::optional<base::Instant> removed_at_;  // the turn in which a record was last removed
   std::vector<CrashCommand> skips_;
 };
 
