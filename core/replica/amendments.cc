@@ -7,14 +7,18 @@
 
 namespace replica {
 
+std::optional<base::LogIndex> entry_amended_by(const base::Entry& entry, const ApplyGate& gate) {
+  if (entry.kind != base::EntryKind::command) return std::nullopt;
+  const base::Result<DecodedCommand> command = decode_command(entry.bytes());
+  const std::optional<base::LogIndex> amended = command ? gate.amended_entry(command->bytes) : std::nullopt;
+  return amended && *amended != base::LogIndex() && *amended < entry.id.index ? amended : std::nullopt;
+}
+
 void Amendments::add(std::span<const base::Entry> entries, const ApplyGate& gate) {
   if (entries.empty()) return;
   truncate_after(entries.front().id.index.previous());
   for (const base::Entry& entry : entries) {
-    if (entry.kind != base::EntryKind::command) continue;
-    const base::Result<DecodedCommand> command = decode_command(entry.bytes());
-    const std::optional<base::LogIndex> amended = command ? gate.amended_entry(command->bytes) : std::nullopt;
-    if (amended && *amended != base::LogIndex() && *amended < entry.id.index) amended_[entry.id.index] = *amended;
+    if (const std::optional<base::LogIndex> amended = entry_amended_by(entry, gate)) amended_[entry.id.index] = *amended;
   }
 }
 

@@ -44,6 +44,9 @@ class ApplyGate {
   ~ApplyGate() = default;
 };
 
+// The earlier entry that this one amends, if any.
+std::optional<base::LogIndex> entry_amended_by(const base::Entry& entry, const ApplyGate& gate);
+
 // The amendments that one member's log has, or had before it dropped them.
 class Amendments {
  public:

@@ -334,9 +334,16 @@ bool Replica::has_room_for(const raft::Message& message) const {
   if (std::holds_alternative<raft::ForwardedProposal>(message)) return gate_for(0).has_value();
   const auto* append = std::get_if<raft::Append>(&message);
   if (append == nullptr || append->entries.empty() || durable_.applied >= raft_->committed()) return true;
-  // Only an amendment can release a held entry, and that may come after a whole log of the leader's.
+  // Each election and each amendment adds an entry to the leader's log, however full it is. A held entry may wait for the last of them.
+  const base::Entry& first = append->entries.front();
+  if (is_held_ && (first.kind != base::EntryKind::command || entry_amended_by(first, *apply_gate_))) return true;
+  return !is_log_full();
+}
+
+// Only an amendment can release a held entry, and that may come after a whole log of the leader's.
+bool Replica::is_log_full() const {
   const std::uint64_t logs = is_held_ ? 2 : 1;
-  return raft_->log().entry_count() / logs < options_.kept_entries_max && raft_->log().size_bytes() / logs < options_.kept_bytes_max;
+  return raft_->log().entry_count() / logs >= options_.kept_entries_max || raft_->log().size_bytes() / logs >= options_.kept_bytes_max;
 }
 
 bool Replica::passes_held_entry(base::EntryId snapshot_last) const { return is_held_ && snapshot_last.index > applied_.index; }

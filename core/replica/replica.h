@@ -164,6 +164,8 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // Appends the command to this leader's log at once, however full that is. Nothing waits for it, and it is never forwarded. An error is a
   // refusal without effect. Requires: started and not stopped.
   base::Status append_amendment(std::string_view command);
+  // This member accepts no further commands from its leader, so an amendment may never reach it. Requires: started.
+  bool is_log_full() const;
 
   // For tests of size: bytes that propose() adds to the command.
   static std::uint64_t record_overhead_bytes(std::string_view user);

@@ -104,6 +104,7 @@ lockstep::CrashReport CrashRecovery::own_report() const {
   report.set_build(gate().build());
   report.set_applied(context_.replica.applied().value());
   report.set_is_installing(context_.replica.is_installing());
+  report.set_is_log_full(context_.replica.is_log_full());
   report.set_skips_automatically(skips_automatically_);
   const CrashRecord* const pending = gate().pending();
   // Another build promises nothing, although it asks for its retry only when it has reached the entry.
@@ -201,18 +202,18 @@ void CrashRecovery::help(const lockstep::CrashReport& report) {
   const base::LogIndex entry(record.entry());
   const bool is_member = context_.replica.configuration().find(member) != nullptr;
   if (!is_leader() || !is_member || !record.is_reached() || entry > context_.replica.status().last) return;
-  if (record.retry_id() != 0) {
-    const std::pair retry(context_.replica.status().term, record.retry_id());
-    if (!has_feature_level() || retried_[member] == retry) return;
-    round_term_.reset();
-    if (context_.replica.append_amendment(encode_crash_command({CommandKind::retry, entry, {}, 0, false, record.retry_id()}))) {
-      retried_[member] = retry;
-    }
+  // The log brings a `skip` or a `retry` to the member, unless the member has no room for the entries before it.
+  const bool is_released_by_log = record.retry_id() != 0 || context_.machine.crash_tables().was_skipped(entry, record.step());
+  if (entry <= context_.replica.applied() && (!is_released_by_log || report.is_log_full())) {
+    if (!report.is_installing() && member != context_.machine.member()) context_.replica.send_snapshot(member);
     return;
   }
-  // The log brings a `skip` to the member by itself.
-  const bool needs_snapshot = entry <= context_.replica.applied() && !context_.machine.crash_tables().was_skipped(entry, record.step());
-  if (needs_snapshot && !report.is_installing() && member != context_.machine.member()) context_.replica.send_snapshot(member);
+  const std::pair retry(context_.replica.status().term, record.retry_id());
+  if (record.retry_id() == 0 || !has_feature_level() || retried_[member] == retry) return;
+  round_term_.reset();
+  if (context_.replica.append_amendment(encode_crash_command({CommandKind::retry, entry, {}, 0, false, record.retry_id()}))) {
+    retried_[member] = retry;
+  }
 }
 
 // --- crashes outside the log --------------------------------------------------------------------------

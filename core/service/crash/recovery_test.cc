@@ -32,6 +32,12 @@ void expect_rows(CrashingCluster& cluster, const std::string& rows, int skipped_
   }
 }
 
+void keep_few_entries(node::Tuning& tuning) {
+  tuning.kept_entries_max = 16;
+  tuning.catch_up_entries = 2;
+  tuning.truncate_step_entries = 1;
+}
+
 void remove_bug(CrashingCluster& cluster) {
   cluster.has_bug = [](std::size_t, const RunningHandler&) { return false; };
 }
@@ -228,6 +234,43 @@ TEST_CASE("a member that has applied an entry which the operator skips in its ab
   cluster.wait_until([&] { return cluster[lucky].failure.has_value(); });
   CHECK(cluster[lucky].failure->code == base::Code::damaged);
   CHECK(mentions(cluster[lucky].failure->detail, "which the cluster has skipped since"));
+}
+
+TEST_CASE("a member with a new build gets a snapshot if its log has no room for the entries before its retry") {
+  CrashingCluster cluster(3);
+  for (const auto& member : cluster.members) member->options.tuning.append_bytes_max = 1;  // one entry in each message
+  cluster.start();
+  const std::size_t leader = cluster.leader();
+  const std::size_t victim = (leader + 1) % 3;
+  keep_few_entries(cluster[victim].options.tuning);
+  cluster.has_bug = [victim](std::size_t member, const RunningHandler& handler) { return member == victim && is_later_in_log(handler); };
+  const auto call = cluster.begin_later(leader, "put b 2");
+  cluster.wait_until([&] { return cluster.crash_counts[victim] == 1; });
+  cluster.sim.run_for(1ms);
+  cluster[victim].crash();
+  for (int i = 0; i < 100; ++i) CHECK(cluster.write(leader, "put a 1").empty());
+  remove_bug(cluster);
+  cluster[victim].options.config.build = "fixed";
+  cluster[victim].start();
+  expect_rows(cluster, "a=1 b=2 ", 0);
+  CHECK(cluster[victim].has_logged("applied snapshot"));
+}
+
+TEST_CASE("a skip reaches members whose logs are full after many elections") {
+  CrashingCluster cluster(3);
+  for (const auto& member : cluster.members) {
+    member->options.skips_crashed_entries = false;
+    keep_few_entries(member->options.tuning);
+  }
+  cluster.start();
+  const auto call = cluster.begin_later(0, "put b 2");
+  cluster.wait_for_crashes({1, 1, 1});
+  for (int election = 0; election < 40; ++election) {
+    for (std::size_t member = 0; member < 3; ++member) cluster.deploy(member, "");
+    cluster.sim.run_for(5s);
+  }
+  CHECK(cluster.decide(0, "Skip").empty());
+  expect_rows(cluster, "", 1);
 }
 
 TEST_CASE("below the feature level nothing is skipped, and a fixed build runs the entry") {
