@@ -18,6 +18,7 @@ struct Health {
   enum class Condition : std::uint8_t { silent, sound, damaged, repairing };
   Condition condition = Condition::silent;
   bool acknowledges_entries = true;  // unless there is evidence against it
+  bool is_listed_as_voter = false;   // by any member
 };
 using Condition = Health::Condition;
 
@@ -56,6 +57,15 @@ bool has_alarm(const std::vector<RepairReport>& reports, base::MemberId member) 
   });
 }
 
+// A member that holds an entry back may know a later configuration than one that has applied more.
+bool is_listed_as_voter(const std::vector<RepairReport>& reports, base::MemberId member) {
+  return std::any_of(reports.begin(), reports.end(), [member](const RepairReport& report) {
+    SurveyResult view;
+    const etcdserverpb::Member* const listed = parse(view.members, report.members()) ? view.find(member) : nullptr;
+    return listed != nullptr && !listed->islearner();
+  });
+}
+
 Health health_in(const RepairReport& report) {
   if (report.condition() == RepairReport::SOUND) return {Condition::sound};
   const bool has_wal = report.state().cluster_id() != 0;  // a member that replaces its ID reports no cluster
@@ -79,7 +89,8 @@ Census take_census(const DamagedMember& self, const SurveyResult& result, const 
     const base::MemberId member(listed.id());
     // A silent member with an alarm has exited because of its damage.
     const Health unknown = has_alarm(reports, member) ? Health{Condition::damaged, false} : Health();
-    const Health health = known.contains(member) ? known.at(member) : unknown;
+    Health health = known.contains(member) ? known.at(member) : unknown;
+    health.is_listed_as_voter = is_listed_as_voter(reports, member);
     if (!listed.islearner()) census.voters.emplace_back(member, health);
     else if (result.successors.contains(member)) census.successors.emplace_back(member, health);
   }
@@ -100,7 +111,7 @@ std::string refusal_for(const Census& census) {
   std::size_t perhaps_promoted = 0;  // the member list may be older than their promotion
   for (const auto& [member, health] : census.successors) {
     if (health.condition != Condition::damaged) ++promotable;
-    if (health.condition == Condition::silent) ++perhaps_promoted;
+    if (health.condition == Condition::silent || (health.condition == Condition::sound && health.is_listed_as_voter)) ++perhaps_promoted;
   }
   // Confirmed repairs and promotions add sound voters. But new IDs and promotions need a cluster that can still commit entries.
   const std::size_t voters = census.voters.size();

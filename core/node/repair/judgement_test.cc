@@ -82,6 +82,11 @@ TEST_CASE("a repair needs a majority of the voters with the leader's state, and 
 TEST_CASE("a repair waits only for what can still happen, and says what that is") {
   const RepairReport leader_of_successor = report_of(2, 7, true);
   const RepairReport successor = report_of(4, 7, true);
+  RepairReport knows_promotion = successor;
+  etcdserverpb::MemberListResponse promoted;
+  REQUIRE(promoted.ParseFromString(successor.members()));
+  for (etcdserverpb::Member& member : *promoted.mutable_members()) member.set_islearner(false);
+  knows_promotion.set_members(promoted.SerializeAsString());
   RepairReport follower = report_of(2);
   follower.set_is_leader(false);
   const RepairReport gets_store = damage_report_of(3, Lost::store, RepairReport::REPAIRING);
@@ -102,6 +107,7 @@ TEST_CASE("a repair waits only for what can still happen, and says what that is"
       {"two voters need a new ID, and cannot commit one", Lost::wal, {report_of(2), gets_id}, ""},
       {"a successor is promoted with this one's vote", Lost::store, {leader_of_successor, successor}, "member 4 is not promoted yet"},
       {"a successor cannot be promoted without it", Lost::wal, {leader_of_successor, successor}, ""},
+      {"another member knows of the promotion", Lost::wal, {leader_of_successor, knows_promotion}, "member 4 is not promoted yet"},
       {"a silent successor may be a voter by now", Lost::wal, {leader_of_successor}, "member 4 does not respond"},
       {"the successor is damaged too", Lost::store, {leader_of_successor, damage_report_of(4)}, ""},
   };
