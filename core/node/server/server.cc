@@ -367,8 +367,6 @@ void Server::Impl::on_published() {
   if (base::Status serving = running_->application().on_serving(); !serving) return fail(serving.error());
   stage_ = Stage::serving;
   running_->context().is_serving = true;
-  PlannedRestart::Listener& restart_listener = *this;
-  planned_restart_.emplace(running_->context(), restart_listener);
   log_ready();
   is_notification_due_ = true;
   world_.loop.on_next_turn(*this);
@@ -477,7 +475,12 @@ void Server::Impl::on_end_of_turn() {
     return stopping_.begin(nullptr);
   }
   if (!std::exchange(is_notification_due_, false) || (is_fenced_ && !failed_)) return;
-  if (!failed_) return listener_.on_ready();
+  if (!failed_) {
+    // Another member may restart only when this one's supervisor knows that it is ready.
+    PlannedRestart::Listener& restart_listener = *this;
+    planned_restart_.emplace(running_->context(), restart_listener);
+    return listener_.on_ready();
+  }
   early_listener_.close();
   if (clients_ != nullptr) clients_->close();
   member_.fall_silent();
