@@ -57,7 +57,8 @@ void StreamClient::on_connected() {
 
 void StreamClient::on_probed(const rpc::Status& status) {
   if (is_attempt_timeout(status)) return retry("no response");
-  // A failed connection also ends the stream's own call.
+  // After GOAWAY the stream stays open, but no probe can show that its member is alive.
+  if (status.code == rpc::StatusCode::unavailable) return retry(rpc::to_text(status));
   if (status.code == rpc::StatusCode::ok) {
     failover_.forget_failures();
     last_failure_.clear();
