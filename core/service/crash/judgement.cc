@@ -33,20 +33,18 @@ std::string missing_proof(const ReportedMember& member, const lockstep::CrashRep
 }
 
 std::optional<CrashJudgement> judge_if_applied(const CrashFacts& facts) {
-  std::optional<CrashJudgement> judgement;
+  CrashJudgement judgement{CrashJudgement::Kind::applied_elsewhere, false, {}, {}};
   for (const ReportedMember& member : facts.members) {
     if (!has_applied(member, facts.record.entry())) continue;
-    const std::string fact = member_text(member) + " has applied the entry, so nothing is skipped; ";
-    judgement = {CrashJudgement::Kind::applied_elsewhere,
-                 false,
-                 {},
-                 fact + "a learner sends no snapshot, so run a build that does not crash in it, or see `lockstep crashes retry --help`"};
-    if (!member.is_voter) continue;
-    judgement->voter_past_it = member.id;
-    judgement->reason = fact + "this member waits for a snapshot";
-    break;
+    if (judgement.voters_past_it.empty()) {
+      judgement.reason = member_text(member) + " has applied the entry, so nothing is skipped; ";
+      judgement.reason += member.is_voter ? "this member waits for a snapshot"
+                                          : "a learner sends no snapshot, so run a build that does not crash in it, or see "
+                                            "`lockstep crashes retry --help`";
+    }
+    if (member.is_voter) judgement.voters_past_it.push_back(member.id);
   }
-  return judgement;
+  return judgement.reason.empty() ? std::nullopt : std::optional(judgement);
 }
 
 }  // namespace

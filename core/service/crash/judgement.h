@@ -34,9 +34,9 @@ struct CrashJudgement {
     wait,  // not even the operator can skip the entry now
   };
   Kind kind = Kind::wait;
-  bool is_by_operator = false;   // of a skip
-  base::MemberId voter_past_it;  // a voter that has applied the entry, if any
-  std::string reason;            // for the operator; empty for a skip
+  bool is_by_operator = false;                 // of a skip
+  std::vector<base::MemberId> voters_past_it;  // they have applied the entry
+  std::string reason;                          // for the operator; empty for a skip
 };
 
 CrashJudgement judge_crash(const CrashFacts& facts);

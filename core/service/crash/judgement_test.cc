@@ -61,7 +61,7 @@ TEST_CASE("an entry is skipped automatically only with a proof from every member
     const CrashJudgement alone = judge_crash(facts);
     CHECK(alone.kind == one.alone);
     CHECK_FALSE(alone.is_by_operator);
-    CHECK(alone.voter_past_it == base::MemberId::none);
+    CHECK(alone.voters_past_it.empty());
     facts.members[1].report->mutable_record()->set_operator_skips(true);
     CHECK(judge_crash(facts).kind == one.with_operator);
     CHECK(judge_crash(facts).is_by_operator == (one.alone == Kind::needs_operator));

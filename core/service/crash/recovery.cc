@@ -166,9 +166,15 @@ void CrashRecovery::on_round_over(std::vector<node::PeerResponse> responses) {
   const CrashFacts facts = facts_of(responses);
   const CrashJudgement& judgement = judged_.emplace(gate().pending()->entry, judge_crash(facts)).second;
   if (!is_leader()) return;
-  if (judgement.voter_past_it != base::MemberId::none) return context_.replica.transfer_leadership(judgement.voter_past_it);
+  if (!judgement.voters_past_it.empty()) return hand_over(judgement.voters_past_it);
   const bool are_promises_fresh = round_term_ == context_.replica.status().term;
   if (judgement.kind == CrashJudgement::Kind::skip && are_promises_fresh) append_skip(facts, judgement.is_by_operator);
+}
+
+// The voters take turns, because one that responds may be unable to lead: its disk may hang.
+void CrashRecovery::hand_over(const std::vector<base::MemberId>& voters) {
+  const auto attempt = static_cast<std::size_t>(context_.world.clock.now().since_start() / (2 * context_.config.election_timeout));
+  context_.replica.transfer_leadership(voters[attempt % voters.size()]);
 }
 
 void CrashRecovery::append_skip(const CrashFacts& facts, bool is_by_operator) {

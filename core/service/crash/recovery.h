@@ -67,6 +67,7 @@ class CrashRecovery final : private io::Timer, private node::PeerRoundListener, 
   lockstep::CrashReport own_report() const;
   void begin_round();
   CrashFacts facts_of(const std::vector<node::PeerResponse>& responses) const;
+  void hand_over(const std::vector<base::MemberId>& voters);
   void append_skip(const CrashFacts& facts, bool is_by_operator);
   void help(const lockstep::CrashReport& report);
   void count_crash();
