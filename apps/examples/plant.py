@@ -71,7 +71,7 @@ SWITCHED = {
     'features-skip-needs-record': ('core/service/crash/gate.cc', 'if (command.kind == CommandKind::skip) skips_.push_back(command);',
                                    'if (command.kind == CommandKind::skip && !(BUG && records_.empty())) skips_.push_back(command);'),
     # A skip drops all timers of its tick.
-    'features-skips-whole-tick': ('core/service/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
+    'skips-whole-tick': ('core/service/machine_crashes.cc', 'return skip.step == step_;', 'return BUG || skip.step == step_;'),
     # Crashes outside the log are not counted, so a read kills members for ever.
     'features-reads-not-counted': ('core/service/crash/gate.cc', 'if (record.build == build_ && std::find',
                                    'if (!BUG && record.build == build_ && std::find'),

@@ -43,7 +43,7 @@ foreach bug, oracle : {
   'features-own-proof-for-all': 'crashed handlers',
   'features-retry-at-once': 'crashed handlers',
   'features-skip-needs-record': 'crashed handlers',
-  'features-skips-whole-tick': 'store',
+  'skips-whole-tick': 'linearizability',
   'features-reads-not-counted': 'crashed handlers',
 }
   test('planted_' + bug, bank_python, suite: 'long', timeout: 900, env: {'LOCKSTEP_BUG': bug},
