@@ -75,9 +75,9 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                                     "for clients only on the loopback interface"}});
   add_flags_after(
       "self-repair",
-      {{"skip-crashed-entries", Kind::boolean, Support::used, "false",
+      {{"skip-crashed-entries", Kind::boolean, Support::used, "true",
         "let the cluster fail a request or drop a timer by itself if its handler has crashed on every member in the first "
-        "attempt; otherwise an operator decides; experimental, and may lose an acknowledged write"},
+        "attempt; otherwise an operator decides"},
        {"handler-timeout", Kind::duration, Support::used, "0s",
         "end the process if a handler runs for this long, and count that as a crash of the handler; at least 100ms; 0: no limit"}});
   if (has_authenticator_) {

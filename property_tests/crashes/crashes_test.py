@@ -43,7 +43,7 @@ class SupervisedCluster(ServiceCluster):  # type: ignore[misc]
     """Starts a member again as soon as it ends, unless the test has taken it down."""
 
     def __init__(self, directory: str, size: int, *flags: str) -> None:
-        super().__init__(FAULTY, directory, size, flags=('--skip-crashed-entries', *flags))
+        super().__init__(FAULTY, directory, size, flags=flags)
         self.bugs = dict.fromkeys(self.names, ALL_BUGS)
         self.down: set[str] = set()
         self.ends: list[float] = []

@@ -8,5 +8,10 @@ endforeach
 
 test('crashes_sim', features_sim_exe, suite: 'sim', timeout: 300, is_parallel: false,
   args: ['sim', '--scenario', 'crashes', '--seeds', '1..12', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
+# Failures that were fixed (traces/README.md).
+foreach name : ['seed-9649203211857-kill-while-a-record-is-removed', 'seed-5544423772804-handover-to-a-hung-voter',
+                'seed-9649203214757-stream-lost-after-a-goaway', 'seed-9649203211991-restart-before-readiness']
+  test('crashes_' + name, features_sim_exe, suite: 'sim', args: ['replay', files('../../traces/crashes' / name + '.trace.json')])
+endforeach
 test('crashes_sim_long', features_sim_exe, suite: 'long', timeout: 1800, is_parallel: false,
   args: ['sim', '--scenario', 'crashes', '--seeds', '13..500', '--jobs', '2', '--traces', meson.current_build_dir()])
