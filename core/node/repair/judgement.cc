@@ -123,6 +123,26 @@ std::string refusal_for(const Census& census) {
          "empty data directories, or restore the cluster from a snapshot";
 }
 
+// A joint configuration also needs a majority of its outgoing voters, unless a member has the configuration that ends it.
+std::string refusal_if_joint(const Census& census, const std::vector<RepairReport>& reports) {
+  const RepairReport* joint = nullptr;
+  for (const RepairReport& report : reports) {
+    if (report.condition() != RepairReport::SOUND) continue;
+    if (report.outgoing_voters().empty()) return {};
+    joint = &report;
+  }
+  if (joint == nullptr) return {};
+  Census outgoing;
+  for (const auto& [member, health] : census.voters) {
+    if (health.condition == Condition::silent) return {};
+    const auto& voters = joint->outgoing_voters();
+    if (std::count(voters.begin(), voters.end(), member.value()) > 0) outgoing.voters.emplace_back(member, health);
+  }
+  const auto is_outside_log = [](const auto& voter) { return !voter.second.acknowledges_entries; };
+  const auto outside_log = std::count_if(outgoing.voters.begin(), outgoing.voters.end(), is_outside_log);
+  return 2 * outside_log < joint->outgoing_voters_size() ? "" : refusal_for(outgoing);
+}
+
 std::string obstacle_for(const Census& census, const SurveyResult& result, bool has_leader) {
   if (result.members.members().empty()) return "no sound member responds; start the members that are down";
   std::string text;
@@ -180,6 +200,7 @@ SurveyResult judge_reports(const DamagedMember& self, const std::vector<RepairRe
   const bool has_leader = newest != nullptr && newest->is_leader();
   const Census census = take_census(self, result, reports, silent);
   result.refusal = refusal_for(census);
+  if (result.refusal.empty()) result.refusal = refusal_if_joint(census, reports);
   result.obstacle = obstacle_for(census, result, has_leader);
   if (!has_leader) return result;
   if (!newest->has_feature_level()) {

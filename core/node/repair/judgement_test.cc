@@ -87,6 +87,11 @@ TEST_CASE("a repair waits only for what can still happen, and says what that is"
   REQUIRE(promoted.ParseFromString(successor.members()));
   for (etcdserverpb::Member& member : *promoted.mutable_members()) member.set_islearner(false);
   knows_promotion.set_members(promoted.SerializeAsString());
+  const auto while_joint = [](RepairReport report) {
+    report.set_is_leader(false);
+    for (const std::uint64_t voter : {1U, 2U}) report.add_outgoing_voters(voter);
+    return report;
+  };
   RepairReport follower = report_of(2);
   follower.set_is_leader(false);
   const RepairReport gets_store = damage_report_of(3, Lost::store, RepairReport::REPAIRING);
@@ -101,6 +106,9 @@ TEST_CASE("a repair waits only for what can still happen, and says what that is"
       {"no member responds", Lost::store, {}, "no sound member responds"},
       {"a voter is down", Lost::store, {report_of(2)}, "member 3 does not respond"},
       {"an election", Lost::store, {follower, report_of(3)}, "no sound member is the leader"},
+      {"a joint configuration needs this one's vote", Lost::wal, {while_joint(report_of(2)), while_joint(report_of(3))}, ""},
+      {"a member has left the joint configuration", Lost::wal, {while_joint(report_of(2)), report_of(3)}, "no sound member is the leader"},
+      {"a silent voter may have left it", Lost::wal, {while_joint(report_of(2))}, "member 3 does not respond"},
       {"the voters disagree", Lost::store, {report_of(2), report_of(3, 8)}, "different states"},
       {"another voter gets a new store", Lost::wal, {report_of(2), gets_store}, "member 3 is repairing itself"},
       {"another voter gets a new ID with this one's vote", Lost::store, {report_of(2), gets_id}, "member 3 is repairing itself"},

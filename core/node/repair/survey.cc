@@ -39,6 +39,7 @@ RepairReport sound_report(const Context& context) {
   for (const raft::Member& member : configuration.members) {
     if (succession_of(member).is_successor) report.add_successors(member.id.value());
   }
+  for (const base::MemberId voter : context.replica.configuration().outgoing_voters()) report.add_outgoing_voters(voter.value());
   for (const base::MemberId member : machine.members().removed()) report.add_removed(member.value());
   for (const auto& [alarm, stored] : machine.alarms().all()) {
     if (alarm.first == etcdserverpb::CORRUPT) report.add_alarmed(alarm.second.value());
