@@ -45,6 +45,8 @@ bool HandlerBugs::strike(std::uint32_t member, std::uint32_t build, const ::serv
   if (has_faults) settle_armed(handler);
   const auto is_hit = [&](const Bug& bug) { return hits(bug, member, build, handler); };
   const bool is_doomed_step = is_doomed(handler.entry) && crashed_steps_.contains(step);
+  // The operator goes on skipping such an entry. Once it is completed, a crash in another of its handlers would make that a loss.
+  if (is_doomed(handler.entry) && crashes_.was_completed(handler.entry) && !is_doomed_step) return false;
   if (!is_doomed_step && !(has_faults && std::any_of(bugs_.begin(), bugs_.end(), is_hit))) return false;
 
   ++oracle_.counts()["handler_crashes_in_" + std::string(handler.kind)];
