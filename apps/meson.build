@@ -7,6 +7,7 @@ if yaml_dep.found()
   subdir('flight/replay')
   subdir('flight/incident')
   subdir('dump')
+  subdir('archive')
   subdir('daemon')
   # What a user's service gets: the libraries without their compiler flags (core/base/inline_namespace.h). The compiler searches a system
   # directory last, so a project's own "core/..." and "io/..." headers win.

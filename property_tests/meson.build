@@ -88,6 +88,7 @@ subdir('fuzz')
 subdir('flight')
 subdir('service')
 subdir('crashes')
+subdir('archive')
 subdir('campaign')
 
 # The page of a report in a headless browser, which ./test --nightly installs. A good build has no broken promise to show: a service

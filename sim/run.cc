@@ -186,11 +186,14 @@ class Engine final : private Truth, private Machines {
 
   void crash_handler(std::uint32_t machine) override { members_[machine]->crash_handler(); }
 
-  void kill_client(std::uint32_t client, base::Duration down) override {
-    sim_.after({}, [this, client, down] {
+  void kill_client(std::uint32_t client, base::Duration down) override { crash_client(client, down, io::sim::CrashKind::process_kill); }
+  void cut_client_power(std::uint32_t client, base::Duration down) override { crash_client(client, down, io::sim::CrashKind::power_loss); }
+  void crash_client(std::uint32_t client, base::Duration down, io::sim::CrashKind kind) {
+    sim_.after({}, [this, client, down, kind] {
       if (!clients_[client]->is_up()) return;
-      if (recorder_ != nullptr) recorder_->on_process(machines_of(plan_) + client, StoryKind::crashed, "process killed");
-      static_cast<void>(clients_[client]->crash(io::sim::CrashKind::process_kill));
+      const char* const what = kind == io::sim::CrashKind::power_loss ? "power lost" : "process killed";
+      if (recorder_ != nullptr) recorder_->on_process(machines_of(plan_) + client, StoryKind::crashed, what);
+      static_cast<void>(clients_[client]->crash(kind));
       sim_.after(down, [this, client] { clients_[client]->restart(); });
     });
   }

@@ -68,6 +68,8 @@ class Machines {
 
   // Of a client's machine: the process ends, and another one starts there after this time. Not if it is down already.
   virtual void kill_client(std::uint32_t client, base::Duration down) = 0;
+  // Likewise, but its machine loses power.
+  virtual void cut_client_power(std::uint32_t client, base::Duration down) { kill_client(client, down); }
   // It executes nothing for a while.
   virtual void pause_client(std::uint32_t client, base::Duration time) = 0;
   // For the oracle of steady progress. Clients call it when a wait ends.

@@ -11,7 +11,7 @@ shell_lib = static_library('lockstep_shell',
 shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_inc, dependencies: shell_deps)
 
 # lockstep::serve().
-serve_deps = [shell_dep, playback_dep, service_dep, dump_dep, absl_symbolize_dep]
+serve_deps = [shell_dep, playback_dep, service_dep, dump_dep, archive_commands_dep, absl_symbolize_dep]
 serve_lib = static_library('lockstep_serve', 'jwt_authenticator.cc', 'serve.cc', 'service_flags.cc', 'service_program.cc',
   'handlers/handler_monitor.cc', 'handlers/handler_report.cc', 'handlers/stack_trace.cc',
   kwargs: judge_settings, cpp_args: build_args, dependencies: serve_deps)

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/archive/service_archive.h"
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/run.h"
 #include "apps/daemon/service_program.h"
@@ -18,6 +19,21 @@
 #include "io/real/log_target.h"
 #include "io/real/workers.h"
 #include "lockstep/service.h"
+
+namespace {
+
+int run_archive_command(const std::string& name, const lockstep::ServiceFactory& make_service, std::vector<std::string> arguments) {
+  service::Options options;
+  options.handler_watch = std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::standard_error);
+  const archive::Application application = archive::service_application(name, make_service, options);
+  const runs::CommandTable table{name,
+                                 "",
+                                 {{"Read an archive that `lockstep archive follow` has written", archive::reading_commands(application)},
+                                  {"Test this build on it", archive::rehearsal_commands(application)}}};
+  return runs::dispatch(table, std::move(arguments));
+}
+
+}  // namespace
 
 int lockstep::serve(int argc, char** argv, const ServiceFactory& make_service) { return serve(argc, argv, Flags(), make_service); }
 
@@ -44,6 +60,7 @@ int lockstep::serve(int argc, char** argv, const Flags& flags, const ServiceFact
   if (!arguments.empty() && arguments.front() == "replay") {
     return runs::dispatch({name, "", {{"Commands", {shell::replay_command(program)}}}}, std::move(arguments));
   }
+  if (!arguments.empty() && arguments.front() == "archive") return run_archive_command(name, make_service, std::move(arguments));
   program.use_monitor(std::make_shared<shell::HandlerMonitor>(shell::HandlerMonitor::Output::log));
   const int exit_code = shell::run(program, arguments);
   // A delivery function that still runs may use the variables of main(), and any library's static state.

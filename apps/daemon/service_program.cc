@@ -67,10 +67,7 @@ ServiceProgram::ServiceProgram(std::string name, const std::string& service, std
                   {{"admin-names", Kind::text, Support::used, "",
                     "comma-separated common names of the client certificates that may change the cluster and take backups; requires "
                     "--client-cert-auth and --trusted-ca-file; default: every client may"}});
-  add_flags_after("enable-pprof", {{"enable-log-api", Kind::boolean, Support::used, "false",
-                                    "let administrators read the replicated log, which holds every write request; the simulator's "
-                                    "`drive` command needs it"},
-                                   {"enable-ui-rows", Kind::boolean, Support::used, "false",
+  add_flags_after("enable-pprof", {{"enable-ui-rows", Kind::boolean, Support::used, "false",
                                     "let administrators read the tables' rows in /ui; requires --admin-names, unless the member listens "
                                     "for clients only on the loopback interface"}});
   add_flags_after(
@@ -127,7 +124,8 @@ Parsed<bool> ServiceProgram::check_service(const Settings& settings) const {
 std::string ServiceProgram::usage() const {
   return name() + ": one member of the replicated service " + service() + "\n\nusage: " + name() + " [flags]\n       " + name() +
          " replay RECORDING [flags]    run the service again on a flight recording; see `" + name() + " replay --help`\n       " + name() +
-         " dump SOURCE [flags]         print the service's tables; see `" + name() + " dump --help`\n";
+         " dump SOURCE [flags]         print the service's tables; see `" + name() + " dump --help`\n       " + name() +
+         " archive COMMAND [flags]     restore or rehearse from a log archive; see `" + name() + " archive --help`\n";
 }
 
 std::string ServiceProgram::version_text() const { return service() + " version " + std::to_string(version_) + "\n" LOCKSTEP_BUILD "\n"; }
@@ -157,7 +155,6 @@ Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host&
   }
   service::Options options;
   options.admins = std::move(*admins);
-  options.has_log_api = boolean_of(settings, "enable-log-api");
   options.has_ui_rows = *has_ui_rows;
   options.skips_crashed_entries = boolean_of(settings, "skip-crashed-entries");
   options.handler_watch = monitor_;

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "apps/client/temporary_directory.h"
 #include "apps/dump/database.h"
 #include "apps/dump/sources.h"
 #include "apps/runs/progress_line.h"
@@ -25,7 +26,7 @@ namespace {
 constexpr std::chrono::minutes kDownloadSilence(10);
 
 base::Result<io::real::Descriptor> open_nameless_file() {
-  std::string path = temporary_directory() + "/lockstep-dump-" + std::string(6, 'X');
+  std::string path = lockstep::temporary_directory() + "/lockstep-dump-" + std::string(6, 'X');
   io::real::Descriptor file(::mkostemp(path.data(), O_CLOEXEC));
   if (!file.is_open() || ::unlink(path.c_str()) != 0) return base::fail(temporary_file_error(io::real::reason_text(errno)));
   return file;

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "apps/client/temporary_directory.h"
 #include "io/real/errors.h"
 #include "storage/sqlite/vfs.h"
 
@@ -33,16 +34,8 @@ void seed_temporary_names() {
 
 }  // namespace
 
-std::string temporary_directory() {
-  const char* const named = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe)
-  for (const char* const directory : {named, "/var/tmp"}) {
-    if (directory != nullptr && ::access(directory, W_OK | X_OK) == 0) return directory;
-  }
-  return "/tmp";
-}
-
 base::Error temporary_file_error(std::string_view reason) {
-  return {base::Code::io, "cannot use a temporary file in " + temporary_directory() + ": " + std::string(reason) +
+  return {base::Code::io, "cannot use a temporary file in " + lockstep::temporary_directory() + ": " + std::string(reason) +
                               "; set TMPDIR to a directory with free space for three times the data"};
 }
 
@@ -63,7 +56,8 @@ tl::unexpected<base::Error> Database::failure(int result) const {
   const int error_number = result == SQLITE_FULL ? ENOSPC : result == SQLITE_IOERR ? sqlite3_system_errno(connection_.get()) : 0;
   const std::string reason = error_number != 0 ? io::real::reason_text(error_number) : sqlite3_errmsg(connection_.get());
   if (path_.empty()) return base::fail(temporary_file_error(reason));
-  return base::fail(base::Code::io, "cannot write " + path_ + ", or its temporary files in " + temporary_directory() + ": " + reason);
+  return base::fail(base::Code::io,
+                    "cannot write " + path_ + ", or its temporary files in " + lockstep::temporary_directory() + ": " + reason);
 }
 
 base::Status Database::run(const std::string& sql) {

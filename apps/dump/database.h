@@ -15,8 +15,6 @@
 
 namespace shell::dump {
 
-// Where temporary files go: TMPDIR, or else /var/tmp, because /tmp is often in memory. SQLite chooses in the same way.
-std::string temporary_directory();
 // The error for a temporary file that cannot be written or read.
 base::Error temporary_file_error(std::string_view reason);
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"
 #include "apps/lockstep/flight/commands.h"
@@ -14,6 +15,7 @@
 #include "sim/etcd/disaster/lineage_scenario.h"
 #include "sim/etcd/discovery/newcomers.h"
 #include "sim/etcd/import/import_scenario.h"
+#include "sim/etcd/scenario/archive.h"
 #include "sim/etcd/scenario/checks.h"
 #include "sim/etcd/scenario/cluster.h"
 #include "sim/etcd/scenario/membership.h"
@@ -37,23 +39,28 @@ runs::Program this_program() {
   program.scenarios.push_back(sim::etcd::make_repair());
   program.scenarios.push_back(sim::etcd::make_renewal());
   program.scenarios.push_back(sim::etcd::make_standby());
+  program.scenarios.push_back(sim::etcd::make_archive());
   program.scenarios.push_back(sim::etcd::make_steady(20));
   program.scenarios.push_back(sim::etcd::make_steady(40));
   program.scenarios.push_back(sim::etcd::make_steady(200));
   // Most bugs need a cluster, and the steady scenarios exist for measurements.
   program.weights = {{"cluster", 24}, {"membership", 16}, {"single", 10}, {"repair", 10}, {"standby", 6}, {"sparse", 10},   {"rot", 1},
-                     {"discovery", 1}, {"import", 2},     {"disaster", 2}, {"steady-20", 1}, {"steady-40", 1}, {"steady-200", 1}};
+                     {"discovery", 1}, {"import", 2},     {"disaster", 2}, {"archive", 3},
+                     {"steady-20", 1}, {"steady-40", 1}, {"steady-200", 1}};
   return program;
 }
 
 runs::CommandTable command_table(const runs::Program& program) {
   using namespace lockstep;
+  std::vector<runs::Command> archive_commands = archive::reading_commands(etcd_archive());
+  archive_commands.insert(archive_commands.begin(), archive_follow_command());
   return {program.name,
           "Operates, diagnoses and backs up clusters of your own service, of lockstepd and of etcd, and measures and simulates etcd v3 servers. `lockstep --version` prints the version.",
           {{"Operate a cluster",
             {status_command(), doctor_command(), member_list_command(), member_add_command(), member_promote_command(), member_update_command(),
              member_remove_command(), alarm_disarm_command(), crashes_list_command(), crashes_skip_command(), crashes_retry_command(),
              crashes_enable_command(), promote_command(), snapshot_save_command(), snapshot_export_command(), snapshot_restore_command(), snapshot_status_command(), snapshot_hashkv_command()}},
+           {"Restore to any moment", archive_commands},
            // A recording is a directory too, so its forms of `replay` and `report` come before those for data directories.
            {"Investigate an incident",
             {flight_list_command(), flight_save_command(), flight_export_command(), replay_recording_command(), report_recording_command(),

@@ -39,10 +39,11 @@ test('drive', executable('drive_test', 'drive/recorder_test.cc', implicit_includ
 
 # The tool: the command table in main.cc, and mutation/ (`lockstep bugs`, `mutate` and `faults`).
 lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 'mutation/bugs_command.cc', 'drive/check_command.cc', 'drive/drive_command.cc', 'main.cc', 'promote_command.cc',
+  'archive/etcd_archive.cc', 'archive/follow_command.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
   'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc', new_sources,
   cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
-  dependencies: [runs_dep, drive_dep, sim_import_dep, snapshot_dep, doctor_dep, cluster_admin_dep, replay_dep, player_dep, json_dep],
+  dependencies: [runs_dep, drive_dep, archive_commands_dep, sim_import_dep, snapshot_dep, doctor_dep, cluster_admin_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
 
 test('new', find_program('python3'), args: [files('new/new_test.py'), lockstep_exe])

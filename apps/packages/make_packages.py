@@ -33,11 +33,13 @@ class Package:
 
 PACKAGES = (
     Package('lockstepd', 'database',
-            ('etc/lockstep/*', 'usr/bin/lockstepd', 'usr/lib/systemd/system/*', 'usr/lib/sysusers.d/*', 'usr/share/lockstep/*',
-             'usr/share/man/man8/*', 'usr/share/bash-completion/completions/lockstepd'),
+            ('etc/lockstep/*', 'usr/bin/lockstepd', 'usr/lib/systemd/system/lockstepd.service', 'usr/lib/sysusers.d/*',
+             'usr/share/lockstep/*', 'usr/share/man/man8/*', 'usr/share/bash-completion/completions/lockstepd'),
             'etcd v3 server', 'Runs one member of a cluster that serves the etcd 3.7 API to unmodified clients.',
             ['systemd | systemd-standalone-sysusers'], 'lockstep, etcd-client', ('/etc/lockstep/lockstepd.yml',)),
-    Package('lockstep', 'database', ('usr/bin/lockstep', 'usr/share/man/man1/*', 'usr/share/bash-completion/completions/lockstep'),
+    Package('lockstep', 'database',
+            ('usr/bin/lockstep', 'usr/lib/systemd/system/lockstep-archive.service', 'usr/share/man/man1/*',
+             'usr/share/bash-completion/completions/lockstep'),
             'backup, benchmark and simulation tool for etcd servers',
             'Saves, verifies and restores backups, benchmarks any etcd server, and runs whole clusters in a deterministic simulator.'),
     Package('liblockstep-dev', 'libdevel', ('usr/include/*', 'usr/lib/*-linux-gnu*/*'), 'framework for replicated state machines',

@@ -24,12 +24,14 @@ foreach program : [[lockstepd_exe, 'lockstepd', '8'], [lockstep_exe, 'lockstep',
 endforeach
 run_target('cli-reference', command: [python, from_help, lockstep_exe, 'reference', meson.project_source_root() / 'docs/reference/cli.md'])
 test('help', python, args: [files('from_help_test.py'), lockstep_exe, lockstepd_exe])
-configure_file(input: 'lockstepd.service.in', output: 'lockstepd.service',
-  configuration: {
-    'bindir': get_option('prefix') / get_option('bindir'),
-    'sysconfdir': get_option('prefix') / get_option('sysconfdir'),
-  },
-  install_dir: get_option('prefix') / 'lib/systemd/system')
+foreach unit : ['lockstepd.service', 'lockstep-archive.service']
+  configure_file(input: unit + '.in', output: unit,
+    configuration: {
+      'bindir': get_option('prefix') / get_option('bindir'),
+      'sysconfdir': get_option('prefix') / get_option('sysconfdir'),
+    },
+    install_dir: get_option('prefix') / 'lib/systemd/system')
+endforeach
 install_data('monitoring/alerts.yml', 'monitoring/dashboard.json', install_dir: datadir / 'lockstep')
 install_data('lockstep.sysusers', rename: 'lockstep.conf', install_dir: get_option('prefix') / 'lib/sysusers.d')
 install_data('lockstepd.yml', install_dir: get_option('sysconfdir') / 'lockstep')
@@ -45,6 +47,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     public_lib, sessions_lib, service_lib, service_protocol_lib, service_client_lib, reflection_lib, reflection_messages_lib,
     crashes_messages_lib,
     cli_lib, flight_files_lib, flight_lib, playback_lib, settings_lib, shell_lib, serve_lib, endpoint_lib, client_lib, dump_lib,
+    archive_lib, archive_commands_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
     io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,

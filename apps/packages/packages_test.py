@@ -129,6 +129,10 @@ class PackagesTest(unittest.TestCase):
         self.assertTrue((self.root.path / 'var/lib/lockstep/member').exists())
         self.root.run('id', 'lockstep')
 
+    def test_the_tool_has_a_unit_for_the_archiver(self) -> None:
+        self.install(package('lockstep'))
+        self.root.run('systemd-analyze', 'verify', '/usr/lib/systemd/system/lockstep-archive.service')
+
     def test_the_tarball_runs_and_everything_has_licences(self) -> None:
         with tarfile.open(next(PACKAGES.glob('*.tar.gz'))) as archive:
             archive.extractall(self.root.path / 'run/tarball')

@@ -33,13 +33,13 @@ class LogReader::Poller final : private rpc::ClientCall {
     if (channel_ == nullptr) channel_ = std::make_unique<rpc::Channel>(reader_.world_, address_, rpc::ChannelOptions(), nullptr);
     rpc::CallOptions options;
     options.deadline = reader_.world_.clock.now() + kPollTimeout;
-    channel_->unary(service::kReadLogPath, service::encode_log_request(reader_.next_), options, *this);
+    channel_->unary(node::kReadLogPath, node::encode_log_request(reader_.next_), options, *this);
   }
 
   void on_message(std::string_view message) override { response_ = message; }
   void on_status(const rpc::Status& status) override {
     has_result = true;
-    std::optional<service::LogPage> page = service::decode_log_page(std::exchange(response_, {}));
+    std::optional<node::LogPage> page = node::decode_log_page(std::exchange(response_, {}));
     if (status.code == rpc::StatusCode::ok && page) {
       failure.clear();
       first_retained = page->first_retained;
@@ -85,7 +85,7 @@ std::string LogReader::problems() const {
   return lines;
 }
 
-void LogReader::on_page(Poller& poller, service::LogPage page) {
+void LogReader::on_page(Poller& poller, node::LogPage page) {
   if (!cluster_) {
     cluster_ = page.cluster;
     caller_ = page.caller;

@@ -1,4 +1,4 @@
-// apps/simulation/log_reader.h: follows the committed log of a real cluster through the log API (core/service/log_api.h).
+// apps/simulation/log_reader.h: follows the committed log of a real cluster through the log API (core/node/log/log_api.h).
 //
 // It polls all endpoints at the same time, so a member that is down or hangs delays nothing.
 #pragma once
@@ -11,7 +11,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/log_entry.h"
-#include "core/service/log_api.h"
+#include "core/node/log/log_api.h"
 #include "io/network.h"
 #include "io/world.h"
 
@@ -35,7 +35,7 @@ class LogReader {
 
  private:
   class Poller;
-  void on_page(Poller& poller, service::LogPage page);
+  void on_page(Poller& poller, node::LogPage page);
 
   const io::World& world_;
   const std::string service_;

@@ -27,6 +27,7 @@ namespace wal {}
 
 // No released header has these, so a program may use their names for its own variables and functions.
 #ifdef LOCKSTEP_OWN_SOURCE
+namespace archive {}
 namespace bbolt {}
 namespace client {}
 namespace flight {}

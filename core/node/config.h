@@ -83,6 +83,7 @@ struct Config {
   base::Duration warning_unary_request_duration = std::chrono::milliseconds(300);  // of any call with one answer
   TracingConfig tracing;
   bool has_profiles = false;                    // --enable-pprof, or --log-level debug
+  bool has_log_api = false;                     // --enable-log-api (log/log_api.h)
   bool has_json_gateway = true;                 // the API in JSON, below /v3/ on the ports of clients
   GatewayObserver* gateway_observer = nullptr;  // outlives the server
   std::vector<std::string> cors_origins;        // --cors: pages from there may ask by a browser; none, or `*`: any

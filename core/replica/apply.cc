@@ -60,17 +60,23 @@ base::LogIndex Replica::may_apply_to() const {
   return std::min(raft_->committed(), raft_->persisted().index);
 }
 
+std::optional<std::vector<std::string_view>> Replica::amendments_of(base::LogIndex entry) const {
+  std::vector<std::string_view> amendments;
+  for (const base::LogIndex index : amendments_.of(entry)) {
+    if (index > may_apply_to()) return std::nullopt;
+    amendments.push_back(decode_command(raft_->log().at(index).bytes())->bytes);
+  }
+  return amendments;
+}
+
 bool Replica::admits(const base::Entry& entry) {
   if (entry.kind != base::EntryKind::command) return true;
   const base::Result<DecodedCommand> command = decode_command(entry.bytes());
   if (!command) return true;  // begin_entry() reports it
-  std::vector<std::string_view> amendments;
-  for (const base::LogIndex index : amendments_.of(entry.id.index)) {
-    if (index > may_apply_to()) return false;
-    amendments.push_back(decode_command(raft_->log().at(index).bytes())->bytes);
-  }
+  const std::optional<std::vector<std::string_view>> amendments = amendments_of(entry.id.index);
+  if (!amendments) return false;
   const base::Result<bool> admitted =
-      apply_gate_->admit({{entry.id, command->requester, command->bytes}, amendments, identity_.member, first_new_});
+      apply_gate_->admit({{entry.id, command->requester, command->bytes}, *amendments, identity_.member, first_new_});
   if (!admitted) stop(admitted.error());
   return admitted.value_or(false);
 }

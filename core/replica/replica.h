@@ -164,6 +164,8 @@ class Replica final : private io::EndOfTurn, private io::Timer, private StateMac
   // Appends the command to this leader's log at once, however full that is. Nothing waits for it, and it is never forwarded. An error is a
   // refusal without effect. Requires: started and not stopped.
   base::Status append_amendment(std::string_view command);
+  // The commands that amend this entry of the log; nullopt while one of them is not committed and durable here. They last for this turn.
+  std::optional<std::vector<std::string_view>> amendments_of(base::LogIndex entry) const;
   // This member accepts no further commands from its leader, so an amendment may never reach it. Requires: started.
   bool is_log_full() const;
 

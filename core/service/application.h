@@ -17,7 +17,6 @@ struct Options {
   node::Config config;
   node::Tuning tuning = default_tuning();
   std::vector<std::string> admins;  // see callers.h
-  bool has_log_api = false;         // see log_api.h
   bool has_ui_rows = false;         // see ui/rows_endpoint.h
   // A stream with this much unread output gets no further message.
   std::size_t unread_bytes_max = 64U << 10U;

@@ -73,7 +73,7 @@ class Machine final : public node::Machine {
   base::Duration timer_cost(std::string_view table) const;
   std::string recent_changes(base::LogIndex after) const { return history_.excerpt(after, applied(), schema_, tables()); }
 
-  // Errors of the next four are the disk's, and the member must stop.
+  // Errors of the next five are the disk's, and the member must stop.
 
   // Runs a read handler, and returns its answer. A cursor also changes `request`.
   base::Result<std::string> read(std::size_t method, std::string& request, std::string_view caller);
@@ -87,6 +87,8 @@ class Machine final : public node::Machine {
   };
   // Finds out what a call would do now, and changes nothing.
   base::Result<Trial> try_call(std::string_view command, std::string_view caller);
+  // Runs a function that may read the tables.
+  base::Result<lockstep::detail::Outcome> inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader);
   // nullopt if the gauge's function fails.
   base::Result<std::optional<double>> measure(const lockstep::detail::Gauge& gauge);
 

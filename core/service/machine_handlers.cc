@@ -106,17 +106,21 @@ base::Result<std::string> Machine::read(std::size_t method, std::string& request
   return answer;
 }
 
-base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
-  if (!may_run_outside_log(gauge.name)) return std::nullopt;
+base::Result<Outcome> Machine::inspect(const RunningHandler& which, const std::function<void(const lockstep::Read&)>& reader) {
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   lockstep::Write at(effects_);
   describe(at, {}, {});
-  double value = 0;
-  const auto get_value = [&]() -> Outcome {
-    value = gauge.value();
+  const auto read = [&]() -> Outcome {
+    reader(at);
     return {};
   };
-  const base::Result<Outcome> outcome = rows.run([&] { return run_watched({"gauge", gauge.name}, get_value, refuse_call); }, at, false);
+  return rows.run([&] { return run_watched(which, read, refuse_call); }, at, false);
+}
+
+base::Result<std::optional<double>> Machine::measure(const lockstep::detail::Gauge& gauge) {
+  if (!may_run_outside_log(gauge.name)) return std::nullopt;
+  double value = 0;
+  const base::Result<Outcome> outcome = inspect({"gauge", gauge.name}, [&](const lockstep::Read& /*at*/) { value = gauge.value(); });
   if (!outcome) return base::fail(outcome.error());
   return outcome->index() == 0 ? std::optional(value) : std::nullopt;
 }

@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "core/node/gateway/json_gateway.h"
+#include "core/node/log/log_api.h"
 #include "core/node/metrics/metrics_text.h"
 #include "core/node/server/client_port.h"
 #include "core/service/backup.h"
 #include "core/service/crash/build_monitor.h"
 #include "core/service/crash/crash_service.h"
-#include "core/service/log_api.h"
 #include "core/service/methods.h"
 #include "core/service/reflection/reflection.h"
 #include "core/service/ui/ui.h"
@@ -56,8 +56,7 @@ void add_json(node::ClientPort& port, CallContext& context, const google::protob
 std::string version_path(const Schema& schema) { return "/lockstep.service.Peers/" + schema.definition().name; }
 
 RunningService::RunningService(const node::MemberParts& parts, Machine& machine, const Options& options)
-    : has_log_api_(options.has_log_api),
-      has_ui_rows_(options.has_ui_rows),
+    : has_ui_rows_(options.has_ui_rows),
       callers_(parts.world, machine.schema().definition(), options.admins, machine.handler_watch().get()),
       context_(parts, machine, callers_, options.unread_bytes_max),
       version_path_(version_path(machine.schema())),
@@ -99,7 +98,7 @@ void RunningService::add_to(node::ClientPort& port) {
   crash_recovery_.use(port);
   port.add<Methods>(context_);
   port.add<CrashService>(context_, crash_recovery_);
-  if (has_log_api_) port.add<LogApi>(context_);
+  if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), context_.machine.schema().definition().name);
   port.add<Reflection>(context_.world.loop.budget());
   port.health().add_names_of(port.server());
   add_ui(port, context_, has_ui_rows_);

@@ -63,7 +63,6 @@ class RunningService final : public node::RunningApplication, private MachineLis
   void on_applied() override;
   void on_all_changed() override { context_.waiters.notify_all(); }
 
-  const bool has_log_api_;
   const bool has_ui_rows_;
   Callers callers_;
   CallContext context_;

@@ -24,8 +24,9 @@ volatile bool goes_on = true;
 
 int recurse(int depth) { return goes_on ? recurse(depth + 1) + depth : 0; }  // NOLINT(misc-no-recursion)
 
-// Returns a value that changes from one process to the next for the key `random`.
+// Returns a value that changes from one process to the next for the key `random`. The bug `changed` gives it a fixed one instead.
 std::string misbehave(const std::string& key) {
+  if (kBugs != nullptr && std::string_view(kBugs) == "changed") return key == "random" ? "!" : "";
   if (kBugs == nullptr || key.empty() || std::string_view(kBugs).find(key) == std::string_view::npos) return {};
   if (key == "null") *no_number = 1;
   if (key == "call") no_function();
@@ -46,6 +47,13 @@ class Faulty : public lockstep::Service {
 
   static lockstep::Result<std::string> deliver(const Row& row, const lockstep::Delivery& /*delivery*/) { return misbehave(row.key()); }
   lockstep::Outbox<Row, std::string> sends{this, "sends", deliver, &Faulty::on_sent};
+
+  bool has_no_poison() const {
+    for (const auto& [key, value] : rows_) {
+      if (value == "poison") return false;
+    }
+    return true;
+  }
 
  private:
   Row put(lockstep::Write& /*at*/, const Row& request) {
@@ -77,6 +85,7 @@ class Faulty : public lockstep::Service {
 struct FaultySimulation : lockstep::Simulation<Faulty> {
   FaultySimulation() {
     fake(&Faulty::sends, [](lockstep::TestContext&, const Row&, const lockstep::Delivery&) { return lockstep::Result<std::string>(""); });
+    always("no row is poison", &Faulty::has_no_poison);
     action("put", 1, [](lockstep::TestClient& client) {
       Row row;
       row.set_key(client.pick({"a", "null", "loop", "random"}));

@@ -44,11 +44,13 @@ TABLE = {
     'core/node/restore': ['core/node/backup'],
     'core/node/maintenance': ['core/node/forwarding', 'core/node/backup'],
     'core/node/lineage': ['core/node/forwarding'],
+    'core/node/log': ['core/node/cluster', 'core/node/maintenance'],
     'core/node/restart': ['core/node/forwarding'],
     'core/node/repair': ['core/node/cluster', 'core/node/lineage', 'core/node/maintenance'],
     'core/node/server': ['core/node/cluster', 'core/node/debug', 'core/node/discovery', 'core/node/gateway', 'core/node/maintenance',
                          'core/node/lineage', 'core/node/repair', 'core/node/restart', 'core/node/restore', 'core/node/tracing',
-                         'core/node/jwt', 'core/node/redaction', 'core/node/ui'],
+                         'core/node/jwt', 'core/node/redaction', 'core/node/ui', 'core/node/log'],
+    'core/archive': ['core/node/server'],
     'lockstep': ['core/api', 'core/base'],
     'core/service': ['core/node/server', 'lockstep'],
     'core/service/testing': ['core/service', 'io/sim'],
@@ -79,7 +81,7 @@ TABLE = {
     'core/etcd/testing': ['core/etcd/server', 'io/sim'],
     'sim': ['core/base', 'core/raft', 'core/replica', 'core/rpc', 'core/peer',
             'storage/wal', 'storage/sqlite', 'io', 'io/sim'],
-    'sim/node': ['sim', 'core/node/server', 'io/recording'],
+    'sim/node': ['sim', 'core/archive', 'io/recording'],
     'sim/service': ['sim/node', 'core/service'],
     'sim/etcd': ['sim/node', 'core/etcd/server', 'storage/mvcc'],
     'sim/etcd/model': ['sim/etcd'],
@@ -109,7 +111,9 @@ TABLE = {
     'apps/flight/replay': ['apps/daemon/settings', 'apps/runs'],  # of apps/runs, only the command table and the child's stderr
     'apps/flight/incident': ['apps/flight/replay', 'sim/node'],
     'apps/daemon/handlers': ['apps/flight', 'core/service'],
-    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'core/service', 'apps/dump'],
+    'apps/daemon': ['apps/daemon/directory', 'apps/daemon/handlers', 'apps/daemon/process', 'apps/flight/replay', 'core/service', 'apps/dump',
+                    'apps/archive'],
+    'apps/archive': ['apps/client', 'apps/daemon/settings', 'apps/runs', 'core/archive'],
     'apps/dump': ['apps/client', 'apps/daemon/directory', 'apps/runs'],  # of apps/runs, only the command table
     'apps/dump/testing': ['core/service/testing'],
     'apps': ['apps/client', 'apps/daemon', 'apps/flight/incident', 'apps/runs', 'sim/etcd/scenario', 'sim/etcd/discovery', 'sim/etcd/history', 'sim/etcd/import', 'sim/etcd/disaster', 'sim/etcd/standby', 'io/real', 'core/etcd/server'],
@@ -140,14 +144,15 @@ OUTSIDE = {
     'openssl/': ['io/real', 'core/node', 'core/etcd', 'apps', 'apps/client', 'property_tests'],
     'crypt.h': ['core/etcd'],
     'nlohmann/': ['sim', 'sim/node', 'sim/etcd', 'core/node', 'core/etcd', 'core/rpc', 'apps', 'apps/daemon', 'apps/flight', 'apps/runs',
-                  'core/service', 'apps/dump', 'apps/simulation', 'property_tests', 'test'],
+                  'core/service', 'apps/archive', 'apps/dump', 'apps/simulation', 'property_tests', 'test'],
     'google/protobuf/': ['core/api', 'storage/mvcc', 'core/peer', 'core/node', 'core/service', 'lockstep', 'core/etcd', 'sim/etcd', 'apps',
-                         'sim/service', 'apps/client', 'apps/dump', 'apps/simulation', 'property_tests'],
+                         'sim/service', 'apps/archive', 'apps/client', 'apps/dump', 'apps/simulation', 'property_tests'],
 }
 # The operating system is reached in one place.
 SYSTEM_PREFIXES = ('sys/', 'netinet/', 'arpa/', 'linux/', 'unistd.h', 'fcntl.h', 'pthread.h', 'poll.h', 'signal.h',
                    'csignal', 'netdb.h', 'resolv.h', 'dirent.h', 'spawn.h', 'dlfcn.h', 'filesystem', 'fstream')
-SYSTEM_ROOMS = ['io/real', 'apps', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs', 'apps/simulation', 'property_tests']
+SYSTEM_ROOMS = ['io/real', 'apps', 'apps/archive', 'apps/client', 'apps/daemon', 'apps/dump', 'apps/flight', 'apps/runs',
+                'apps/simulation', 'property_tests']
 
 # These never see generated messages: consensus, the log, the store and the replica know no protobuf.
 WITHOUT_MESSAGES = ['core/base', 'core/raft', 'storage/wal', 'storage/sqlite', 'core/replica', 'io', 'io/real', 'io/sim']

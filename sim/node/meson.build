@@ -1,6 +1,7 @@
 # What the runs of every application on core/node share; a line or more for each of its folders (docs/architecture.md).
-sim_node_deps = [sim_dep, node_dep, io_recording_dep]
+sim_node_deps = [sim_dep, archive_dep, io_recording_dep]
 sim_node_lib = static_library('lockstep_sim_node',
+  'archive/archive_clients.cc', 'archive/archive_oracle.cc', 'archive/archive_plan.cc',
   'backup/backup_clients.cc', 'backup/backup_plan.cc', 'backup/restored_cluster.cc', 'backup/saver.cc',
   'checks/check_clients.cc', 'checks/corruption_oracle.cc', 'checks/round.cc', 'checks/status_oracle.cc',
   'client/caller.cc', 'client/http_response.cc', 'client/outcome.cc', 'client/server_choice.cc', 'client/stock_frames.cc',

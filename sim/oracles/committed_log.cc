@@ -14,6 +14,7 @@ void CommittedLog::on_event(std::string_view name, const io::Event& event) {
   const auto* replaced = std::get_if<io::LogReplaced>(&event);
   const auto* begun = std::get_if<io::SnapshotBegun>(&event);
   if (committed == nullptr && applied == nullptr && recovered == nullptr && replaced == nullptr && begun == nullptr) return;
+  if (applied != nullptr && listener_ != nullptr) listener_->on_state(applied->id.index, applied->state);
   auto found = members_.find(name);
   if (found == members_.end()) found = members_.emplace(std::string(name), base::LogIndex()).first;
   if (committed != nullptr) on_committed(name, found->second, committed->id);

@@ -26,6 +26,8 @@ class CommittedListener {
   virtual void on_committed(const base::Entry& entry) = 0;
   // Each time that a member has applied a committed entry.
   virtual void on_applied(std::string_view /*member*/, base::LogIndex /*index*/) {}
+  // Likewise, with the state hash that the entry has left.
+  virtual void on_state(base::LogIndex /*index*/, const base::Hash128& /*state*/) {}
 
  protected:
   ~CommittedListener() = default;

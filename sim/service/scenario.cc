@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/node/archive/archive_plan.h"
 #include "sim/node/backup/backup_plan.h"
 #include "sim/node/checks/check_clients.h"
 #include "sim/node/checks/round.h"
@@ -43,6 +44,12 @@ void draw_crashes(Decisions& decisions, const DrawWorkload& workload, Plan& plan
   draw_crash_operator(decisions, plan);
 }
 
+void draw_archive(Decisions& decisions, const DrawWorkload& workload, Plan& plan) {
+  constexpr std::array kShapes = {draw_single, draw_cluster, draw_cluster, draw_membership, draw_repair, draw_crashes, draw_crashes};
+  kShapes[decisions.below("plan-archive-among", {}, kShapes.size())](decisions, workload, plan);
+  draw_archiver(decisions, plan);
+}
+
 struct ScenarioKind {
   std::string_view name;
   void (*draw)(Decisions& decisions, const DrawWorkload& workload, Plan& plan);
@@ -54,7 +61,7 @@ constexpr std::array kScenarioKinds = {
     ScenarioKind{"cluster", draw_cluster, 10, true}, ScenarioKind{"membership", draw_membership, 5, true},
     ScenarioKind{"checks", draw_checks, 2, false},   ScenarioKind{"repair", draw_repair, 0, false},
     ScenarioKind{"renewal", draw_renewal, 0, false}, ScenarioKind{"sparse", draw_sparse, 0, true},
-    ScenarioKind{"crashes", draw_crashes, 0, false},
+    ScenarioKind{"crashes", draw_crashes, 0, false}, ScenarioKind{"archive", draw_archive, 0, false},
 };
 
 const ScenarioKind& draw_kind(Decisions& decisions) {

@@ -10,6 +10,7 @@
 
 #include "core/service/protocol.h"
 #include "lockstep/sessions.pb.h"
+#include "sim/node/archive/archive_clients.h"
 #include "sim/node/backup/backup_clients.h"
 #include "sim/node/checks/check_clients.h"
 #include "sim/node/checks/round.h"
@@ -122,6 +123,10 @@ class ServiceRun final : public NodeRun, private StoreSpace, private Application
     add_kind<QuotaOperators>(plan, alarms, static_cast<StoreSpace&>(*this), findings);
     add_kind<UnfinishedClients>(plan, UnfinishedPaths{path, path});
     add_kind<BackupClients>(plan, backups_);
+    const auto make_replaying = [this](const io::World& world) {
+      return ::service::make_application(world, workload_.make_service(), settings_.options);
+    };
+    add_kind<ArchiveClients>(plan, make_replaying, findings);
     add_kind<CheckClients>(
         plan, alarms, [](base::LogIndex /*index*/) { return std::int64_t{0}; }, roster_, findings);
     add_kind<MetricsClients>(plan, alarms, static_cast<ApplicationPages&>(*this), roster_, findings);

@@ -202,6 +202,7 @@ class RowSnapshot {
   // Requires: no work is under way, or the member crashed.
   virtual ~RowSnapshot() = default;
   virtual base::EntryId applied() const = 0;
+  virtual base::Hash128 state() const = 0;  // Backend::state() after that entry
   // An error: nothing is read any more. `overloaded`: it kept more of the store's `-wal` than it may; `unavailable`: the store closes.
   // Requires: no other work is under way.
   virtual base::Status submit(RowWork& work) = 0;

@@ -29,6 +29,7 @@ base::Status RowReader::begin_transaction() {
   const base::Result<Meta> meta = read_meta(*select);  // the transaction begins with this
   if (!meta) return base::fail(meta.error());
   applied_ = meta->applied;
+  state_ = meta->state;
   return {};
 }
 

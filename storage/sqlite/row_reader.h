@@ -22,6 +22,7 @@ class RowReader final : public Rows {
   RowReader& operator=(const RowReader&) = delete;
 
   base::EntryId applied() const { return applied_; }
+  base::Hash128 state() const { return state_; }
   // The approximate size in the file of the rows read since the last call.
   std::uint64_t take_read_bytes() { return std::exchange(read_bytes_, 0); }
 
@@ -44,6 +45,7 @@ class RowReader final : public Rows {
   Bucket bucket_ = Bucket::key;
   bool has_values_ = false;
   base::EntryId applied_;
+  base::Hash128 state_;
   std::uint64_t read_bytes_ = 0;
 };
 

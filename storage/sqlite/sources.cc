@@ -87,7 +87,8 @@ class Sources::Source final : public Snapshot, public Pin {
 class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job {
  public:
   RowSource(Sources& sources, Store& store, io::WorkQueue& queue, std::unique_ptr<RowReader> reader, std::uint64_t bytes, std::uint64_t budget)
-      : Pin(sources, bytes, budget), store_(store), queue_(queue), applied_(reader->applied()), reader_(std::move(reader)) {}
+      : Pin(sources, bytes, budget), store_(store), queue_(queue), applied_(reader->applied()), state_(reader->state()),
+        reader_(std::move(reader)) {}
   ~RowSource() override {
     if (reader_ == nullptr) return;
     if (is_cut_off_) --sources_.ending_count_;  // in a job: the member has crashed
@@ -98,6 +99,7 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
   }
 
   base::EntryId applied() const override { return applied_; }
+  base::Hash128 state() const override { return state_; }
 
   base::Status submit(RowWork& work) override {
     ASSERT(work_ == nullptr);
@@ -148,6 +150,7 @@ class Sources::RowSource final : public RowSnapshot, public Pin, private io::Job
   Store& store_;
   io::WorkQueue& queue_;
   const base::EntryId applied_;
+  const base::Hash128 state_;
   std::unique_ptr<RowReader> reader_;  // null: cut off, and no job is under way
   bool is_cut_off_ = false;
   base::Error why_{base::Code::unavailable, {}};  // once it is

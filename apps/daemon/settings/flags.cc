@@ -143,6 +143,9 @@ constexpr Flag kFlags[] = {
      "serve the service's methods as JSON over HTTP, at /package.Service/Method"},
     {"enable-pprof", Kind::boolean, Support::used, "false",
      "serve CPU profiles at /debug/pprof/, without authentication; --log-level debug also enables them"},
+    {"enable-log-api", Kind::boolean, Support::used, "false",
+     "let administrators read the replicated log, which holds every write request; `lockstep archive follow` and a simulator's `drive` "
+     "need it"},
     {"metrics", Kind::text, Support::used, "basic",
      "level of detail in /metrics: basic, or extensive to add histograms of gRPC request durations"},
     {"enable-distributed-tracing", Kind::boolean, Support::used, "false", "send request traces to an OpenTelemetry (OTLP) collector"},

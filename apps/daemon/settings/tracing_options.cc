@@ -57,6 +57,7 @@ Parsed<bool> fill_insight(const Settings& settings, io::Level log_level, node::C
     config.warning_unary_request_duration = node::Config().warning_unary_request_duration;
   }
   config.has_profiles = parse_boolean(settings.get("enable-pprof")) == true || log_level == io::Level::debug;
+  config.has_log_api = parse_boolean(settings.get("enable-log-api")) == true;
   Parsed<node::TracingConfig> tracing = read_tracing(settings);
   if (!tracing) return tl::unexpected(tracing.error());
   config.tracing = std::move(*tracing);

@@ -28,6 +28,8 @@ namespace lockstep {
 class BenchWorld final : private io::real::SignalHandler {
  public:
   BenchWorld() : real_(none_, {.level = io::Level::error}), signals_(real_.loop(), *this) {}
+  // For a command that has files and a log. `directory` outlives it.
+  BenchWorld(const io::real::DataDirectory& directory, io::Level level) : real_(directory, {.level = level}), signals_(real_.loop(), *this) {}
   ~BenchWorld() { real_.abandon(); }
   io::real::RealWorld& real() { return real_; }
   // With these files addresses may ask for TLS. Once, before the first run.

@@ -22,6 +22,7 @@
 #include "core/etcd/ui/ui_page.h"
 #include "core/etcd/watch/watch_service.h"
 #include "core/node/gateway/json_gateway.h"
+#include "core/node/log/log_api.h"
 #include "core/node/server/client_port.h"
 #include "core/node/version.h"
 
@@ -68,6 +69,7 @@ void RunningEtcd::add_to(node::ClientPort& port) {
   port.add<AuthService>(context_, passwords_);
   port.add<MaintenanceService>(context_, port.store_readers());
   port.add<StandbyService>(context_);
+  if (context_.config.has_log_api) port.add<node::LogApi>(context_, port.store_readers(), "etcd");
   auto& watch = port.add<WatchService>(context_);
   // The Lock and Election services are built on these.
   auto& local = port.make<LocalServices>(kv.range(), kv.txn(), kv.delete_range(), lease.grant(), watch.watch());

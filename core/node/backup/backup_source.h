@@ -18,7 +18,7 @@ class BackupSource {
 
   // Reads some more rows. Returns false once size() is known.
   virtual base::Result<bool> measure_some(sqlite::Rows& rows) = 0;
-  // Without the checksum. A multiple of kChecksumAlignment (sha256.h).
+  // Without the checksum. That of a backup is a multiple of kChecksumAlignment (sha256.h).
   virtual std::uint64_t size() const = 0;
   // Appends about `bytes` bytes of the file to `out`. Returns false if these were the last. Requires: it is measured.
   virtual base::Result<bool> write_some(sqlite::Rows& rows, std::size_t bytes, std::string& out) = 0;

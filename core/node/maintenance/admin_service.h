@@ -13,7 +13,11 @@ namespace node {
 class AdminService {
  public:
   AdminService(Context& context, StoreReaderPool& reader_pool)
-      : slices_(context.loop), alarm_(context), status_(context), snapshot_(context, reader_pool, slices_), move_leader_(context) {}
+      : slices_(context.loop),
+        alarm_(context),
+        status_(context),
+        snapshot_(context, reader_pool, slices_, SnapshotContent::backup),
+        move_leader_(context) {}
 
   void add_to(rpc::Server& server);
 

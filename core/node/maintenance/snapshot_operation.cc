@@ -9,6 +9,7 @@
 #include "core/base/proto_wire.h"
 #include "core/base/release.h"
 #include "core/base/varint.h"
+#include "core/node/backup/store_snapshot.h"
 #include "core/node/request/authenticator.h"
 #include "core/node/request/running_application.h"
 #include "io/measure_list.h"
@@ -36,12 +37,13 @@ rpc::StreamReceiver* SnapshotHandler::open(rpc::StreamCall& call) {
     return nullptr;
   }
   SnapshotOperation& operation = operations_.take(context_, reader_pool_, slices_, operations_);
-  operation.start(call);
+  operation.start(call, content_);
   return &operation;
 }
 
-void SnapshotOperation::start(rpc::StreamCall& call) {
+void SnapshotOperation::start(rpc::StreamCall& call, SnapshotContent content) {
   ASSERT(call_ == nullptr);
+  content_ = content;
   call_ = &call;
   has_request_ = false;
 }
@@ -68,7 +70,8 @@ void SnapshotOperation::begin() {
 // --- making it ---------------------------------------------------------------------------------------
 
 void SnapshotOperation::on_moment(base::EntryId applied) {
-  file_ = context_.application->make_backup(applied);
+  const bool is_backup = content_ == SnapshotContent::backup;
+  file_ = is_backup ? context_.application->make_backup(applied) : std::make_unique<StoreSnapshot>(applied, state_hash());
   work_on();
 }
 

@@ -20,6 +20,11 @@
 
 namespace node {
 
+enum class SnapshotContent : std::uint8_t {
+  backup,
+  whole_store,  // with the members and the state hash, as the base of an archive
+};
+
 class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading, private ReadIndexWait, private Sliced, private io::Timer {
  public:
   SnapshotOperation(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices, Pool<SnapshotOperation>& pool)
@@ -27,7 +32,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   ~SnapshotOperation() { context_.world.clock.disarm(*this); }
 
   // Receives the call's messages until the call ends.
-  void start(rpc::StreamCall& call);
+  void start(rpc::StreamCall& call, SnapshotContent content);
 
  private:
   // rpc::StreamReceiver
@@ -61,6 +66,7 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
   SliceQueue& slices_;
   Pool<SnapshotOperation>& pool_;
   rpc::StreamCall* call_ = nullptr;  // null: idle, or the client has gone
+  SnapshotContent content_ = SnapshotContent::backup;
   bool has_request_ = false;
   base::Instant began_at_;
   std::unique_ptr<BackupSource> file_;
@@ -74,8 +80,8 @@ class SnapshotOperation final : public rpc::StreamReceiver, private StoreReading
 
 class SnapshotHandler final : public rpc::StreamHandler {
  public:
-  SnapshotHandler(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices)
-      : context_(context), reader_pool_(reader_pool), slices_(slices) {}
+  SnapshotHandler(Context& context, StoreReaderPool& reader_pool, SliceQueue& slices, SnapshotContent content)
+      : context_(context), reader_pool_(reader_pool), slices_(slices), content_(content) {}
 
  private:
   rpc::StreamReceiver* open(rpc::StreamCall& call) override;
@@ -83,6 +89,7 @@ class SnapshotHandler final : public rpc::StreamHandler {
   Context& context_;
   StoreReaderPool& reader_pool_;
   SliceQueue& slices_;
+  const SnapshotContent content_;
   Pool<SnapshotOperation> operations_;
 };
 

@@ -34,6 +34,9 @@ class StoreReading : private CommitWait, private sqlite::RowWork {
   // Ends the read. on_idle() follows, now or later, and no other callback does. A second call has no effect.
   void end_reading();
 
+  // The store's state hash. Requires: on_moment() was called, and end_reading() was not.
+  base::Hash128 state_hash() const { return rows_->state(); }
+
   // The rows are those after the entry `applied`.
   virtual void on_moment(base::EntryId applied) = 0;
   virtual base::Status work(sqlite::Rows& rows) = 0;  // runs off the event loop; must not touch shared state

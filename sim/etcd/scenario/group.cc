@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/etcd/server/server.h"
 #include "sim/etcd/application/application_run.h"
 #include "sim/etcd/auth/auth_clients.h"
 #include "sim/etcd/auth/signed_tokens.h"
@@ -24,6 +25,7 @@
 #include "sim/etcd/sizes/sizes.h"
 #include "sim/etcd/spans/etcd_spans.h"
 #include "sim/etcd/watch/watch_clients.h"
+#include "sim/node/archive/archive_clients.h"
 #include "sim/node/backup/backup_clients.h"
 #include "sim/node/client/unfinished.h"
 #include "sim/node/metrics/metrics_clients.h"
@@ -50,6 +52,8 @@ class Group final : public NodeRun {
     add_kind<UnfinishedClients>(plan, UnfinishedPaths{"/etcdserverpb.KV/Put", "/v3/kv/put"});
     add_kind<BurstClients>(plan, oracle_);
     add_kind<BackupClients>(plan, backups_);
+    add_kind<ArchiveClients>(
+        plan, [this](const io::World& world) { return ::etcd::make_application(world, config_); }, findings);
     add_kind<VersionClients>(plan, oracle_, roster_, findings);
     add_kind<MetricsClients>(plan, oracle_.alarms(), pages_, roster_, findings);
     add_kind<RoundClients>(plan, round_requests());

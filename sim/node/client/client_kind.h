@@ -16,6 +16,7 @@
 #include "core/base/log_entry.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
+#include "core/node/config.h"
 #include "io/network.h"
 #include "io/sim/node.h"
 #include "sim/node/client/stock_library.h"
@@ -49,10 +50,14 @@ class ClientKind {
   // Requires: has(setting.client), or no kind has that client.
   virtual std::unique_ptr<io::sim::Program> start(io::sim::Node& node, ClientSetting setting) = 0;
 
+  // Turns on what these clients need in a member.
+  virtual void configure(node::Config& /*config*/) const {}
   // A member's process is about to start on that machine.
   virtual void on_started(std::uint32_t /*machine*/) {}
   // The application's model has already replayed the entry. `now` is true time, which no member or client can see.
   virtual void on_committed(const base::Entry& /*entry*/, base::Duration /*now*/) {}
+  // Each time that a member has applied an entry.
+  virtual void on_applied(base::LogIndex /*index*/, const base::Hash128& /*state*/) {}
   virtual void at_end(base::Duration /*now*/) {}
   // See the methods of the same names in sim::Tenant.
   virtual std::optional<Tenant::Waiting> unanswered() const { return std::nullopt; }

@@ -9,6 +9,7 @@
 #include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "sim/addresses.h"
+#include "sim/node/archive/archive_oracle.h"
 #include "sim/node/backup/saver.h"
 #include "sim/node/checks/corruption_oracle.h"
 #include "sim/node/checks/node_command.h"
@@ -44,6 +45,7 @@ void prepare_members(const Plan& plan, node::Config& config, node::Tuning& tunin
 }
 
 std::string_view node_promise(std::string_view oracle) {
+  if (oracle == ArchiveOracle::kName) return ArchiveOracle::kPromise;
   if (oracle == BackupChecker::kName) return "a backup is complete and matches the state at the log index that it records";
   if (oracle == CorruptionOracle::kName) {
     return "a member is reported as corrupt exactly when its files were corrupted, and a requested downgrade takes effect";
@@ -91,6 +93,7 @@ std::unique_ptr<io::sim::Program> NodeRun::start_member(io::sim::Node& node, std
   node_ = &node;
   for (const auto& kind : kinds_) kind->on_started(member);
   node::Config config = shared_config_;
+  for (const auto& kind : kinds_) kind->configure(config);
   config.name = member_name(member);
   config.listen_client = {client_address(member)};
   if (machines_of(plan_) > 1) {
@@ -185,6 +188,10 @@ void NodeRun::on_committed(const base::Entry& entry) {
   renewals_.on_committed(entry);
   upgrades_.on_committed(entry, now());
   for (const auto& kind : kinds_) kind->on_committed(entry, now());
+}
+
+void NodeRun::on_state(base::LogIndex index, const base::Hash128& state) {
+  for (const auto& kind : kinds_) kind->on_applied(index, state);
 }
 
 std::optional<Tenant::Waiting> NodeRun::first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const {

@@ -79,6 +79,7 @@ class NodeRun : public Tenant, protected CommittedListener {
 
  private:
   void on_committed(const base::Entry& entry) final;
+  void on_state(base::LogIndex index, const base::Hash128& state) final;
   std::optional<Waiting> first_waiting(std::optional<Waiting> (ClientKind::*waiting)() const) const;
 
   const node::Config shared_config_;

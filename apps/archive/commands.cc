@@ -1,0 +1,96 @@
+#include "apps/archive/commands.h"
+
+#include <cstdio>
+#include <string>
+
+#include "apps/archive/list.h"
+#include "apps/archive/restore.h"
+#include "apps/archive/session.h"
+#include "apps/runs/progress_line.h"
+
+namespace archive {
+
+namespace {
+
+void print(const std::string& line) { std::puts(line.c_str()); }
+
+void print_range(const History& history, const Range& range) {
+  const File* const last = range.extent.last > range.base->name.index ? history.log_with(range.extent.last) : nullptr;
+  const base::WallTime begin{range.base->header.created_at()};
+  print("  restorable: index " + to_text(range.base->name.index) + " (" + time_text(begin) + ") to " + to_text(range.extent.last) + " (" +
+        time_text(last != nullptr ? last->summary.last_time : begin) + ")");
+  if (range.extent.end == Extent::End::gap) print("  " + range.extent.reason);
+}
+
+// Returns whether it has printed a fault.
+bool print_history(const History& history) {
+  print("History " + std::to_string(history.number) + ": " + source_text(history.source) +
+        "; bases: " + std::to_string(history.bases.size()) + ", log files: " + std::to_string(history.logs.size()));
+  for (const Range& range : ranges_of(history)) print_range(history, range);
+  const std::vector<std::string> faults = faults_of(history);
+  for (const std::string& fault : faults) print("  error: " + fault);
+  return !faults.empty();
+}
+
+base::Result<int> show_status(Session& session) {
+  bool has_fault = false;
+  for (const History& history : session.histories()) has_fault = print_history(history) || has_fault;
+  return has_fault ? 1 : 0;
+}
+
+base::Result<int> verify(Session& session) {
+  bool has_fault = print_history(session.history());
+  const base::Result<std::vector<Range>> ranges = session.ranges();
+  if (!ranges) return base::fail(ranges.error());
+  if (base::Status prepared = session.prepare_replay(); !prepared) return base::fail(prepared.error());
+  for (const Range& range : *ranges) {
+    const base::LogIndex first = range.base->name.index;
+    base::LogIndex verified;
+    runs::ProgressLine progress("verifying", "entries", true);
+    const base::Result<base::LogIndex> last = verify_range(session, session.history(), range, [&](Replay& replay) {
+      verified = replay.verified();
+      progress.show(replay.index().since(first), range.extent.last.since(first));
+    });
+    progress.clear();
+    if (!last && last.error().code == base::Code::unavailable) return base::fail(last.error());
+    has_fault = has_fault || !last;
+    if (!last) print("  error: " + last.error().detail);
+    else
+      print("Replayed index " + to_text(first) + " to " + to_text(*last) + ". The state equals the members' up to index " +
+            to_text(verified) + ".");
+  }
+  return has_fault ? 1 : 0;
+}
+
+}  // namespace
+
+std::vector<runs::Command> reading_commands(const Application& application) {
+  const runs::Command status{
+      .name = "archive status",
+      .arguments = "DIR",
+      .summary = "show which points of an archive can be restored",
+      .description =
+          "Lists the histories of an archive, with their restorable ranges, gaps and missing files. It reads only the "
+          "beginning and the end of each file, and accepts the archive of any service.",
+      .flags = {kHistoryFlag},
+      .example = "archive status /var/lib/lockstep-archive",
+      .exit_codes = "0 success; 1 a file is missing, damaged or foreign; 2 invalid command line.",
+      .run = [&application](const runs::Flags& flags) {
+        return Session::run({application.program, {}, false, {}, {}, {}}, flags, show_status);
+      }};
+  const runs::Command verification{
+      .name = "archive verify",
+      .arguments = "DIR",
+      .summary = "replay an archive, and compare it with the members' hashes",
+      .description =
+          "Reads every file of one history, applies its entries, and compares the state with the hashes that the members have "
+          "reported and with each later base. A recorded gap is listed, but is no error." +
+          std::string(kReplayHelp),
+      .flags = {kHistoryFlag, kFromFlag, kSkipHashFlag},
+      .example = "archive verify /var/lib/lockstep-archive",
+      .exit_codes = "0 the archive is sound; 1 it is not, or cannot be read; 2 invalid command line.",
+      .run = [&application](const runs::Flags& flags) { return Session::run(application, flags, verify); }};
+  return {status, list_command(application), restore_command(application), verification};
+}
+
+}  // namespace archive

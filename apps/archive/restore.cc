@@ -1,0 +1,125 @@
+#include "apps/archive/restore.h"
+
+#include <cstdio>
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "apps/archive/session.h"
+#include "apps/client/part_file.h"
+#include "apps/runs/shell_word.h"
+
+namespace archive {
+
+namespace {
+
+// With none of the three, it is the end of the archive.
+struct RestoreOptions {
+  std::optional<std::uint64_t> index;
+  std::optional<std::uint64_t> revision;
+  std::optional<base::WallTime> time;
+  std::string output;
+};
+
+base::Result<RestoreOptions> read_restore_options(const Application& application, const runs::Flags& flags) {
+  const base::Result<std::optional<std::uint64_t>> index = number_flag(flags, "index");
+  if (!index) return base::fail(index.error());
+  const base::Result<std::optional<std::uint64_t>> revision = number_flag(flags, "revision");
+  if (!revision) return base::fail(revision.error());
+  const base::Result<std::optional<base::WallTime>> time = time_flag(flags, "time");
+  if (!time) return base::fail(time.error());
+  int count = 0;
+  for (const bool is_given : {index->has_value(), revision->has_value(), time->has_value(), flags.has("latest")}) count += is_given ? 1 : 0;
+  if (count != 1)
+    return runs::usage_error(std::string("give exactly one of ") + (application.has_keys ? "--revision, " : "") +
+                             "--index, --time and --latest");
+  if (flags.text("output").empty()) return runs::usage_error("name the backup to write with --output");
+  return RestoreOptions{*index, *revision, *time, flags.text("output")};
+}
+
+// Adds to `notes` what the operator must know about the point.
+base::Result<std::unique_ptr<Replay>> replay_to_point(Session& session, const RestoreOptions& options, Warnings& warnings,
+                                                      std::string& notes) {
+  const History& history = session.history();
+  if (options.revision) return replay_to_revision(session, history, static_cast<std::int64_t>(*options.revision), warnings);
+  if (options.index) return replay_to_index(session, history, base::LogIndex(*options.index), warnings);
+  if (options.time) {
+    const base::Result<PointInTime> point = find_time(session.archive(), session.histories(), *options.time);
+    if (!point) return base::fail(point.error());
+    notes += "It has every write that was committed before " + time_text(point->complete_until) + ", and none from after " +
+             time_text(*options.time) + ".\n";
+    return replay_to_index(session, *point->history, point->index, warnings);
+  }
+  if (!history.logs.empty()) {
+    const File& newest = history.logs.back();
+    if (newest.damage) warnings.push_back(newest.damage->detail);
+    notes += "The archive ends at " + time_text(newest.summary.last_time) + ". If the cluster ran for longer, its later writes are lost.\n";
+  }
+  return replay_to_index(session, history, find_end(history), warnings);
+}
+
+std::string next_step(const Application& application, const std::string& output) {
+  return "Create each member's data directory with: lockstep snapshot restore " + lockstep::shell_word(output) +
+         (application.has_keys ? " --bump-revision 1000000000 --mark-compacted" : "") + " --data-dir DIR ...";
+}
+
+base::Result<int> restore(const Application& application, const RestoreOptions& options, Session& session) {
+  std::error_code ignored;
+  if (std::filesystem::exists(options.output, ignored)) {
+    return base::fail(base::Code::invalid, "the output " + options.output + " exists already; remove it, or name another");
+  }
+  base::Result<lockstep::PartFile> file = lockstep::PartFile::create(options.output);
+  if (!file) return base::fail(file.error());
+  if (base::Status prepared = session.prepare_replay(); !prepared) return base::fail(prepared.error());
+  Warnings warnings;
+  std::string notes;
+  const base::Result<std::unique_ptr<Replay>> reached = replay_to_point(session, options, warnings, notes);
+  if (!reached) return base::fail(reached.error());
+  for (const std::string& warning : warnings) session.warn(warning);
+
+  Replay& replay = **reached;
+  const std::string point =
+      "index " + to_text(replay.index()) + (application.has_keys ? ", revision " + std::to_string(replay.machine().revision()) : "");
+  const base::Status written = replay.write_backup(application.make_backup, [&file](std::string_view bytes) { return file->write(bytes); });
+  if (!written) return base::fail(written.error());
+  const base::Result<bool> is_verified = session.compares_hashes() ? verify_point(replay) : false;
+  if (!is_verified) return base::fail(is_verified.error());
+  if (base::Status finished = file->finish(); !finished) return base::fail(finished.error());
+  notes += *is_verified ? "The replay has reached a state with a member's hash at index " + to_text(replay.verified()) + ".\n"
+                        : "No member's hash confirms the replay after index " + to_text(replay.verified()) + ".\n";
+  std::printf("Wrote %s with the state at %s.\n%s%s\n", options.output.c_str(), point.c_str(), notes.c_str(),
+              next_step(application, options.output).c_str());
+  return 0;
+}
+
+}  // namespace
+
+runs::Command restore_command(const Application& application) {
+  std::vector<runs::Flag> flags = {
+      {"index", "N", "restore the state after this log entry; `archive list` shows the entries"},
+      {"time", "TIME", "restore the state at this time, such as 2026-03-01T12:00:00Z; it may lack the writes of the second before"},
+      {"latest", "", "restore the last state that the archive has"},
+      {"output", "FILE", "the backup to write", "", 'o'},
+      kHistoryFlag,
+      kSkipHashFlag,
+  };
+  if (application.has_keys) flags.insert(flags.begin(), {"revision", "N", "restore the state at this revision"});
+  const auto run = [&application](const runs::Flags& given) -> base::Result<int> {
+    const base::Result<RestoreOptions> options = read_restore_options(application, given);
+    if (!options) return base::fail(options.error());
+    return Session::run(application, given, [&](Session& session) { return restore(application, *options, session); });
+  };
+  return {.name = "archive restore",
+          .arguments = "DIR --output FILE",
+          .summary = "write a backup of any point of an archive",
+          .description =
+              "Replays the archive from the nearest base to one point, and writes that state as a backup for `lockstep snapshot "
+              "restore`. If it cannot reach that point, it writes nothing, and names the cause and the last point that it can reach." +
+              std::string(kReplayHelp),
+          .flags = std::move(flags),
+          .example = "archive restore /var/lib/lockstep-archive --index 48211 --output before.db",
+          .exit_codes = "0 the backup was written; 1 it was not; 2 invalid command line.",
+          .run = run};
+}
+
+}  // namespace archive

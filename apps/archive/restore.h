@@ -1,0 +1,10 @@
+// apps/archive/restore.h: `archive restore`, which writes a backup of one point of an archive.
+#pragma once
+
+#include "apps/archive/commands.h"
+
+namespace archive {
+
+runs::Command restore_command(const Application& application);
+
+}  // namespace archive

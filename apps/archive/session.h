@@ -1,0 +1,72 @@
+// apps/archive/session.h: what one run of a command needs to read an archive: its catalog, and a world with a temporary store.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/archive/commands.h"
+#include "core/archive/points.h"
+#include "io/real/signals.h"
+#include "io/real/world.h"
+
+namespace archive {
+
+inline constexpr runs::Flag kHistoryFlag{"history", "N",
+                                         "use this history of the archive, as `archive status` lists them (default: the newest)"};
+inline constexpr runs::Flag kFromFlag{"from", "INDEX", "begin at the newest base that precedes this log index, instead of the oldest"};
+inline constexpr runs::Flag kSkipHashFlag{"skip-hash-check", "", "do not compare the replay's state with the members' hashes"};
+inline constexpr std::string_view kReplayHelp = " It needs disk space for a copy of the store in TMPDIR (default: /var/tmp).";
+
+// nullopt if the flag is not given. `invalid` if it is malformed.
+base::Result<std::optional<std::uint64_t>> number_flag(const runs::Flags& flags, std::string_view name);
+// RFC 3339, also with a space for the `T`.
+base::Result<std::optional<base::WallTime>> time_flag(const runs::Flags& flags, std::string_view name);
+
+class Session final : public ReplayHost, private io::real::SignalHandler {
+ public:
+  // Opens the directory that the command line names, and runs `work`. Prints an error of either, and returns the exit code.
+  static base::Result<int> run(const Application& application, const runs::Flags& flags,
+                               const std::function<base::Result<int>(Session&)>& work);
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+  ~Session();
+
+  // Only the one of --history, if that is given.
+  const std::vector<History>& histories() const { return histories_; }
+  const History& history() const { return histories_.back(); }
+  // Those of history() that --from selects. Fails if there is none.
+  base::Result<std::vector<Range>> ranges() const;
+  void warn(const std::string& text) const;
+
+  // ReplayHost
+  io::Disk& archive() override { return archive_world_->disk(); }
+  const io::World& world() override { return scratch_world_->world(); }
+  std::unique_ptr<node::Application> make_application() override { return application_.make(world()); }
+  void run_turn(bool waits) override;
+  bool is_interrupted() override;
+  bool compares_hashes() override { return compares_hashes_; }
+
+  // Call it before the first replay.
+  base::Status prepare_replay();
+
+ private:
+  Session(const Application& application, const runs::Flags& flags);
+  base::Status open(const std::string& path, std::optional<std::uint64_t> history);
+  void on_stop_signal(int /*signal*/) override { is_interrupted_ = true; }
+
+  const Application& application_;
+  const bool compares_hashes_;
+  base::LogIndex from_;
+  std::optional<io::real::DataDirectory> archive_directory_;
+  std::optional<io::real::RealWorld> archive_world_;
+  std::vector<History> histories_;
+  std::optional<io::real::DataDirectory> scratch_directory_;
+  std::optional<io::real::RealWorld> scratch_world_;
+  std::optional<io::real::StopSignals> signals_;
+  bool is_interrupted_ = false;
+};
+
+}  // namespace archive

@@ -1,0 +1,5 @@
+# The log archive: the archiver, its files, and their replay.
+archive_lib = static_library('lockstep_archive',
+  'archiver.cc', 'base_download.cc', 'catalog.cc', 'file.cc', 'points.cc', 'replay.cc', 'writer.cc', 'writer_queue.cc',
+  kwargs: library_settings, dependencies: node_dep)
+archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc, dependencies: node_dep)

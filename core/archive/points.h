@@ -1,0 +1,59 @@
+// core/archive/points.h: replays an archive to the point that an operator asks for, or through all of its points.
+//
+// A *point* is the state between two entries. It is restorable if a base precedes it, and the log between them is whole. An error that
+// concerns the archive names the cause, and the last point before it that is restorable.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/archive/replay.h"
+
+namespace archive {
+
+// A restore to a time may lack the writes of this long before it. It never has a later one.
+inline constexpr base::Duration kTimeTolerance = std::chrono::seconds(1);
+
+// `2026-03-01T12:00:00.250000Z`
+std::string time_text(base::WallTime time);
+
+struct PointInTime {
+  const History* history = nullptr;
+  base::LogIndex index;           // all entries up to this one were committed before the time,
+  base::WallTime complete_until;  // and no later one before this
+};
+// Fails if the archive does not know the time to within kTimeTolerance.
+base::Result<PointInTime> find_time(io::Disk& archive, const std::vector<History>& histories, base::WallTime time);
+
+// The last point that the names of the files promise, even if it is not restorable.
+base::LogIndex find_end(const History& history);
+
+// These begin at the newest base that leads to the point. They add a warning for each base that they cannot use.
+using Warnings = std::vector<std::string>;
+base::Result<std::unique_ptr<Replay>> replay_to_index(ReplayHost& host, const History& history, base::LogIndex index, Warnings& warnings);
+// To the first point with that revision, unless a base has it.
+base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const History& history, std::int64_t revision,
+                                                         Warnings& warnings);
+// Goes on to the next member's hash, which covers the point. Returns false if the archive has none, or cannot be read that far.
+base::Result<bool> verify_point(Replay& replay);
+
+// Restorable points that follow each other.
+struct Range {
+  const File* base = nullptr;  // the first point
+  Extent extent;
+};
+// To judge by the names, headers and trailers. It omits the bases before the last one at or before `from`.
+std::vector<Range> ranges_of(const History& history, base::LogIndex from = {});
+// What is wrong with the files, likewise. A recorded gap is not.
+std::vector<std::string> faults_of(const History& history);
+
+// Reads every file of the range, and replays it. Calls `on_point` for each point. Returns the last point.
+base::Result<base::LogIndex> verify_range(ReplayHost& host, const History& history, const Range& range,
+                                          const std::function<void(Replay&)>& on_point);
+
+}  // namespace archive

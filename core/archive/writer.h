@@ -1,0 +1,108 @@
+// core/archive/writer.h: writes and expires the files of an archive. Its calls block, so the archiver makes them in jobs.
+//
+//   closed -> open -> closed, at any error
+//
+// Invariants:
+//   - A file gets a name of the archive only after its content is durable. Until then it has one of two temporary names.
+//   - At most one log file is open. Each of its batches is durable when append() returns.
+//   - A file is removed only when a later base is durable and has been verified.
+//
+// A failed sync may leave bytes in the page cache that the disk lacks. So open() continues the open file in a copy, both after an error and
+// after a crash. It drops an unfinished base.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/archive/catalog.h"
+#include "core/base/hash.h"
+#include "storage/sqlite/snapshot_format.h"
+
+namespace archive {
+
+struct WriterOptions {
+  // A log file is sealed when its first entry is this old, or when it is this large.
+  base::Duration file_time = std::chrono::minutes(1);
+  std::uint64_t file_bytes = 16U << 20U;
+  base::Duration retention = std::chrono::hours(7 * 24);  // every point of this time stays restorable; 0: nothing expires
+};
+
+// Where the archive ends.
+struct Position {
+  std::uint32_t history = 0;    // 0: the archive is empty
+  LogSource source;             // empty if the history cannot be continued
+  base::LogIndex last;          // the next entry follows this one; 0: the history has no base yet
+  std::uint64_t last_hash = 0;  // of that entry; 0: unknown
+  base::WallTime last_time;     // when the newest batch was received
+  Header base;                  // of the history's newest base; empty if it has none
+  // An older base does not lead to `last`: a gap or an amendment lies between them.
+  base::LogIndex base_needed_from;
+
+  bool has_usable_base() const { return base.index() > 0 && base::LogIndex(base.index()) >= base_needed_from; }
+};
+
+class Writer {
+ public:
+  Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options) {}
+
+  const Position& position() const { return position_; }
+  base::Status open();
+  // Call it after any error. It touches no file.
+  void close();
+  bool is_open() const { return is_open_; }
+
+  // All of the following require is_open().
+
+  base::Status begin_history(const LogSource& source);
+  // The batch's entries follow position().last. Of batches that only show that nothing has happened, it keeps one for each second.
+  base::Status append(Batch batch);
+  // The log goes on after this index, and the entries up to it are a gap. Requires: it is above position().last.
+  base::Status skip_to(base::LogIndex index);
+  // Seals the open file if it has an entry.
+  base::Status seal();
+  // Seals and expires what is due.
+  base::Status tick(base::WallTime now);
+
+  // The first piece of a snapshot has its header. A new base replaces an unfinished one.
+  base::Status begin_base(base::LogIndex index, const std::string& software, base::WallTime now);
+  base::Status add_to_base(std::string piece);
+  base::Status finish_base();
+  base::Status drop_base();
+
+ private:
+  struct OpenLog {
+    FileWriter file;
+    FileName name;
+    Summary summary;
+    std::optional<base::WallTime> first_entry_at;
+  };
+  struct NewBase {
+    FileWriter file;
+    Header header;
+    sqlite::SnapshotParser parser;
+    base::Hash128 rows;
+  };
+
+  base::Status load(const History& history);
+  base::Status continue_log(const File& file);
+  base::Status open_log(const Header& header);
+  base::Status write(const Batch& batch);
+  base::Status end_log();
+  base::Status expire(base::WallTime now);
+  base::Status remove(const std::string& name);
+  Header header_for(base::LogIndex index, base::WallTime now) const;
+
+  io::Disk& disk_;
+  const WriterOptions options_;
+  bool is_open_ = false;
+  Position position_;
+  base::LogIndex last_archived_;  // below position_.last after skip_to()
+  std::optional<OpenLog> log_;
+  std::optional<Batch> unwritten_;  // the newest batch, if it has no news
+  std::optional<NewBase> base_;
+  std::optional<base::WallTime> expired_at_;
+};
+
+}  // namespace archive

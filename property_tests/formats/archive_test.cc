@@ -1,0 +1,92 @@
+// The files of a log archive.
+#include <doctest/doctest.h>
+#include <string>
+
+#include "core/archive/points.h"
+#include "core/archive/writer.h"
+#include "property_tests/formats/disk.h"
+#include "property_tests/formats/golden.h"
+
+namespace formats {
+namespace {
+
+const std::string kArchive = "archive-v1.txt";
+constexpr std::int64_t kSecond = 1'000'000'000;
+constexpr std::int64_t kArchiveBegin = 1'700'000'000 * kSecond;
+
+void archive_base(archive::Writer& writer, std::uint64_t index, std::int64_t seconds) {
+  const sqlite::RowView row{sqlite::Bucket::key, 1, 2, 0, "value"};
+  std::string snapshot;
+  sqlite::append_header(snapshot, {{base::Term(2), base::LogIndex(index)}, hash(row), {3, 4}});
+  sqlite::append_row(snapshot, row);
+  sqlite::append_end(snapshot, 1);
+  REQUIRE(writer.begin_base(base::LogIndex(index), "build 1", {kArchiveBegin + seconds * kSecond}));
+  REQUIRE(writer.skip_to(base::LogIndex(index)));
+  REQUIRE(writer.add_to_base(snapshot));
+  REQUIRE(writer.finish_base());
+}
+
+void archive_entry(archive::Writer& writer, std::int64_t seconds) {
+  archive::Batch batch;
+  archive::LogEntry& entry = *batch.add_entries();
+  entry.set_term(2);
+  entry.set_kind(1);
+  entry.set_data("command");
+  entry.add_amendments("amendment");
+  batch.mutable_applied()->set_index(writer.position().last.next().value());
+  batch.mutable_applied()->set_revision(seconds);
+  batch.mutable_applied()->set_hash(std::string(16, 'h'));
+  batch.set_sent_at(kArchiveBegin + seconds * kSecond);
+  batch.set_received_at(batch.sent_at() + 1000);
+  REQUIRE(writer.append(batch));
+}
+
+}  // namespace
+
+TEST_CASE("an archive is written in version 1") {
+  io::sim::Simulation sim(1);
+  io::Disk& disk = sim.add_node("archiver").world().disk;
+  archive::Writer writer(disk, {});
+  archive::LogSource source;
+  source.set_application("etcd");
+  source.set_cluster(0xab);
+  source.set_lineage(0xcd);
+  REQUIRE(writer.open());
+  REQUIRE(writer.begin_history(source));
+  archive_base(writer, 10, 0);
+  archive_entry(writer, 1);
+  archive_entry(writer, 2);
+  archive_base(writer, 20, 10);
+  archive_entry(writer, 11);
+
+  Pieces pieces("an archive: a base, a sealed log file, a gap, another base, and an open log file");
+  for (const std::string& name : disk.list("").value_or(std::vector<std::string>())) pieces.add(name, read_file(disk, name));
+  check_golden(kArchive, pieces.text());
+}
+
+TEST_CASE("an archive of version 1 is read") {
+  io::sim::Simulation sim(1);
+  io::Disk& disk = sim.add_node("reader").world().disk;
+  for (const auto& [name, bytes] : Pieces::read(read_golden(kArchive))) REQUIRE(write_file(disk, name, bytes));
+  const base::Result<std::vector<archive::History>> histories = archive::read_catalog(disk);
+  REQUIRE(histories);
+  const archive::History& history = histories->at(0);
+  CHECK_EQ(archive::source_text(history.source), "etcd, cluster ab, lineage cd");
+  CHECK(faults_of(history).empty());
+  const std::vector<archive::Range> ranges = ranges_of(history);
+  REQUIRE_EQ(ranges.size(), 2);
+  CHECK_EQ(ranges[0].extent.last.value(), 12);
+  CHECK(ranges[0].extent.end == archive::Extent::End::gap);
+  CHECK_EQ(ranges[1].extent.last.value(), 21);
+  CHECK(check_base(disk, history.bases.at(0)) == base::Hash128{3, 4});
+
+  archive::LogReader reader(disk, history, base::LogIndex(10));
+  REQUIRE(reader.next().value_or(false));
+  CHECK_EQ(reader.first().value(), 11);
+  CHECK_EQ(reader.batch().entries(0).data(), "command");
+  CHECK_EQ(reader.batch().entries(0).amendments(0), "amendment");
+  CHECK_EQ(find_time(disk, *histories, {kArchiveBegin + 3 * kSecond / 2}).value().index.value(), 11);
+  CHECK_FALSE(find_time(disk, *histories, {kArchiveBegin + 5 * kSecond}));
+}
+
+}  // namespace formats

@@ -1,0 +1,12 @@
+// sim/etcd/scenario/archive.h: the scenario `archive`: a run of another scenario, with an archiver that has faults of its own.
+#pragma once
+
+#include <memory>
+
+#include "sim/tenant.h"
+
+namespace sim::etcd {
+
+std::unique_ptr<Scenario> make_archive();
+
+}  // namespace sim::etcd

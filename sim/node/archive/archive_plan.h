@@ -1,0 +1,34 @@
+// sim/node/archive/archive_plan.h: the lines of a client that runs an archiver, and the faults of its machine.
+//
+//   archive POLL FILE BASE RETENTION   its options, all in milliseconds; without this line the client runs no archiver
+//   archive-kill MILLISECONDS          its process is killed, and starts again after this time
+//   archive-power MILLISECONDS         likewise, but its machine loses power
+//   archive-pause MILLISECONDS         it executes nothing for this time
+//   archive-full MILLISECONDS          its disk is full
+//   archive-errors MILLISECONDS        writes, syncs, renames and removals fail now and then
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/archive/archiver.h"
+#include "io/sim/decisions.h"
+#include "sim/plan/plan.h"
+
+namespace sim {
+
+struct ArchiveLine {
+  enum class Kind : std::uint8_t { start, kill, power, pause, full, errors };
+  Kind kind = Kind::start;
+  base::Duration at{};
+  base::Duration lasting{};               // of a fault
+  archive::ArchiverOptions options = {};  // of `start`, without the members
+};
+
+// nullopt: it is a line of another kind.
+base::Result<std::optional<ArchiveLine>> parse_archive_line(const Operation& line);
+
+// Adds the client. Call it after the members' faults are drawn.
+void draw_archiver(io::sim::Decisions& decisions, Plan& plan);
+
+}  // namespace sim
