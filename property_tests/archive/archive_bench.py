@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Measures the archiver's lag, what it costs the members, and the speed and memory of a replay. Run it on a quiet machine.
 
-usage: archive_bench.py BUILD_DIR [SECONDS]   (of each run at 5000 writes per second; default: 10)
+usage: archive_bench.py BUILD_DIR [SECONDS]   (of each run at 5000 writes per second; default: 8; 0: measure only the replay)
 """
 import os
 import signal
@@ -16,7 +16,7 @@ from archive_rig import Archiver, ServiceCluster, applied_index, command
 from etcdctl import etcdctl
 
 LOCKSTEPD, LOCKSTEP = (os.path.abspath(f'{sys.argv[1]}/apps/{name}/{name}') for name in ('lockstepd', 'lockstep'))
-SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 10
+SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 8
 ROUNDS = 3
 PUTS_PER_COMPACTION = 100_000
 
@@ -67,7 +67,7 @@ def measure_cost(cluster: ServiceCluster, folder: Path) -> None:
 def measure_replay(cluster: ServiceCluster, folder: Path) -> None:
     def compact() -> None:
         revision = etcdctl(cluster.endpoints, 'put', 'a', 'b', '-w', 'fields').split('"Revision" : ')[1].split()[0]
-        etcdctl(cluster.endpoints, 'compact', '--physical', revision)
+        etcdctl(cluster.endpoints, '--command-timeout=2m', 'compact', '--physical', revision, timeout=120)
 
     compact()
     with Archiver(LOCKSTEP, folder / 'replay', cluster.endpoints) as archiver:
@@ -97,7 +97,8 @@ def main() -> None:
         cluster.wait_until_ready()
         # Until a member's log is full it drops no entries, which would make the first runs cheaper.
         command(*load(cluster, '--operations=150000'))
-        measure_cost(cluster, Path(folder))
+        if SECONDS > 0:
+            measure_cost(cluster, Path(folder))
         measure_replay(cluster, Path(folder))
 
 

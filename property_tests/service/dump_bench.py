@@ -4,6 +4,7 @@
 usage: dump_bench.py BUILD_DIR [ROWS...]   (default: 1000000 10000000)
 
 One member gets rows with values of 100 bytes. Ten million need about 2 GB of memory for the member, and 10 GB in TMPDIR.
+DUMP_TMPDIR names the directory for the temporary files of `dump`, such as one on another disk than the member's.
 """
 import os
 import signal
@@ -36,7 +37,7 @@ def dump(title: str, rows: int, *arguments: str | Path) -> None:
     began = time.monotonic()
     peak_kib = 0
     with subprocess.Popen([FEATURESD, 'dump', *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-                          env=environment()) as process:
+                          env=environment(TMPDIR=os.environ.get('DUMP_TMPDIR', ''))) as process:
         while process.poll() is None:
             status = Path(f'/proc/{process.pid}/status').read_text()
             peak_kib = int(status.split('VmHWM:')[1].split()[0]) if 'VmHWM:' in status else peak_kib
