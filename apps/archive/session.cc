@@ -79,7 +79,7 @@ base::Result<int> Session::run(const Application& application, const runs::Flags
   Session session(application, flags);
   session.from_ = base::LogIndex(from->value_or(0));
   const base::Status opened = session.open(flags.words().front(), *history);
-  const base::Result<int> code = opened ? work(session) : base::fail(opened.error());
+  base::Result<int> code = opened ? work(session) : base::fail(opened.error());
   if (code) return code;
   std::fflush(stdout);
   std::fprintf(stderr, "%s: %s: %s\n", application.program.c_str(), flags.words().front().c_str(), code.error().detail.c_str());

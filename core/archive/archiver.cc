@@ -55,7 +55,8 @@ void Archiver::tick() {
 
 void Archiver::on_timer() {
   if (!writer_.is_open()) {
-    return writer_.submit(&Writer::open, [this] {
+    const auto open = [now = world_.clock.wall_now()](Writer& writer) { return writer.open(now); };
+    return writer_.submit(open, [this] {
       complete_until_ = std::max(complete_until_, position().last_time);
       continue_after({});
     });

@@ -186,7 +186,7 @@ base::Result<std::unique_ptr<Replay>> replay_to_revision(ReplayHost& host, const
 
 base::Result<bool> verify_point(Replay& replay) {
   for (const base::LogIndex point = replay.index(); replay.verified() < point;) {
-    const base::Result<bool> has_stepped = replay.step();
+    base::Result<bool> has_stepped = replay.step();
     if (replay.has_diverged()) return explained(replay, has_stepped.error());
     if (!has_stepped && has_stepped.error().code == base::Code::unavailable) return has_stepped;
     if (!has_stepped.value_or(false)) return replay.verified() >= point;

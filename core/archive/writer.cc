@@ -29,7 +29,7 @@ void Writer::close() {
   base_.reset();
 }
 
-base::Status Writer::open() {
+base::Status Writer::open(base::WallTime now) {
   close();
   position_ = {};
   last_archived_ = {};
@@ -38,6 +38,7 @@ base::Status Writer::open() {
   }
   // The last process may have died between a rename and its sync.
   if (base::Status synced = disk_.sync_directory(""); !synced) return synced;
+  if (base::Status expired = expire(now); !expired) return expired;
   const base::Result<std::vector<History>> histories = read_catalog(disk_);
   if (!histories && histories.error().code != base::Code::not_found) return base::fail(histories.error());
   if (base::Status loaded = histories ? load(histories->back()) : base::Status(); !loaded) return loaded;
@@ -233,13 +234,13 @@ base::Status Writer::remove(const std::string& name) {
 
 base::Status Writer::tick(base::WallTime now) {
   if (log_ && log_->first_entry_at && has_passed(options_.file_time, *log_->first_entry_at, now)) return seal();
-  if (options_.retention == base::Duration() || (expired_at_ && !has_passed(options_.file_time, *expired_at_, now))) return {};
-  expired_at_ = now;
-  return expire(now);
+  return has_passed(options_.file_time, expired_at_, now) ? expire(now) : base::Status();
 }
 
 // Keeps the newest base that is older than the retention, and all that follows it.
 base::Status Writer::expire(base::WallTime now) {
+  expired_at_ = now;
+  if (options_.retention == base::Duration()) return {};
   const base::Result<std::vector<FileName>> names = list_files(disk_);
   if (!names) return base::fail(names.error());
   std::optional<FileName> kept;

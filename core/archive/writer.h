@@ -48,7 +48,8 @@ class Writer {
   Writer(io::Disk& disk, const WriterOptions& options) : disk_(disk), options_(options) {}
 
   const Position& position() const { return position_; }
-  base::Status open();
+  // It first removes what has expired, which may be the only way to get space.
+  base::Status open(base::WallTime now);
   // Call it after any error. It touches no file.
   void close();
   bool is_open() const { return is_open_; }
@@ -102,7 +103,7 @@ class Writer {
   std::optional<OpenLog> log_;
   std::optional<Batch> unwritten_;  // the newest batch, if it has no news
   std::optional<NewBase> base_;
-  std::optional<base::WallTime> expired_at_;
+  base::WallTime expired_at_;
 };
 
 }  // namespace archive

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from archive_rig import Archiver, ServiceCluster, applied_index, command, requests_of, retry, wait_until
 from bare_grpc import Connection
+from certificates import Authority
 
 FAULTY, LOCKSTEP = sys.argv[1:3]
 POINTS, REQUESTS = map(int, sys.argv[3:5])
@@ -77,6 +78,28 @@ class ServiceTest(unittest.TestCase):
         archiver.finish()
         index = requests_of(FAULTY, self.archive)[0]['index']
         self.assertEqual([re.findall('"table":"([^"]*)"', row) for row in self.restored_dump('--index', index)[1]], [['$skipped']])
+
+    def test_only_an_administrator_may_follow_and_callers_are_named(self) -> None:
+        authority = Authority(str(self.folder / 'pki'))
+        certificate, key = authority.issue('server')
+        flags = ('--enable-log-api', f'--cert-file={certificate}', f'--key-file={key}', '--client-cert-auth', '--admin-names=admin',
+                 f'--trusted-ca-file={authority.path("crt")}')
+        cluster = self.enterContext(ServiceCluster(FAULTY, str(self.folder), 1, flags=flags, schemes=('https', 'http')))
+        cluster.wait_until_ready()
+
+        def flags_of(user: str) -> list[str]:
+            certificate, key = authority.issue(user)
+            return ['--cacert', authority.path('crt'), '--cert', certificate, '--key', key]
+
+        refusal = command(LOCKSTEP, 'archive', 'follow', self.archive, '--endpoints', cluster.endpoints, *flags_of('ann'), code=1)
+        self.assertIn("needs an administrator's", refusal)
+        archiver = self.enterContext(Archiver(LOCKSTEP, self.archive, cluster.endpoints, *flags_of('admin')))
+        archiver.catch_up()
+        command(*cluster.curl('m0', '/faulty.Rows/Put', {'key': 'a', 'value': 'poison'}), *flags_of('ann'))
+        archiver.finish()
+        self.assertEqual([(one['caller'], one['method'], one['request']) for one in requests_of(FAULTY, self.archive)],
+                         [('ann', 'Put', '(11 bytes)')])
+        self.assertIn('called by ann', command(FAULTY, 'simulator', 'archive', 'bisect', self.archive, code=3))
 
     def test_rehearse_and_bisect_name_the_request(self) -> None:
         cluster, archiver = self.start(1)

@@ -51,7 +51,7 @@ TEST_CASE("an archive is written in version 1") {
   source.set_application("etcd");
   source.set_cluster(0xab);
   source.set_lineage(0xcd);
-  REQUIRE(writer.open());
+  REQUIRE(writer.open({kArchiveBegin}));
   REQUIRE(writer.begin_history(source));
   archive_base(writer, 10, 0);
   archive_entry(writer, 1);
@@ -62,6 +62,16 @@ TEST_CASE("an archive is written in version 1") {
   Pieces pieces("an archive: a base, a sealed log file, a gap, another base, and an open log file");
   for (const std::string& name : disk.list("").value_or(std::vector<std::string>())) pieces.add(name, read_file(disk, name));
   check_golden(kArchive, pieces.text());
+}
+
+TEST_CASE("an archiver whose disk is full removes the files that have expired") {
+  io::sim::Simulation sim(1);
+  io::sim::Node& machine = sim.add_node("archiver");
+  io::Disk& disk = machine.world().disk;
+  for (const auto& [name, bytes] : Pieces::read(read_golden(kArchive))) REQUIRE(write_file(disk, name, bytes));
+  machine.disk_faults().is_full = true;
+  CHECK_FALSE(archive::Writer(disk, {.retention = std::chrono::seconds(5)}).open({kArchiveBegin + 20 * kSecond}));
+  CHECK(disk.list("").value() == std::vector<std::string>{"base-001-00000000000020", "log-001-00000000000021.part"});
 }
 
 TEST_CASE("an archive of version 1 is read") {
