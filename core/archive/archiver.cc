@@ -146,7 +146,8 @@ void Archiver::on_response(Response& response) {
     return writer_.submit([theirs](Writer& writer) { return writer.begin_history(theirs); }, [this] { continue_after({}); });
   }
   if (position().last == base::LogIndex() || response.first_retained() > first_.value()) return on_entries_dropped(response);
-  members_to_ask_.reset();
+  // A member that is stuck before the dropped entries has dropped none, but will never serve them.
+  if (is_linearizable_ || !response.entries().empty()) members_to_ask_.reset();
   is_detached_ = false;
   take_base_if_due(response);
   append(response);

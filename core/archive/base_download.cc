@@ -18,7 +18,7 @@ BaseDownload::BaseDownload(io::Clock& clock, rpc::Channel& channel, const rpc::C
 
 BaseDownload::~BaseDownload() {
   *is_alive_ = false;
-  if (has_begun_ && writer_.is_open()) writer_.submit(&Writer::drop_base);
+  if (has_begun_ && writer_.is_open()) writer_.submit([](Writer& writer) { return writer.drop_base(); });
 }
 
 void BaseDownload::submit(WriterQueue::Work work, std::function<void()> then) {
@@ -58,7 +58,7 @@ void BaseDownload::on_status(const rpc::Status& status) {
   if (status.code != rpc::StatusCode::ok) return listener_.on_base_ended(status);
   if (!has_begun_) return listener_.on_base_ended({rpc::StatusCode::internal, "the member has sent an empty snapshot"});
   if (!piece_.empty()) write_piece();
-  submit(&Writer::finish_base, [this] { listener_.on_base_ended({}); });
+  submit([](Writer& writer) { return writer.finish_base(); }, [this] { listener_.on_base_ended({}); });
 }
 
 }  // namespace archive

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/node/parse.h"
 #include "core/service/crash/crashes.pb.h"
 #include "sim/addresses.h"
@@ -21,8 +22,8 @@ namespace {
 using std::chrono::milliseconds;
 
 // In the order of BugKind.
-constexpr std::array<std::string_view, 6> kCrashLines = {"crash entry",   "crash timer",  "crash handler",
-                                                         "crash members", "crash replay", "crash read"};
+constexpr std::array<std::string_view, 7> kCrashLines = {"crash entry",  "crash timer", "crash handler", "crash members",
+                                                         "crash replay", "crash read",  "crash tick"};
 constexpr base::Duration kOperatorPollInterval = milliseconds(100);
 constexpr base::Duration kOperatorTimeout = std::chrono::seconds(2);
 
@@ -144,8 +145,10 @@ void draw_crash_operator(io::sim::Decisions& decisions, Plan& plan) {
   for (std::uint32_t left = 1 + static_cast<std::uint32_t>(decisions.below("plan-crashes", {}, 8)); left > 0; --left) {
     const bool follows_at_once = !lines.empty() && decisions.happens("plan-crash-follows", {left}, 250'000);
     if (!follows_at_once) at = decisions.between("plan-crash-at", {left}, {}, plan.faults_until);
-    const std::uint64_t kind = decisions.below("plan-crash-kind", {has_one_kind ? 0 : left}, kCrashLines.size());
-    lines.push_back({plan.clients, left, at, std::string(kCrashLines[kind])});
+    auto kind = static_cast<BugKind>(decisions.below("plan-crash-kind", {has_one_kind ? 0 : left}, kCrashLines.size() - 1));
+    // Few ticks run several handlers, so half of the runs wait for one that does.
+    if (kind == BugKind::timer && base::mix64(plan.seed, 0) % 2 != 0) kind = BugKind::tick;
+    lines.push_back({plan.clients, left, at, std::string(kCrashLines[static_cast<std::size_t>(kind)])});
   }
   append_client(std::move(lines), plan);
 }

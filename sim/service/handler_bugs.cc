@@ -18,9 +18,8 @@ bool HandlerBugs::fits(BugKind kind, const ::service::RunningHandler& handler) c
   if (handler.kind == "version" || handler.name.starts_with('$')) return false;
   if (!handler.record->is_of_entry()) return kind == BugKind::read && oracle_.replay().allows_skips();
   if (kind == BugKind::read || crashes_.was_completed(handler.entry)) return false;
-  if (kind != BugKind::timer) return true;
-  // Few ticks run several handlers, so half of the runs wait for one that does.
-  return handler.kind != "write" && (handler.record->step > 0 || base::mix64(plan_.seed, 0) % 2 == 0);
+  if (kind == BugKind::tick) return handler.record->step > 0;
+  return kind != BugKind::timer || handler.kind != "write";
 }
 
 void HandlerBugs::settle_armed(const ::service::RunningHandler& handler) {

@@ -32,6 +32,7 @@ enum class BugKind : std::uint8_t {
   members,  // one run of the log crashes on some members
   replay,   // one run of the log succeeds once, and crashes ever after; its member restarts at once
   read,     // as `handler`, for one that runs outside the log
+  tick,     // as `timer`, but not the first handler of its entry
 };
 
 class HandlerBugs {
