@@ -84,6 +84,8 @@ void HandlerMonitor::on_crash(std::string_view text, bool is_from_outside) {
   if (handler == nullptr) return;
   // A supervisor may abort a process at any moment, which says nothing about the handler.
   if (!is_from_outside) write_record(*handler);
+  // The signal may have interrupted the report of a slow handler, which the watchdog is still writing.
+  wait_until_report_is_written();
   report_.fill(is_from_outside ? HandlerReport::Event::aborted : HandlerReport::Event::crashed, text, *handler,
                flight::FatalSignals::signal_frame());
   publish_report();
@@ -115,8 +117,16 @@ void HandlerMonitor::write_record(const service::RunningHandler& handler) const 
 
 void HandlerMonitor::publish_report() {
   if (!watchdog_.joinable()) return write_report();
+  is_report_pending_ = true;
   ::sem_post(&report_filled_);
-  wait_for(report_written_, kReportTimeout);
+  wait_until_report_is_written();
+}
+
+// The semaphore alone does not suffice: it may still count an earlier report.
+void HandlerMonitor::wait_until_report_is_written() {
+  while (is_report_pending_) {
+    if (!wait_for(report_written_, kReportTimeout)) return;
+  }
 }
 
 // --- the watchdog -------------------------------------------------------------------------------------
@@ -147,6 +157,7 @@ void HandlerMonitor::watch(base::Duration limit) {
     if (is_stopping_) return;
     if (has_report) {
       write_report();
+      is_report_pending_ = false;
       ::sem_post(&report_written_);
       continue;
     }

@@ -46,6 +46,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   static void on_watchdog_signal(int number);
   void write_record(const service::RunningHandler& handler) const;
   void publish_report();
+  void wait_until_report_is_written();
   void write_report() const;
   void watch(base::Duration limit);
   void interrupt(std::uint64_t run, HandlerReport::Event event);
@@ -61,6 +62,7 @@ class HandlerMonitor final : public service::HandlerWatch, private flight::Crash
   std::atomic<HandlerReport::Event> interruption_ = HandlerReport::Event::is_slow;
 
   HandlerReport report_;
+  std::atomic<bool> is_report_pending_ = false;  // the watchdog may be reading `report_`
   sem_t report_filled_{};
   sem_t report_written_{};
   std::atomic<bool> is_stopping_ = false;
