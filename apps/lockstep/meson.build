@@ -127,6 +127,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'sparse/seed-10764033310213-quota-alarm-lost-with-the-leader',
     'lineage/seed-11620703132930-founder-restarts-during-the-poll',
     'archive/seed-5176950141272-stuck-member-hides-a-gap',
+    'archive/seed-13189769494790-store-without-checkpoint-on-full-disk',
     'disaster/seed-8505170300138-power-lost-during-the-restore',
     'cluster/seed-886700566596-disk-hangs-before-the-first-publication',
     'checks/seed-16570138507729-forwarded-write-waits-for-a-transfer',

@@ -278,10 +278,10 @@ void Backend::Impl::on_opened() {
   if (closed_ != nullptr) finish_close();
 }
 
-// To open an old store takes a new file at most. A new one is refused, and an operator told at once.
+// A store without a checkpoint waits too: its member may have served, and must be able to start on a full disk.
 bool Backend::Impl::opens_later() const {
   const base::Status& status = open_job_.status();
-  return !status && status.error().code == base::Code::no_space && durable_.applied > base::LogIndex() && closed_ == nullptr;
+  return !status && status.error().code == base::Code::no_space && closed_ == nullptr;
 }
 
 void Backend::Impl::on_retry_timer() {

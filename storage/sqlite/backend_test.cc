@@ -477,6 +477,17 @@ TEST_CASE("a store whose -wal is gone opens as soon as a full disk has room for 
   member.close();
 }
 
+TEST_CASE("a store that a crash has lost before its first checkpoint is created as soon as a full disk has space") {
+  io::sim::Simulation sim(15);
+  TestMember member(sim, {});
+  member.node().disk_faults().is_full = true;
+  sim.after(3s, [&] { member.node().disk_faults().is_full = false; });
+  REQUIRE(member.open());
+  member.put(1, "one");
+  CHECK(member.run_until_durable());
+  member.close();
+}
+
 TEST_CASE("without a free descriptor a store opens later, and a snapshot is taken another time") {
   io::sim::Simulation sim(13);
   TestMember member(sim, {});
