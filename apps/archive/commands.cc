@@ -7,6 +7,7 @@
 #include "apps/archive/restore.h"
 #include "apps/archive/session.h"
 #include "apps/runs/progress_line.h"
+#include "core/node/tracing/request_steps.h"
 
 namespace archive {
 
@@ -17,8 +18,8 @@ void print(const std::string& line) { std::puts(line.c_str()); }
 void print_range(const History& history, const Range& range) {
   const File* const last = range.extent.last > range.base->name.index ? history.log_with(range.extent.last) : nullptr;
   const base::WallTime begin{range.base->header.created_at()};
-  print("  restorable: index " + to_text(range.base->name.index) + " (" + time_text(begin) + ") to " + to_text(range.extent.last) + " (" +
-        time_text(last != nullptr ? last->summary.last_time : begin) + ")");
+  print("  restorable: index " + to_text(range.base->name.index) + " (" + node::wall_time_text(begin) + ") to " +
+        to_text(range.extent.last) + " (" + node::wall_time_text(last != nullptr ? last->summary.last_time : begin) + ")");
   if (range.extent.end == Extent::End::gap) print("  " + range.extent.reason);
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/log_entry.h"
 #include "core/base/log_text.h"
 #include "core/base/text.h"
+#include "core/node/tracing/request_steps.h"
 #include "core/replica/command.h"
 
 namespace archive {
@@ -122,15 +123,15 @@ class Listing {
     const std::string caller(command->requester.user);
     std::string line;
     if (options_.is_json) {
-      nlohmann::ordered_json json{{"index", index.value()}, {"committed_after", nullptr}, {"committed_by", time_text(latest)},
+      nlohmann::ordered_json json{{"index", index.value()}, {"committed_after", nullptr}, {"committed_by", node::wall_time_text(latest)},
                                   {"caller", caller},       {"method", request->method},  {"request", request->text}};
-      if (earliest != base::WallTime()) json["committed_after"] = time_text(earliest);
+      if (earliest != base::WallTime()) json["committed_after"] = node::wall_time_text(earliest);
       line = json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
     } else {
       const bool is_wide = latest.nanoseconds - earliest.nanoseconds > kTimeTolerance.count();
-      const std::string begin = !is_wide ? "" : (earliest == base::WallTime() ? "" : time_text(earliest)) + "..";
-      line = to_text(index) + "  " + begin + time_text(latest) + "  " + (caller.empty() ? "-" : base::escaped_utf8(caller)) + "  " +
-             base::escaped_utf8(request->method) + (request->text.empty() ? "" : " ") + request->text;
+      const std::string begin = !is_wide ? "" : (earliest == base::WallTime() ? "" : node::wall_time_text(earliest)) + "..";
+      line = to_text(index) + "  " + begin + node::wall_time_text(latest) + "  " + (caller.empty() ? "-" : base::escaped_utf8(caller)) +
+             "  " + base::escaped_utf8(request->method) + (request->text.empty() ? "" : " ") + request->text;
     }
     std::puts(line.c_str());
   }

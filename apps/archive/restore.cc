@@ -8,6 +8,7 @@
 #include "apps/archive/session.h"
 #include "apps/client/part_file.h"
 #include "apps/runs/shell_word.h"
+#include "core/node/tracing/request_steps.h"
 
 namespace archive {
 
@@ -46,14 +47,15 @@ base::Result<std::unique_ptr<Replay>> replay_to_point(Session& session, const Re
   if (options.time) {
     const base::Result<PointInTime> point = find_time(session.archive(), session.histories(), *options.time);
     if (!point) return base::fail(point.error());
-    notes += "It has every write that was committed before " + time_text(point->complete_until) + ", and none from after " +
-             time_text(*options.time) + ".\n";
+    notes += "It has every write that was committed before " + node::wall_time_text(point->complete_until) + ", and none from after " +
+             node::wall_time_text(*options.time) + ".\n";
     return replay_to_index(session, *point->history, point->index, warnings);
   }
   if (!history.logs.empty()) {
     const File& newest = history.logs.back();
     if (newest.damage) warnings.push_back(newest.damage->detail);
-    notes += "The archive ends at " + time_text(newest.summary.last_time) + ". If the cluster ran for longer, its later writes are lost.\n";
+    notes += "The archive ends at " + node::wall_time_text(newest.summary.last_time) +
+             ". If the cluster ran for longer, its later writes are lost.\n";
   }
   return replay_to_index(session, history, find_end(history), warnings);
 }

@@ -50,7 +50,7 @@ void Archiver::continue_after(base::Duration delay) {
 // The last entries must be sealed also when the cluster is gone.
 void Archiver::tick() {
   world_.clock.arm(ticker_, world_.clock.now() + kTickInterval);
-  if (writer_.is_open()) writer_.submit([now = world_.clock.wall_now()](Writer& writer) { return writer.tick(now); });
+  if (writer_.is_open()) writer_.submit([now = world_.clock.wall_now()](Writer& writer) { return writer.seal_if_due(now); });
 }
 
 void Archiver::on_timer() {
@@ -128,7 +128,7 @@ bool Archiver::continues_history(const Response& response) const {
 void Archiver::on_response(Response& response) {
   const LogSource& ours = position().source;
   const LogSource& theirs = response.source();
-  if (!ours.application().empty() && (theirs.application() != ours.application() || theirs.cluster() != ours.cluster())) {
+  if (!ours.application().empty() && !is_same_cluster(theirs, ours)) {
     return on_member_error("the member belongs to " + source_text(theirs) + ", but the archive to " + source_text(ours) +
                                "; name members of that cluster, or use a new directory",
                            true);
@@ -189,10 +189,10 @@ void Archiver::append(Response& response) {
   // A member without a quorum can still serve what it has. Once it has, the next poll finds out whether it is current.
   const bool pauses = is_linearizable_ && !is_behind;
   is_linearizable_ = !is_behind;
-  const auto write = [first = first_, moved = std::move(batch)](Writer& writer) mutable {
+  auto write = [first = first_, moved = std::move(batch)](Writer& writer) mutable {
     return first == writer.position().last.next() ? writer.append(std::move(moved)) : base::Status();
   };
-  writer_.submit(write, [this, pauses] {
+  writer_.submit(std::move(write), [this, pauses] {
     if (awaited_ && awaited_->first <= position().last) complete_until_ = std::exchange(awaited_, std::nullopt)->second;
     continue_after(pauses ? options_.poll_interval : base::Duration());
   });

@@ -31,8 +31,12 @@ std::string padded(std::uint64_t number, std::size_t width) {
 
 }  // namespace
 
+bool is_same_cluster(const LogSource& one, const LogSource& other) {
+  return one.application() == other.application() && one.cluster() == other.cluster();
+}
+
 bool is_same_source(const LogSource& one, const LogSource& other) {
-  return one.application() == other.application() && one.cluster() == other.cluster() && one.lineage() == other.lineage();
+  return is_same_cluster(one, other) && one.lineage() == other.lineage();
 }
 
 std::string source_text(const LogSource& source) {
@@ -54,11 +58,11 @@ std::optional<FileName> parse_file_name(std::string_view text) {
     std::from_chars(text.data() + dash + 1, text.data() + text.size(), number);
     dash = text.find('-', dash + 1);
   }
-  using Kind = FileName::Kind;
-  const Kind kind = text.starts_with("base") ? Kind::base : text.ends_with(".part") ? Kind::open_log : Kind::log;
+  const FileName::Kind log_kind = text.ends_with(".part") ? FileName::Kind::open_log : FileName::Kind::log;
+  const FileName::Kind kind = text.starts_with("base") ? FileName::Kind::base : log_kind;
   const FileName name{kind, static_cast<std::uint32_t>(numbers[0]), base::LogIndex(numbers[1]), base::LogIndex(numbers[2])};
   const bool is_possible = numbers[0] > 0 && numbers[1] > 0 && std::max(numbers[1], numbers[2]) < kIndexMax;
-  if (!is_possible || (kind == Kind::log && name.last < name.index)) return std::nullopt;
+  if (!is_possible || (kind == FileName::Kind::log && name.last < name.index)) return std::nullopt;
   // Only the exact spelling counts.
   return to_text(name) == text ? std::optional(name) : std::nullopt;
 }

@@ -25,6 +25,8 @@ using lockstep::records::LogSource;
 
 inline constexpr std::uint32_t kFormatVersion = 1;
 
+// The lineage may differ.
+bool is_same_cluster(const LogSource& one, const LogSource& other);
 bool is_same_source(const LogSource& one, const LogSource& other);
 // `etcd, cluster cdf818194e3a8c32, lineage 5b1c09e2`
 std::string source_text(const LogSource& source);

@@ -101,19 +101,17 @@ base::Status search_time(io::Disk& archive, const History& history, TimeSearch& 
 
 }  // namespace
 
-std::string time_text(base::WallTime time) { return node::wall_time_text(time); }
-
 base::Result<PointInTime> find_time(io::Disk& archive, const std::vector<History>& histories, base::WallTime time) {
   const auto has_begun = std::bind_front(has_begun_by, time);
   const auto history = std::find_if(histories.rbegin(), histories.rend(),
                                     [&](const History& one) { return std::any_of(one.logs.begin(), one.logs.end(), has_begun); });
   if (history == histories.rend())
-    return base::fail(base::Code::not_found, "the archive has no readable log from before " + time_text(time));
+    return base::fail(base::Code::not_found, "the archive has no readable log from before " + node::wall_time_text(time));
   TimeSearch search{time, {}, {}, {}, false};
   if (base::Status searched = search_time(archive, *history, search); !searched) return base::fail(searched.error());
   const base::LogIndex index(search.before.index());
   if (search.has_gone_back) {
-    return base::fail(base::Code::not_found, time_text(time) +
+    return base::fail(base::Code::not_found, node::wall_time_text(time) +
                                                  " is ambiguous, because the archiver's clock went back past it; "
                                                  "find the point with `archive list`, and restore it with --index");
   }
@@ -121,16 +119,17 @@ base::Result<PointInTime> find_time(io::Disk& archive, const std::vector<History
     return PointInTime{&*history, index, std::min(time, search.complete_until)};
   }
   const std::string known = "--index " + to_text(index) + revision_text(search.before.revision());
-  const std::string since = search.complete_until == base::WallTime() ? "" : " after " + time_text(search.complete_until);
+  const std::string since = search.complete_until == base::WallTime() ? "" : " after " + node::wall_time_text(search.complete_until);
   const Extent extent = history->extent_from(index);
   if (!search.after || extent.last.value() < search.after->applied().index()) {
     return base::fail(base::Code::not_found, "the archive does not show what was committed" + since + ", because " + extent.reason +
-                                                 "; the last point that is known to precede " + time_text(time) + " is " + known);
+                                                 "; the last point that is known to precede " + node::wall_time_text(time) + " is " +
+                                                 known);
   }
   const AppliedState& next = search.after->applied();
-  return base::fail(base::Code::not_found, time_text(time) + " is ambiguous: the entries after " + known + " up to --index " +
+  return base::fail(base::Code::not_found, node::wall_time_text(time) + " is ambiguous: the entries after " + known + " up to --index " +
                                                std::to_string(next.index()) + revision_text(next.revision()) + " were committed" + since +
-                                               " and by " + time_text({search.after->received_at()}) +
+                                               " and by " + node::wall_time_text({search.after->received_at()}) +
                                                "; choose a point among them with `archive list`");
 }
 

@@ -19,9 +19,6 @@ namespace archive {
 // A restore to a time may lack the writes of this long before it. It never has a later one.
 inline constexpr base::Duration kTimeTolerance = std::chrono::seconds(1);
 
-// `2026-03-01T12:00:00.250000Z`
-std::string time_text(base::WallTime time);
-
 struct PointInTime {
   const History* history = nullptr;
   base::LogIndex index;           // all entries up to this one were committed before the time,

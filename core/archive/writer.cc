@@ -18,6 +18,38 @@ bool has_passed(base::Duration time, base::WallTime since, base::WallTime now) {
   return std::chrono::abs(base::Duration(now.nanoseconds - since.nanoseconds)) >= time;
 }
 
+// Fails if a later release has written a file.
+base::Status check_formats(const History& history) {
+  for (const std::vector<File>* const files : {&history.bases, &history.logs}) {
+    for (const File& file : *files) {
+      if (file.damage && file.damage->code == base::Code::invalid) return base::fail(*file.damage);
+    }
+  }
+  return {};
+}
+
+// The newest sound base from before `limit`. A file that was copied from another archive must not make ours expire. So a base
+// replaces earlier histories only if it is of their cluster, and was taken after their end.
+const File* newest_base_before(base::WallTime limit, const std::vector<History>& histories) {
+  const File* newest = nullptr;
+  base::WallTime earlier_end;
+  for (const History& history : histories) {
+    if (!check_formats(history)) return nullptr;
+    base::WallTime end = earlier_end;
+    for (const File& log : history.logs) end = std::max(end, log.summary.last_time);
+    for (const File& base : history.bases) {
+      if (base.damage) continue;
+      const base::WallTime taken_at{base.header.created_at()};
+      end = std::max(end, taken_at);
+      const bool is_foreign = newest != nullptr && !is_same_cluster(base.header.source(), newest->header.source());
+      if (taken_at > limit || is_foreign) return newest;
+      if (taken_at >= earlier_end) newest = &base;
+    }
+    earlier_end = end;
+  }
+  return newest;
+}
+
 }  // namespace
 
 // --- opening ----------------------------------------------------------------------------------------
@@ -48,11 +80,7 @@ base::Status Writer::open(base::WallTime now) {
 
 base::Status Writer::load(const History& history) {
   position_.history = history.number;
-  for (const std::vector<File>* const files : {&history.bases, &history.logs}) {
-    for (const File& file : *files) {
-      if (file.damage && file.damage->code == base::Code::invalid) return base::fail(*file.damage);  // a later release has written it
-    }
-  }
+  if (base::Status checked = check_formats(history); !checked) return checked;
   // No file is ever replaced, so the log cannot go on after one that is unreadable.
   const File* const newest = history.logs.empty() ? nullptr : &history.logs.back();
   if (newest != nullptr && (!newest->header.has_source() || (newest->damage && newest->name.kind == FileName::Kind::log))) return {};
@@ -120,6 +148,7 @@ base::Status Writer::write(const Batch& batch) {
 }
 
 base::Status Writer::append(Batch batch) {
+  ASSERT(is_open_);
   ASSERT(position_.last != base::LogIndex());
   const base::WallTime now{batch.received_at()};
   if (log_ && batch.entries().empty() && !has_passed(std::chrono::seconds(1), position_.last_time, now)) {
@@ -127,9 +156,12 @@ base::Status Writer::append(Batch batch) {
     return {};
   }
   const bool is_new_file = !log_;
-  Header header = header_for(position_.last.next(), now);
-  header.set_previous_index(last_archived_.value());
-  base::Status written = is_new_file ? open_log(header) : base::Status();
+  base::Status written;
+  if (is_new_file) {
+    Header header = header_for(position_.last.next(), now);
+    header.set_previous_index(last_archived_.value());
+    written = open_log(header);
+  }
   // It shows until when the entries of this batch were not committed.
   if (written && unwritten_ && !batch.entries().empty()) written = write(*unwritten_);
   unwritten_.reset();
@@ -144,11 +176,17 @@ base::Status Writer::append(Batch batch) {
 }
 
 base::Status Writer::seal() {
+  ASSERT(is_open_);
   if (!log_ || !log_->first_entry_at) return {};
   const FileName sealed{FileName::Kind::log, log_->name.history, log_->name.index, log_->summary.last};
   base::Status done = log_->file.seal(log_->summary, to_text(sealed));
   log_.reset();
   return done;
+}
+
+base::Status Writer::seal_if_due(base::WallTime now) {
+  const bool is_due = log_ && log_->first_entry_at && has_passed(options_.file_time, *log_->first_entry_at, now);
+  return is_due ? seal() : base::Status();
 }
 
 // Afterwards no file is open.
@@ -161,6 +199,7 @@ base::Status Writer::end_log() {
 }
 
 base::Status Writer::skip_to(base::LogIndex index) {
+  ASSERT(is_open_);
   ASSERT(index > position_.last);
   if (base::Status ended = end_log(); !ended) return ended;
   position_.last = position_.base_needed_from = index;
@@ -169,6 +208,7 @@ base::Status Writer::skip_to(base::LogIndex index) {
 }
 
 base::Status Writer::begin_history(const LogSource& source) {
+  ASSERT(is_open_);
   if (base::Status dropped = drop_base(); !dropped) return dropped;
   if (base::Status ended = end_log(); !ended) return ended;
   const std::uint32_t number = position_.history + 1;
@@ -182,6 +222,7 @@ base::Status Writer::begin_history(const LogSource& source) {
 // --- bases ------------------------------------------------------------------------------------------
 
 base::Status Writer::begin_base(base::LogIndex index, const std::string& software, base::WallTime now) {
+  ASSERT(is_open_);
   base_.reset();
   Header header = header_for(index, now);
   header.set_software(software);
@@ -217,7 +258,7 @@ base::Status Writer::finish_base() {
   if (base::Status done = *exists ? drop_base() : base_->file.seal({}, name); !done) return done;
   base_.reset();
   if (header.index() >= position_.base.index()) position_.base = header;
-  return {};
+  return expire({header.created_at()});
 }
 
 base::Status Writer::drop_base() {
@@ -232,33 +273,23 @@ base::Status Writer::remove(const std::string& name) {
   return !removed && removed.error().code == base::Code::not_found ? base::Status() : removed;
 }
 
-base::Status Writer::tick(base::WallTime now) {
-  if (log_ && log_->first_entry_at && has_passed(options_.file_time, *log_->first_entry_at, now)) return seal();
-  return has_passed(options_.file_time, expired_at_, now) ? expire(now) : base::Status();
-}
-
 // Keeps the newest base that is older than the retention, and all that follows it.
 base::Status Writer::expire(base::WallTime now) {
-  expired_at_ = now;
   if (options_.retention == base::Duration()) return {};
+  const base::Result<std::vector<History>> histories = read_catalog(disk_);
+  if (!histories) return histories.error().code == base::Code::not_found ? base::Status() : base::fail(histories.error());
+  const File* const oldest_needed = newest_base_before({now.nanoseconds - options_.retention.count()}, *histories);
+  if (oldest_needed == nullptr) return {};
+  const FileName& kept = oldest_needed->name;
+  // The catalog omits log files that overlap others.
   const base::Result<std::vector<FileName>> names = list_files(disk_);
   if (!names) return base::fail(names.error());
-  std::optional<FileName> kept;
-  for (const FileName& name : *names) {
-    if (name.kind != FileName::Kind::base) continue;
-    const base::Result<File> base = read_file(disk_, name);
-    if (!base) return base::fail(base.error());
-    if (base->damage) continue;
-    if (base->header.created_at() > now.nanoseconds - options_.retention.count()) break;
-    kept = name;
-  }
-  if (!kept) return {};
   // The bases go first, so that a crash leaves no base whose log seems to be missing.
   for (const bool are_bases : {true, false}) {
     bool has_removed = false;
     for (const FileName& name : *names) {
-      const bool is_older = are_bases ? name.index < kept->index : name.kind == FileName::Kind::log && name.last <= kept->index;
-      const bool has_expired = name.history < kept->history || (name.history == kept->history && is_older);
+      const bool is_older = are_bases ? name.index < kept.index : name.kind == FileName::Kind::log && name.last <= kept.index;
+      const bool has_expired = name.history < kept.history || (name.history == kept.history && is_older);
       if (!has_expired || (name.kind == FileName::Kind::base) != are_bases) continue;
       if (base::Status removed = remove(to_text(name)); !removed) return removed;
       has_removed = true;

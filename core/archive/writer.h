@@ -63,12 +63,12 @@ class Writer {
   base::Status skip_to(base::LogIndex index);
   // Seals the open file if it has an entry.
   base::Status seal();
-  // Seals and expires what is due.
-  base::Status tick(base::WallTime now);
+  base::Status seal_if_due(base::WallTime now);
 
   // The first piece of a snapshot has its header. A new base replaces an unfinished one.
   base::Status begin_base(base::LogIndex index, const std::string& software, base::WallTime now);
   base::Status add_to_base(std::string piece);
+  // Then removes the files that have expired.
   base::Status finish_base();
   base::Status drop_base();
 
@@ -103,7 +103,6 @@ class Writer {
   std::optional<OpenLog> log_;
   std::optional<Batch> unwritten_;  // the newest batch, if it has no news
   std::optional<NewBase> base_;
-  base::WallTime expired_at_;
 };
 
 }  // namespace archive

@@ -96,11 +96,17 @@ class NamespaceTest(unittest.TestCase):
         last = archiver.metric('last_index')
         wait_until(lambda: any(int(path.name[-14:]) >= last for path in archiver.directory.glob('log-*-*-*')), 'the file to be sealed')
 
-        rclone = ('env', *(f'{name}={value}' for name, value in S3.items()), 'rclone', 'copy')
-        retry(lambda: command(*rclone, archiver.directory, 's3:archive', '--exclude', '{*.part,LOCK}', '--immutable'), 'the upload',
-              timeout=TIMEOUT, interval=1)
+        rclone = ('env', *(f'{name}={value}' for name, value in S3.items()), 'rclone')
+        upload = (archiver.directory, 's3:archive', '--exclude', '{*.part,LOCK}', '--immutable')
+        for base in archiver.directory.glob('base-*'):
+            os.utime(base, (0, 0))  # as old as that of an idle cluster
+        retry(lambda: command(*rclone, 'copy', *upload), 'the upload', timeout=TIMEOUT, interval=1)
+        command(*rclone, 'touch', 's3:archive/expired', '--timestamp', '2020-01-01T00:00:00')
+        command(*rclone, 'touch', 's3:archive/recent')
+        command(*rclone, 'sync', *upload, '--min-age', '8d')
         copy = self.folder / 'copy'
-        command(*rclone, 's3:archive', copy)
+        command(*rclone, 'copy', 's3:archive', copy)
+        self.assertEqual([(copy / name).exists() for name in ('expired', 'recent')], [False, True])
         command(LOCKSTEP, 'archive', 'verify', copy)
         # The first write creates the namespace, and the second marks it for deletion.
         found = requests_of(LOCKSTEP, copy, '--prefix', '/registry/namespaces/shop')

@@ -41,18 +41,22 @@ void archive_entry(archive::Writer& writer, std::int64_t seconds) {
   REQUIRE(writer.append(batch));
 }
 
+archive::LogSource archive_source(std::uint64_t cluster, std::uint64_t lineage) {
+  archive::LogSource source;
+  source.set_application("etcd");
+  source.set_cluster(cluster);
+  source.set_lineage(lineage);
+  return source;
+}
+
 }  // namespace
 
 TEST_CASE("an archive is written in version 1") {
   io::sim::Simulation sim(1);
   io::Disk& disk = sim.add_node("archiver").world().disk;
   archive::Writer writer(disk, {});
-  archive::LogSource source;
-  source.set_application("etcd");
-  source.set_cluster(0xab);
-  source.set_lineage(0xcd);
   REQUIRE(writer.open({kArchiveBegin}));
-  REQUIRE(writer.begin_history(source));
+  REQUIRE(writer.begin_history(archive_source(0xab, 0xcd)));
   archive_base(writer, 10, 0);
   archive_entry(writer, 1);
   archive_entry(writer, 2);
@@ -72,6 +76,36 @@ TEST_CASE("an archiver whose disk is full removes the files that have expired") 
   machine.disk_faults().is_full = true;
   CHECK_FALSE(archive::Writer(disk, {.retention = std::chrono::seconds(5)}).open({kArchiveBegin + 20 * kSecond}));
   CHECK(disk.list("").value() == std::vector<std::string>{"base-001-00000000000020", "log-001-00000000000021.part"});
+}
+
+TEST_CASE("a base from another archive makes no file expire") {
+  struct Case {
+    std::string_view name;
+    std::uint64_t cluster, lineage;
+    int history;
+    std::int64_t seconds;
+    bool replaces_ours;
+  };
+  constexpr Case cases[] = {
+      {"of the same history number", 0xff, 0xcd, 1, 12, false},
+      {"of another cluster", 0xff, 0xcd, 2, 12, false},
+      {"from before the end of our history", 0xab, 0xff, 2, 5, false},
+      {"the first of our own next history", 0xab, 0xff, 2, 12, true},
+  };
+  for (const Case& c : cases) {
+    CAPTURE(c.name);
+    io::sim::Simulation sim(1);
+    io::Disk& disk = sim.add_node("archiver").world().disk;
+    archive::Writer other(disk, {});
+    REQUIRE(other.open({kArchiveBegin}));
+    for (int i = 0; i < c.history; ++i) REQUIRE(other.begin_history(archive_source(c.cluster, c.lineage)));
+    archive_base(other, 900, c.seconds);
+    for (const auto& [name, bytes] : Pieces::read(read_golden(kArchive))) REQUIRE(write_file(disk, name, bytes));
+
+    REQUIRE(archive::Writer(disk, {.retention = std::chrono::seconds(5)}).open({kArchiveBegin + 100 * kSecond}));
+    CHECK_FALSE(disk.exists("base-001-00000000000010").value());
+    CHECK_EQ(disk.exists("base-001-00000000000020").value(), !c.replaces_ours);
+  }
 }
 
 TEST_CASE("an archive of version 1 is read") {

@@ -107,6 +107,7 @@ void LogApi::respond(rpc::UnaryCall& call, base::LogIndex first) {
   if (first > log.first_index() && first.previous() <= machine.applied()) {
     const base::Entry& previous = log.at(first.previous());
     response.set_previous_hash(entry_hash(previous.id.term, previous.bytes()));
+    context_.loop.budget().pay(io::Work::kilobyte, previous.bytes().size() / 1024);
   }
   if (first >= log.first_index()) add_entries(first, response);
   call.respond(response.SerializeAsString());
@@ -130,6 +131,7 @@ void LogApi::add_entries(base::LogIndex first, lockstep::records::FollowResponse
     served.set_is_amendment(gate != nullptr && replica::entry_amended_by(entry, *gate).has_value());
     bytes += entry.bytes().size() + kEntryOverheadBytes;
   }
+  context_.loop.budget().pay(io::Work::row_copied, static_cast<std::uint64_t>(response.entries_size()));
   context_.loop.budget().pay(io::Work::kilobyte, bytes / 1024);
 }
 

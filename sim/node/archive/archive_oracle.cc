@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
+#include "core/node/tracing/request_steps.h"
 #include "io/sim/simulation.h"
 
 namespace sim {
@@ -141,7 +142,7 @@ std::string ArchiveOracle::check_times(archive::ReplayHost& host, const std::vec
     ++counts_[point ? "archive_times_found" : "archive_times_refused"];
     if (!point) continue;
     const std::uint64_t index = point->index.value();
-    const std::string which = " (" + archive::time_text(time) + ", index " + std::to_string(index) + ")";
+    const std::string which = " (" + node::wall_time_text(time) + ", index " + std::to_string(index) + ")";
     if (committed_at_[index - 1] > time) return "a restore to a time has an entry that was committed later" + which;
     const base::WallTime promised = std::max(point->complete_until, {time.nanoseconds - archive::kTimeTolerance.count()});
     if (index < committed_at_.size() && committed_at_[index] < promised) return "a restore to a time lacks an earlier entry" + which;
