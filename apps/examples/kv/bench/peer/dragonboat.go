@@ -69,18 +69,24 @@ type node struct {
 	self    uint64
 }
 
-func start(dir string, self uint64, members map[uint64]string) *node {
+func start(dir string, self uint64, members map[uint64]string, onDisk bool) *node {
 	hostConfig := config.NodeHostConfig{NodeHostDir: dir, RaftAddress: members[self], RTTMillisecond: 100}
 	hostConfig.Expert.LogDBFactory = tan.Factory // Faster than the default, Pebble. It syncs every batch of entries.
 	// One Raft group needs one worker of each kind.
 	hostConfig.Expert.Engine = config.EngineConfig{ExecShards: 1, CommitShards: 1, ApplyShards: 1, SnapshotShards: 1, CloseShards: 1}
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	check(err)
-	create := func(_, _ uint64) sm.IConcurrentStateMachine { return &store{rows: map[string][]byte{}} }
-	check(host.StartConcurrentReplica(members, false, create, config.Config{
+	shardConfig := config.Config{
 		ShardID: shard, ReplicaID: self, HeartbeatRTT: 1, ElectionRTT: 10, CheckQuorum: true,
 		SnapshotEntries: 1_000_000, CompactionOverhead: 10_000,
-	}))
+	}
+	if onDisk {
+		create := func(_, _ uint64) sm.IOnDiskStateMachine { return &diskStore{dir: dir + "/store"} }
+		check(host.StartOnDiskReplica(members, false, create, shardConfig))
+	} else {
+		create := func(_, _ uint64) sm.IConcurrentStateMachine { return &store{rows: map[string][]byte{}} }
+		check(host.StartConcurrentReplica(members, false, create, shardConfig))
+	}
 	return &node{host, host.GetNoOPSession(shard), self}
 }
 

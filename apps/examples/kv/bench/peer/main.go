@@ -97,6 +97,7 @@ func main() {
 	dir := flag.String("data-dir", "", "data directory")
 	clientURL := flag.String("listen-client-urls", "", "one URL for gRPC, /readyz and /metrics")
 	cluster := flag.String("initial-cluster", "", "NAME=URL of each member, comma-separated, in the same order on all members")
+	onDisk := flag.Bool("on-disk", false, "keep the state in Pebble instead of a map")
 	for _, ignored := range []string{"advertise-client-urls", "listen-peer-urls", "initial-advertise-peer-urls", "log-level"} {
 		flag.String(ignored, "", "ignored")
 	}
@@ -114,7 +115,7 @@ func main() {
 		log.Fatal("--data-dir and --listen-client-urls are required, and --initial-cluster must contain --name")
 	}
 	debug.SetGCPercent(400) // Spend memory to save CPU.
-	node := start(*dir, self, members)
+	node := start(*dir, self, members, *onDisk)
 
 	// Fixed windows turn off bandwidth probes, and workers save the stack growth of a new goroutine per request.
 	server := grpc.NewServer(grpc.ForceServerCodec(rawCodec{}), grpc.NumStreamWorkers(256),
