@@ -150,6 +150,21 @@ TEST_CASE("only the file's size or an ordinary read shows the end of a file, and
   CHECK((!lost_mount && lost_mount.error().code == base::Code::io));
 }
 
+TEST_CASE("an error that the kernel reports during a large write counts as a failed sync") {
+  DiskFixture fixture;
+  const auto file = fixture.disk.open_page_file("pages", Open::create);
+  const std::string large(1U << 20U, 'x');
+  test_system().writeback_error = ENOSYS;
+  const base::Status unsupported = (*file)->write(0, base::as_bytes(large));
+  test_system().writeback_error = ENOSPC;
+  const base::Status lost = (*file)->write(0, base::as_bytes(large));
+  test_system().writeback_error = 0;
+
+  CHECK(unsupported);
+  CHECK((!lost && lost.error().code == base::Code::io));
+  CHECK_FALSE((*file)->sync());
+}
+
 TEST_CASE("after a failed write a log file stays failed, and other files live") {
   DiskFixture fixture;
   REQUIRE(fixture.disk.open_page_file("log", Open::create).has_value());

@@ -112,8 +112,10 @@ base::Status File::write(std::uint64_t offset, std::span<const std::byte> data) 
     if (count == 0) return base::fail(base::Code::io, "write " + path_ + ": no bytes were written");
     done += static_cast<std::size_t>(count);
   }
-  if (!fate_->skips()) writeback_.on_write(descriptor_.get(), data.size());
-  return {};
+  const int error_number = fate_->skips() ? 0 : writeback_.on_write_paced(descriptor_.get(), data.size());
+  if (error_number == 0) return {};
+  // Never `no_space`, after which the caller would try again.
+  return base::fail(base::Code::io, fate_->settle(error_number, "sync " + path_).error().detail);
 }
 
 base::Status File::truncate(std::uint64_t size) {

@@ -1,6 +1,7 @@
 #include "io/real/test_system.h"
 
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <sys/epoll.h>
@@ -36,6 +37,12 @@ int fsync(int fd) {
   struct stat status {};
   if (::fstat(fd, &status) == 0) io::real::test_system().synced.push_back(status.st_ino);
   return static_cast<int>(::syscall(SYS_fsync, fd));
+}
+
+int sync_file_range(int fd, off64_t offset, off64_t size, unsigned flags) {
+  if (io::real::test_system().writeback_error == 0) return static_cast<int>(::syscall(SYS_sync_file_range, fd, offset, size, flags));
+  errno = io::real::test_system().writeback_error;
+  return -1;
 }
 
 // These have names of their own, because the headers may define the library's inline.

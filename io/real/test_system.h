@@ -13,6 +13,7 @@ struct TestSystem {
   bool has_epoll_watches = true;
   bool has_nowait_bug = false;         // preadv2() returns 0, as it may on Linux 5.9 and 5.10
   int read_error = 0;                  // of pread()
+  int writeback_error = 0;             // of sync_file_range()
   std::vector<ino_t> synced;           // the files passed to fsync()
   std::vector<std::string> addresses;  // of the host `several.test`
 };
