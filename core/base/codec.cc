@@ -1,6 +1,8 @@
 #include "core/base/codec.h"
 
 #include <array>
+#include <bit>
+#include <cstring>
 
 #include "core/base/assert.h"
 
@@ -34,6 +36,11 @@ std::string_view ByteReader::raw(std::size_t size) {
 
 std::uint64_t ByteReader::fixed(int width) {
   std::uint64_t value = 0;
+  if (std::endian::native == std::endian::little && rest_.size() >= sizeof value) {  // one load instead of a loop
+    std::memcpy(&value, rest_.data(), sizeof value);
+    rest_.remove_prefix(static_cast<std::size_t>(width));
+    return value & (UINT64_MAX >> (64 - 8 * width));
+  }
   int shift = 0;
   for (const char c : raw(static_cast<std::size_t>(width))) {
     value |= std::uint64_t{static_cast<unsigned char>(c)} << shift;

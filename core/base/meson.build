@@ -1,10 +1,11 @@
 # Everything that depends on this library gets the flag. It is one word, because pkg-config and CMake reorder and merge words.
 inline_namespace_flag = '-includecore/base/inline_namespace.h'
 base_deps = [xxhash_dep, declare_dependency(compile_args: inline_namespace_flag)]
-base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
-base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: base_deps)
+base_sources = files('assert.cc', 'byte_size.cc', 'codec.cc', 'crc32c.cc', 'hash.cc', 'ids.cc', 'key_block.cc', 'key_map.cc', 'key_sorter.cc',
+  'log_text.cc', 'mark.cc', 'pem_text.cc', 'result.cc', 'text.cc', 'url.cc', 'utf8.cc')
+base_lib = static_library('lockstep_base', base_sources, kwargs: library_settings, dependencies: [base_deps, absl_btree_dep])
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: base_deps)
 
-test('base', executable('base_test', 'byte_size_test.cc', 'codec_test.cc', 'crc32c_test.cc', 'hash_test.cc', 'ids_test.cc', 'intrusive_list_test.cc', 'log_text_test.cc', 'mark_test.cc', 'pem_text_test.cc', 'release_test.cc', 'text_test.cc', 'url_test.cc', 'utf8_test.cc', 'varint_test.cc',
+test('base', executable('base_test', 'byte_size_test.cc', 'codec_test.cc', 'crc32c_test.cc', 'hash_test.cc', 'ids_test.cc', 'intrusive_list_test.cc', 'key_map_test.cc', 'log_text_test.cc', 'mark_test.cc', 'pem_text_test.cc', 'release_test.cc', 'text_test.cc', 'url_test.cc', 'utf8_test.cc', 'varint_test.cc',
   implicit_include_directories: false,
-  dependencies: [base_dep, test_dep]))
+  dependencies: [base_dep, absl_btree_dep, test_dep]))

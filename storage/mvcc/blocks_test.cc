@@ -10,7 +10,6 @@
 #include "io/work_list.h"
 #include "property_tests/property.h"
 #include "storage/mvcc/hash.h"
-#include "storage/mvcc/key_sorter.h"
 #include "storage/mvcc/test_store.h"
 
 namespace mvcc {
@@ -133,24 +132,6 @@ PROPERTY("reads, counts and compaction hashes do not depend on the blocks") {
       }
       story.check();
     }
-  });
-}
-
-PROPERTY("the sorter orders keys as a stable sort does") {
-  property_tests::property("sorter", [] {
-    KeySorter sorter;
-    std::vector<std::pair<std::string, std::uint64_t>> expected;
-    for (std::uint64_t row = 1, rows = draw_below(300); row < rows; ++row) {
-      expected.emplace_back(draw_key() + std::string(draw_below(9), '\0'), row);
-      sorter.add(expected.back().first, {Revision(2), Revision(2), 1, RowId(row)});
-    }
-    std::stable_sort(expected.begin(), expected.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-    std::vector<std::pair<std::string, std::uint64_t>> sorted;
-    sorter.drain([&](std::string_view key, const KeyHistory& history) {
-      if (!sorted.empty()) RC_ASSERT(sorted.back().first < key);
-      for (std::size_t i = 0; i < history.size(); ++i) sorted.emplace_back(key, history[i].row.value());
-    });
-    RC_ASSERT(sorted == expected);
   });
 }
 

@@ -41,14 +41,14 @@ KeyLeaf::Slot KeyLeaf::unpack(std::string_view bytes) {
 }
 
 std::optional<KeyVersion> KeyLeaf::find(std::string_view key, Revision at) const {
-  const KeyBlock::Place place = block_.locate(key);
+  const base::KeyBlock::Place place = block_.locate(key);
   if (!place.is_found) return std::nullopt;
   const auto copy = [](const KeyVersion* version) { return version == nullptr ? std::nullopt : std::optional(*version); };
   const Slot slot = unpack(block_.value(place));
   return slot.history == 0 ? copy(KeyHistory(slot.only).live_at(at)) : copy(histories_[slot.history - 1].live_at(at));
 }
 
-KeyHistory& KeyLeaf::history_at(const KeyBlock::Place& place) {
+KeyHistory& KeyLeaf::history_at(const base::KeyBlock::Place& place) {
   ASSERT(place.is_found);
   const Slot slot = unpack(block_.value(place));
   if (slot.history != 0) return histories_[slot.history - 1];
@@ -58,7 +58,7 @@ KeyHistory& KeyLeaf::history_at(const KeyBlock::Place& place) {
 }
 
 KeyVersion KeyLeaf::put(std::string_view key, Revision revision, RowId row) {
-  const KeyBlock::Place place = block_.locate(key);
+  const base::KeyBlock::Place place = block_.locate(key);
   KeyVersion next{revision, revision, 1, row};
   if (place.is_found) {
     KeyHistory& history = history_at(place);
@@ -85,7 +85,7 @@ void KeyLeaf::erase(std::string_view key, Revision revision, RowId row) {
 }
 
 void KeyLeaf::append(std::string_view key, const KeyVersion& version) {
-  const KeyBlock::Place place = block_.locate(key);
+  const base::KeyBlock::Place place = block_.locate(key);
   if (place.is_found) {
     KeyHistory& history = history_at(place);
     if (!history.newest().is_tombstone()) --live_key_count_;
@@ -100,7 +100,7 @@ void KeyLeaf::append(std::string_view key, const KeyVersion& version) {
 }
 
 void KeyLeaf::undo(std::string_view key, RowId row) {
-  const KeyBlock::Place place = block_.locate(key);
+  const base::KeyBlock::Place place = block_.locate(key);
   ASSERT(place.is_found);
   const Slot slot = unpack(block_.value(place));
   KeyHistory only(slot.only);

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/mvcc/key_block.h"
+#include "core/base/key_block.h"
 #include "storage/mvcc/key_history.h"
 
 namespace mvcc {
@@ -52,9 +52,9 @@ class KeyLeaf {
   class PackedSlot;
   static Slot unpack(std::string_view bytes);
   // Gives the key a KeyHistory if it has none yet.
-  KeyHistory& history_at(const KeyBlock::Place& place);
+  KeyHistory& history_at(const base::KeyBlock::Place& place);
 
-  KeyBlock block_;
+  base::KeyBlock block_;
   std::vector<KeyHistory> histories_;
   std::uint32_t key_count_ = 0;
   std::uint32_t live_key_count_ = 0;
@@ -69,7 +69,7 @@ class KeyLeaf::Builder {
   void add(std::string_view key, KeyHistory history);
   const KeyLeaf& leaf() const { return leaf_; }
   // The shortest string above the last key that was added, and not above `next`.
-  std::string separator(std::string_view next) const { return std::string(next.substr(0, common_prefix_size(last_key_, next) + 1)); }
+  std::string separator(std::string_view next) const { return std::string(next.substr(0, base::common_prefix_size(last_key_, next) + 1)); }
   // Afterwards the builder starts another leaf.
   KeyLeaf finish();
 
@@ -80,7 +80,7 @@ class KeyLeaf::Builder {
 
 template <typename Visit>
 bool KeyLeaf::for_each(std::string_view from, const Visit& visit) const {
-  for (KeyBlock::Cursor cursor(block_, from); cursor.next();) {
+  for (base::KeyBlock::Cursor cursor(block_, from); cursor.next();) {
     const Slot slot = unpack(cursor.value());
     if (!(slot.history == 0 ? visit(cursor.key(), KeyHistory(slot.only)) : visit(cursor.key(), histories_[slot.history - 1]))) return false;
   }
@@ -89,7 +89,7 @@ bool KeyLeaf::for_each(std::string_view from, const Visit& visit) const {
 
 template <typename Take>
 void KeyLeaf::drain(const Take& take) {
-  for (KeyBlock::Cursor cursor(block_, {}); cursor.next();) {
+  for (base::KeyBlock::Cursor cursor(block_, {}); cursor.next();) {
     const Slot slot = unpack(cursor.value());
     take(cursor.key(), slot.history == 0 ? KeyHistory(slot.only) : std::move(histories_[slot.history - 1]));
   }

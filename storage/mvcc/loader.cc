@@ -1,14 +1,41 @@
 #include "storage/mvcc/loader.h"
 
+#include <array>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/varint.h"
 #include "storage/mvcc/compacted_row.h"
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/rows.h"
 
 namespace mvcc {
+
+namespace {
+
+using SortedVersion = std::array<char, 4 * base::kVarintBytesMax>;
+
+// The view is into `bytes`.
+std::string_view encode_for_sorting(const KeyVersion& version, SortedVersion& bytes) {
+  char* end = base::put_varint(bytes.data(), version.modified.value());
+  end = base::put_varint(end, version.modified.value() - version.created.value());
+  end = base::put_varint(base::put_varint(end, version.version), version.row.value());
+  return {bytes.data(), static_cast<std::size_t>(end - bytes.data())};
+}
+
+KeyVersion decode_sorted(std::string_view bytes) {
+  const char* at = bytes.data();
+  KeyVersion version;
+  version.modified = Revision(base::read_varint(at));
+  version.created = Revision(version.modified.value() - base::read_varint(at));
+  version.version = base::read_varint(at);
+  version.row = RowId(base::read_varint(at));
+  return version;
+}
+
+}  // namespace
 
 void Loader::refuse(const sqlite::RowView& row, std::string_view what) {
   status_ = base::fail(base::Code::damaged, "row " + std::to_string(row.id) + " of the bucket `key`: " + std::string(what));
@@ -50,7 +77,8 @@ void Loader::add(const sqlite::RowView& row, const Record& record) {
     return refuse(row, "a tombstone holds a value");
   }
   checksums_.add(row);
-  versions_.add(record.key, version);
+  SortedVersion bytes;
+  versions_.add(record.key, encode_for_sorting(version, bytes));
   current_ = main;
   last_sub_ = sub_of(row);
   last_row_ = RowId(row.id);
@@ -63,7 +91,11 @@ base::Result<Loaded> Loader::take() {
                                                ", but its rows end at " + base::to_text(current_));
   }
   KeyIndex::Builder index(block_size_);
-  versions_.drain([&](std::string_view key, KeyHistory history) { index.add(key, std::move(history)); });
+  versions_.drain([&](std::string_view key, std::span<const std::string_view> versions) {
+    KeyHistory history;
+    for (const std::string_view version : versions) history.push(decode_sorted(version));
+    index.add(key, std::move(history));
+  });
   return Loaded{index.finish(), std::move(checksums_), current_, last_row_, compacted_};
 }
 

@@ -10,7 +10,7 @@
 
 #include "core/base/result.h"
 #include "storage/mvcc/key_index.h"
-#include "storage/mvcc/key_sorter.h"
+#include "core/base/key_sorter.h"
 #include "storage/mvcc/record.h"
 #include "storage/mvcc/row_checksums.h"
 #include "storage/sqlite/backend.h"
@@ -44,7 +44,7 @@ class Loader {
   void refuse(const sqlite::RowView& row, std::string_view what);
 
   std::size_t block_size_;
-  KeySorter versions_;
+  base::KeySorter versions_;
   RowChecksums checksums_;
   Revision current_ = kEmptyStoreRevision;
   SubRevision last_sub_;

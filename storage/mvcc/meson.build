@@ -1,6 +1,6 @@
 mvcc_deps = [sqlite_backend_dep, base_dep, api_dep, absl_btree_dep]
-mvcc_lib = static_library('lockstep_mvcc', files('compaction.cc', 'hash.cc', 'history_scan.cc', 'key_block.cc', 'key_history.cc', 'key_index.cc',
-    'key_leaf.cc', 'key_sorter.cc', 'loader.cc', 'quick_hash.cc', 'range_count.cc', 'record.cc', 'row_checksums.cc', 'row_runs.cc', 'store.cc'),
+mvcc_lib = static_library('lockstep_mvcc', files('compaction.cc', 'hash.cc', 'history_scan.cc', 'key_history.cc', 'key_index.cc',
+    'key_leaf.cc', 'loader.cc', 'quick_hash.cc', 'range_count.cc', 'record.cc', 'row_checksums.cc', 'row_runs.cc', 'store.cc'),
   kwargs: library_settings, dependencies: mvcc_deps)
 mvcc_dep = declare_dependency(link_with: mvcc_lib, include_directories: root_inc, dependencies: mvcc_deps)
 

@@ -1,4 +1,4 @@
-// storage/mvcc/key_block.h: a few sorted keys with short values, prefix-compressed in one allocation.
+// core/base/key_block.h: a few sorted keys with short values, prefix-compressed in one allocation.
 //
 // An entry is: bytes shared with the previous key (varint), size of the rest (varint), size of the value (one byte), the rest, the value.
 // The shared prefix is always the longest possible, so a search skips most entries without looking at their keys.
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace mvcc {
+namespace base {
 
 std::size_t common_prefix_size(std::string_view a, std::string_view b);
 
@@ -47,7 +47,7 @@ class KeyBlock {
   void erase(const Place& place);
   // Requires: locate(key) returned `place`, and did not find the key.
   void insert(const Place& place, std::string_view key, std::string_view value);
-  // Requires: `last` is the block's last key, or empty, and is below `key`. Call shrink() after the last one.
+  // Requires: `last` is the block's last key and is below `key`, or both it and the block are empty. Call shrink() after the last one.
   void append(std::string_view last, std::string_view key, std::string_view value);
   void shrink() { bytes_.shrink_to_fit(); }
 
@@ -67,4 +67,4 @@ class KeyBlock {
   std::vector<char> bytes_;
 };
 
-}  // namespace mvcc
+}  // namespace base

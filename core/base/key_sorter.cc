@@ -1,4 +1,4 @@
-#include "storage/mvcc/key_sorter.h"
+#include "core/base/key_sorter.h"
 
 #include <algorithm>
 #include <array>
@@ -8,28 +8,22 @@
 #include <span>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace mvcc {
+namespace base {
 
 namespace {
 
-// A record is: the size of the key, the key, the size of the rest (one byte), and the version's four numbers. All numbers are varints.
+// A record is: the size of the key (varint), the key, the size of the value (one byte), and the value.
 std::string_view key_of_record(const char* record) {
-  const std::size_t size = base::read_varint(record);
+  const std::size_t size = read_varint(record);
   return {record, size};
 }
 
-const char* record_after(std::string_view key) { return key.data() + key.size() + 1 + key.data()[key.size()]; }
-
-KeyVersion version_after(std::string_view key) {
-  const char* at = key.data() + key.size() + 1;
-  KeyVersion version;
-  version.modified = Revision(base::read_varint(at));
-  version.created = Revision(version.modified.value() - base::read_varint(at));
-  version.version = base::read_varint(at);
-  version.row = RowId(base::read_varint(at));
-  return version;
+std::string_view value_after(std::string_view key) {
+  const char* const size = key.data() + key.size();
+  return {size + 1, static_cast<std::uint8_t>(*size)};
 }
 
 constexpr std::size_t kDigitCount = 7;
@@ -67,9 +61,9 @@ class RadixSort {
       } else if (group.items.size() > 1 && (first & 0xffU) > kDigitCount) {
         advance(group);
       } else {
-        KeyHistory history;
-        for (const Item& item : group.items) history.push(version_after(key_of_record(item.record)));
-        take(key_of_record(group.items.front().record), std::move(history));
+        values_.clear();
+        for (const Item& item : group.items) values_.push_back(value_after(key_of_record(item.record)));
+        take(key_of_record(group.items.front().record), values_);
       }
     }
   }
@@ -129,25 +123,22 @@ class RadixSort {
 
   std::vector<Group> groups_;  // that remain, the one with the lowest keys last
   std::vector<Item> copy_;
+  std::vector<std::string_view> values_;  // of one key
 };
 
 }  // namespace
 
-void KeySorter::add(std::string_view key, const KeyVersion& version) {
+void KeySorter::add(std::string_view key, std::string_view value) {
   constexpr std::size_t kChunkBytesMax = 64U << 20U;
-  std::array<char, 1 + 4 * base::kVarintBytesMax> rest{};
-  char* end = base::put_varint(rest.data() + 1, version.modified.value());
-  end = base::put_varint(end, version.modified.value() - version.created.value());
-  end = base::put_varint(base::put_varint(end, version.version), version.row.value());
-  const auto rest_size = static_cast<std::size_t>(end - rest.data());
-  rest[0] = static_cast<char>(rest_size - 1);
-  const std::size_t size_max = base::kVarintBytesMax + key.size() + rest_size;
+  ASSERT(value.size() <= UINT8_MAX);
+  const std::size_t size_max = kVarintBytesMax + key.size() + 1 + value.size();
   if (chunks_.empty() || chunks_.back().capacity() - chunks_.back().size() < size_max) {
     const std::size_t doubled = chunks_.empty() ? 4096 : std::min(2 * chunks_.back().capacity(), kChunkBytesMax);
     chunks_.emplace_back().reserve(std::max(size_max, doubled));
   }
-  base::append_varint(chunks_.back(), key.size());
-  chunks_.back().append(key).append(rest.data(), rest_size);
+  append_varint(chunks_.back(), key.size());
+  chunks_.back().append(key).push_back(static_cast<char>(value.size()));
+  chunks_.back().append(value);
   ++count_;
 }
 
@@ -159,10 +150,11 @@ void KeySorter::drain(const Take& take) {
     for (const char* record = chunk.data(); record != chunk.data() + chunk.size();) {
       const std::string_view key = key_of_record(record);
       items.push_back({digits_of(key), record});
-      record = record_after(key);
+      const std::string_view value = value_after(key);
+      record = value.data() + value.size();
     }
   }
   if (!items.empty()) RadixSort().run(items, take);
 }
 
-}  // namespace mvcc
+}  // namespace base

@@ -1,4 +1,4 @@
-#include "storage/mvcc/key_block.h"
+#include "core/base/key_block.h"
 
 #include <algorithm>
 #include <array>
@@ -8,16 +8,16 @@
 #include "core/base/assert.h"
 #include "core/base/varint.h"
 
-namespace mvcc {
+namespace base {
 
 namespace {
 
-constexpr std::size_t kHeadBytesMax = 2 * base::kVarintBytesMax + 1;
+constexpr std::size_t kHeadBytesMax = 2 * kVarintBytesMax + 1;
 
 // Writes the three sizes that start an entry, and returns their end.
 char* put_head(char* out, std::size_t shared, std::size_t rest_size, std::size_t value_size) {
   ASSERT(value_size <= UINT8_MAX);
-  out = base::put_varint(base::put_varint(out, shared), rest_size);
+  out = put_varint(put_varint(out, shared), rest_size);
   *out = static_cast<char>(value_size);
   return out + 1;
 }
@@ -46,8 +46,8 @@ std::size_t common_prefix_size(std::string_view a, std::string_view b) {
 
 [[gnu::always_inline]] inline KeyBlock::Entry KeyBlock::entry_at(std::size_t offset) const {
   const char* at = bytes_.data() + offset;
-  const std::size_t shared = base::read_varint(at);
-  const std::size_t rest_size = base::read_varint(at);
+  const std::size_t shared = read_varint(at);
+  const std::size_t rest_size = read_varint(at);
   const std::size_t value_size = static_cast<std::uint8_t>(*at++);
   return {shared, {at, rest_size}, {at + rest_size, value_size}, static_cast<std::size_t>(at - bytes_.data()) + rest_size + value_size};
 }
@@ -70,6 +70,12 @@ bool KeyBlock::Cursor::next() {
 KeyBlock::Place KeyBlock::locate(std::string_view key) const {
   std::size_t matched = 0;  // with the previous entry, which is below `key`
   for (std::size_t offset = 0; offset < bytes_.size();) {
+    // Most entries share more with the previous one than `key` does, and have sizes of one byte.
+    const auto* const head = reinterpret_cast<const std::uint8_t*>(bytes_.data() + offset);
+    if (head[0] > matched && (head[0] | head[1]) < 0x80U) {
+      offset += std::size_t{3} + head[1] + head[2];
+      continue;
+    }
     const Entry entry = entry_at(offset);
     if (entry.shared < matched) return {offset, matched, entry.shared, false};
     if (entry.shared == matched) {
@@ -121,8 +127,8 @@ void KeyBlock::insert(const Place& place, std::string_view key, std::string_view
 void KeyBlock::append(std::string_view last, std::string_view key, std::string_view value) {
   constexpr std::size_t kUsualBytes = 2048;
   const std::size_t shared = common_prefix_size(last, key);
-  ASSERT(shared < key.size() && (shared == last.size() || std::char_traits<char>::lt(last[shared], key[shared])));
   const std::size_t offset = bytes_.size();
+  ASSERT(offset == 0 || (shared < key.size() && (shared == last.size() || std::char_traits<char>::lt(last[shared], key[shared]))));
   if (offset == 0) bytes_.reserve(kUsualBytes);
   bytes_.resize(offset + kHeadBytesMax + key.size() - shared + value.size());
   char* end = put_head(bytes_.data() + offset, shared, key.size() - shared, value.size());
@@ -144,4 +150,4 @@ void KeyBlock::splice(std::size_t begin, std::size_t end, std::initializer_list<
   bytes_.resize(total);
 }
 
-}  // namespace mvcc
+}  // namespace base

@@ -1,0 +1,81 @@
+// core/base/key_map.h: an ordered map from keys to short values, which needs a few bytes for each key.
+//
+// It is a B-tree of prefix-compressed blocks. So a search touches little memory, also in a map of millions of keys.
+#pragma once
+
+#include <absl/container/btree_map.h>
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/key_block.h"
+
+namespace base {
+
+class KeyMap {
+ public:
+  class Builder;
+
+  // Requires: block_keys_max >= 2.
+  explicit KeyMap(std::size_t block_keys_max = 32) : block_keys_max_(block_keys_max) { blocks_.try_emplace({}); }
+
+  std::size_t size() const { return size_; }
+  std::size_t block_count() const { return blocks_.size(); }
+  // The view is valid until the map changes.
+  std::optional<std::string_view> find(std::string_view key) const;
+  std::optional<std::string> first_at_or_after(std::string_view key) const;
+  std::optional<std::string> first_after(std::string_view key) const;
+  // nullopt: before the end.
+  std::optional<std::string> last_before(std::optional<std::string_view> key) const;
+
+  // Stores `make(old value or nullopt)`, which has at most 255 bytes and is no view into the map.
+  template <typename Make>
+  void update(std::string_view key, const Make& make) {
+    const auto block = block_of(key);
+    const KeyBlock::Place place = block->second.keys.locate(key);
+    if (place.is_found) return block->second.keys.replace(place, make(std::optional(block->second.keys.value(place))));
+    insert(block, place, key, make(std::optional<std::string_view>()));
+  }
+  // Returns whether the key existed.
+  bool erase(std::string_view key);
+
+ private:
+  struct Block {
+    KeyBlock keys;
+    std::size_t count = 0;
+  };
+  // By the lowest key that a block may hold. The first has the empty string, and is the only one that may be empty.
+  using Blocks = absl::btree_map<std::string, Block, std::less<>>;
+
+  Blocks::iterator block_of(std::string_view key) { return --blocks_.upper_bound(key); }
+  Blocks::const_iterator block_of(std::string_view key) const { return --blocks_.upper_bound(key); }
+  bool fits(std::size_t count, std::size_t bytes) const;
+  void insert(Blocks::iterator block, const KeyBlock::Place& place, std::string_view key, std::string_view value);
+  void split(Blocks::iterator block);
+  bool merge_with_next_if_small(Blocks::iterator block);
+  std::optional<std::string> first_from(std::string_view key, bool may_be_equal) const;
+
+  std::size_t block_keys_max_;
+  Blocks blocks_;
+  std::size_t size_ = 0;
+};
+
+// Fills a map without searching.
+class KeyMap::Builder {
+ public:
+  // Requires: the map is empty, and is not used before finish().
+  explicit Builder(KeyMap& map);
+  // In ascending order of the keys.
+  void add(std::string_view key, std::string_view value);
+  void finish();
+
+ private:
+  KeyMap& map_;
+  Blocks::iterator block_;  // the last one
+  std::string last_key_;    // of that block
+};
+
+}  // namespace base
