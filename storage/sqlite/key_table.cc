@@ -51,6 +51,7 @@ base::Result<base::Hash128> KeyTable::load(std::uint64_t page_count, RowVisitor&
 
 base::Status KeyTable::put(const RowView& row, bool may_use_volume) {
   if (row.id <= last_id_) {
+    if (base::Status inserted = insert_appended(); !inserted) return inserted;
     if (const auto erased = erase(row.id); !erased) return base::fail(erased.error());
   }
   last_id_ = std::max(last_id_, row.id);
@@ -99,7 +100,10 @@ base::Status KeyTable::put_reference(const RowView& row, std::string_view bulk, 
 }
 
 base::Result<std::optional<base::Hash128>> KeyTable::erase(std::uint64_t id) {
-  if (base::Status inserted = insert_appended(); !inserted) return base::fail(inserted.error());
+  if (id > last_id_) return std::nullopt;  // such as a row that was put and deleted within one batch
+  if (!appended_.empty() && id >= appended_.front().id) {
+    if (base::Status inserted = insert_appended(); !inserted) return base::fail(inserted.error());
+  }
   const base::Result<bool> found = select_.bind(1, static_cast<std::int64_t>(id)).step();
   if (!found) return base::fail(found.error());
   if (!*found) return std::nullopt;

@@ -55,7 +55,7 @@ class KeyTable {
   Volumes volumes_;
   ValueReader values_;
   std::uint64_t last_id_ = 0;      // there is no row above it
-  std::vector<RowView> appended_;  // not inserted yet
+  std::vector<RowView> appended_;  // not inserted yet; in the order of their IDs
   std::string reference_;          // as it is bound
 };
 

@@ -1,4 +1,4 @@
-sqlite_backend_deps = [io_dep, base_dep, sqlite_dep, threads_dep]
+sqlite_backend_deps = [io_dep, base_dep, sqlite_dep, threads_dep, absl_btree_dep]
 sqlite_backend_sources = files('backend.cc', 'cold_rows.cc', 'connection.cc', 'directory.cc', 'file_format.cc', 'files.cc', 'jobs.cc', 'key_table.cc', 'page.cc', 'page_source.cc',
   'reader.cc', 'receiver.cc', 'recent_rows.cc', 'space_guard.cc', 'row_reader.cc', 'salvage.cc', 'schema.cc', 'scrub.cc', 'shm.cc', 'snapshot_builder.cc', 'snapshot_format.cc',
   'snapshot_reader.cc', 'sources.cc', 'store_walk.cc', 'tail.cc', 'value_reader.cc', 'vfs.cc', 'volume_format.cc', 'volumes.cc', 'writer.cc')

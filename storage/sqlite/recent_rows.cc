@@ -1,5 +1,7 @@
 #include "storage/sqlite/recent_rows.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 
 namespace sqlite {
@@ -20,11 +22,12 @@ void RecentRows::keep(const RowView& row) {
   const std::uint64_t bytes = bytes_ - place.value.size() + row.value.size();
   if (place.seen_in == turn_ || bytes > bytes_max_) return;
   bytes_ = bytes;
+  highest_id_ = std::max(highest_id_, row.id);
   place = Place{true, 0, row.id, row.main, row.sub, std::string(row.value)};
 }
 
 void RecentRows::forget(std::uint64_t id) {
-  if (places_.empty()) return;
+  if (places_.empty() || id > highest_id_) return;  // saves a cache miss for each new row
   Place& place = places_[id % place_count_];
   if (place.id == id) place.is_taken = false;
 }

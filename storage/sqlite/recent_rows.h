@@ -45,7 +45,8 @@ class RecentRows {
   const std::uint64_t bytes_max_;  // of values
   std::uint64_t bytes_ = 0;
   std::uint64_t turn_ = 1;
-  std::vector<Place> places_;  // allocated for the first row
+  std::uint64_t highest_id_ = 0;  // that was ever cached
+  std::vector<Place> places_;     // allocated for the first row
 };
 
 }  // namespace sqlite

@@ -92,8 +92,8 @@ void Tail::record(Change change) {
   open_->bytes += bytes_of(change);
   Rows& of_bucket = rows(change.row.bucket);
   // New rows of `key` come in order, at the end.
-  const auto [at, is_new] = of_bucket.try_emplace(change.row.id);
-  Newest& newest = at->second;
+  Newest& newest = of_bucket.try_emplace(of_bucket.end(), change.row.id)->second;
+  const bool is_new = newest.change == nullptr;
   // A discard must reach the store: only there is the hash of the row that goes.
   if (!is_new && newest.batch == open_ordinal_ && newest.change->kind != ChangeKind::discard) {
     bytes_ -= bytes_of(*newest.change);
@@ -132,7 +132,8 @@ bool Tail::forget_some(std::uint64_t changes_max) {
     if (changes_max-- == 0) return false;
     const Change& change = changes[forgotten_];
     Rows& of_bucket = rows(change.row.bucket);
-    const auto found = of_bucket.find(change.row.id);
+    const bool is_first = !of_bucket.empty() && of_bucket.begin()->first == change.row.id;  // as most new rows are
+    const auto found = is_first ? of_bucket.begin() : of_bucket.find(change.row.id);
     if (found != of_bucket.end() && found->second.change == &change) of_bucket.erase(found);
   }
   return true;

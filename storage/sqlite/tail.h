@@ -8,10 +8,11 @@
 //                       newest                              oldest
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <array>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 
 #include "core/base/hash.h"
@@ -86,7 +87,7 @@ class Tail {
     Change* change = nullptr;
     std::uint64_t batch = 0;  // its ordinal; open_ordinal_ for the open one
   };
-  using Rows = std::map<std::uint64_t, Newest>;
+  using Rows = absl::btree_map<std::uint64_t, Newest>;
 
   Rows& rows(Bucket bucket) { return rows_[static_cast<std::size_t>(bucket)]; }
   const Rows& rows(Bucket bucket) const { return rows_[static_cast<std::size_t>(bucket)]; }
