@@ -17,7 +17,7 @@ class RowSorter {
  public:
   static base::Result<RowSorter> create();
 
-  // Of two rows with the same table and key, the one with the higher ID counts (docs/formats/service.md).
+  // Of the rows with the same table and key, the one with the highest ID counts (docs/formats/service.md).
   base::Status add(std::uint64_t id, const service::RowParts& row);
   // Call it once, after the last add(). The views last until `visit` returns, and its first error ends the work.
   base::Status for_each(const std::function<base::Status(const service::RowParts&)>& visit);

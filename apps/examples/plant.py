@@ -47,8 +47,8 @@ SWITCHED = {
     'snapshot-wakes-none': ('core/service/machine.cc', 'if (listener_ != nullptr) listener_->on_all_changed();',
                             'if (!BUG && listener_ != nullptr) listener_->on_all_changed();'),
     # Erasing a key leaves its garbage row, so the key returns after a restart.
-    'garbage-stays': ('core/service/tables.cc', 'if (garbage_.erase(change.before.previous) > 0)',
-                      'if ((change.is_put || !BUG) && garbage_.erase(change.before.previous) > 0)'),
+    'garbage-stays': ('core/service/tables.cc', 'if (change.after.contains(id)) {',
+                      'if (change.after.contains(id) || (BUG && was_garbage && !change.is_put())) {'),
     # A read does not wait for a read index.
     'no-read-index': ('core/service/read_call.cc', '  begin_waiting();', '  BUG ? on_read_allowed() : begin_waiting();'),
     # The changes of a handler that fails are kept. No handler of the queue fails after a change.

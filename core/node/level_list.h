@@ -24,8 +24,9 @@ enum class Level : std::uint32_t {
   canonical_bytes = 12,   // services sort the fields of stored messages, and calls have fingerprints (docs/formats/service.md)
   outboxes = 13,          // the result of a service's outbox request
   crashes = 14,           // a service's cluster can skip an entry whose handler has crashed, and disable that handler
+  superseded_rows = 15,   // the store of a service keeps several superseded rows of a key
 };
-inline constexpr Level kNewestLevel = Level::crashes;
+inline constexpr Level kNewestLevel = Level::superseded_rows;
 static_assert(Level::first == kFirstLevel);
 
 }  // namespace node

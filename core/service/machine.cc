@@ -96,6 +96,7 @@ void Machine::commit(std::uint16_t method) {
 
 base::Status Machine::execute(const Command& command, std::string_view caller, std::string& answer) {
   schema_.definition().field_order = members().level() >= node::Level::canonical_bytes ? FieldOrder::by_number : FieldOrder::unknown_last;
+  if (members().level() >= node::Level::superseded_rows) store().tables().allow_several_garbage_rows();
   Transaction rows(schema_, store().tables(), world_.loop.budget());
   Sessions sessions(schema_, rows, caller, header().now);
   std::uint16_t method = ChangeHistory::kNoMethod;

@@ -25,7 +25,7 @@ features_proto = custom_target('features_proto', input: 'features.proto', output
 features_dep = declare_dependency(sources: features_proto[1], include_directories: '.',
   link_with: static_library('features', features_proto, dependencies: protobuf_dep, build_by_default: false))
 
-test('service', executable('service_test', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
+test('service', executable('service_test', 'garbage_test.cc', 'schema_test.cc', 'tables_test.cc', 'timers_test.cc', 'write_call_test.cc',
   'releases_test.cc', 'crash/judgement_test.cc', 'crash/recovery_test.cc', 'restore/backup_file_test.cc', proto_code.process('script.proto', 'releases.proto'),
   implicit_include_directories: false, dependencies: [service_dep, io_sim_dep, test_dep]), timeout: 120)
 

@@ -74,12 +74,12 @@ bool OutboxSender::has_slot() const {
   return attempts_.size() - overdue < outbox_.options.in_flight_max && overdue < kOverdueAttemptsMax;
 }
 
-std::optional<std::string_view> OutboxSender::next_row() const {
+std::optional<std::string> OutboxSender::next_row() const {
   return context_.machine.tables().seek(outbox_.table, newest_, lockstep::detail::Seek::after);
 }
 
 std::optional<OutboxSender::Request> OutboxSender::take_request() {
-  const std::optional<std::string_view> row = next_row();
+  const std::optional<std::string> row = next_row();
   prefers_retry_ = !prefers_retry_;
   const bool has_retry = !retries_.empty() && retries_.begin()->first <= now();
   if (has_retry && (prefers_retry_ || !row)) return std::move(retries_.extract(retries_.begin()).mapped());

@@ -64,7 +64,7 @@ class OutboxSender final : private io::Timer {
   void on_timer() override;
   bool may_deliver();
   bool has_slot() const;
-  std::optional<std::string_view> next_row() const;
+  std::optional<std::string> next_row() const;
   std::optional<Request> take_request();
   void advance_attempts();
   // An error is the disk's.

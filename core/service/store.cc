@@ -17,6 +17,10 @@ void Store::on_row(const sqlite::RowView& row) {
   tables_.set_next_row(header_.next_row);
 }
 
+void Store::on_last_row_seen() {
+  if (!tables_.finish_loading()) has_foreign_rows_ = true;
+}
+
 base::Status Store::adopt() {
   constexpr std::string_view kWhere = "the data in this member's store";
   if (!members().cluster_version().empty()) return schema_.check_data(kWhere, "etcd", 0);

@@ -15,7 +15,7 @@ class Store final : public node::Store {
  public:
   // All references outlive it.
   Store(const io::World& world, const sqlite::BackendOptions& options, io::WorkQueue& queue, const Schema& schema)
-      : node::Store(world, options, queue), schema_(schema), tables_(backend(), schema.table_names()) {}
+      : node::Store(world, options, queue), schema_(schema), tables_(backend(), schema.table_names(), options.batch_rows) {}
 
   Header& header() { return header_; }
   const Header& header() const { return header_; }
@@ -28,6 +28,7 @@ class Store final : public node::Store {
 
  private:
   void on_row(const sqlite::RowView& row) override;
+  void on_last_row_seen() override;
   base::Status adopt() override;
 
   const Schema& schema_;

@@ -1,6 +1,7 @@
 #include "core/service/tables.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -11,7 +12,7 @@ namespace service {
 namespace {
 
 // More garbage costs disk space. Less of it leaves fewer rows to delete per page.
-constexpr std::uint64_t kRowsPerGarbageRow = 4;
+constexpr std::uint64_t kRowsPerGarbageRow = 2;
 
 std::string encode_row(const RowParts& parts) {
   std::string row;
@@ -40,8 +41,9 @@ bool is_table_row(const sqlite::RowView& row) { return row.id != 0 && row.main =
 
 std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or(RowParts()).value; }
 
-Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names) : backend_(backend) {
-  for (const std::string& name : names) tables_.push_back({name, {}});
+Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count)
+    : backend_(backend), recent_row_count_(recent_row_count) {
+  for (const std::string& name : names) tables_.push_back({name, base::KeyMap(), {}});
 }
 
 std::optional<TableId> Tables::find(std::string_view name) const {
@@ -53,31 +55,55 @@ bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
   if (!is_table_row(row)) return false;
   const TableId table = find(parts->table).value_or(tables_.size());
-  if (table == tables_.size()) tables_.push_back({std::string(parts->table), {}});
-  Place& place = tables_[table].keys[std::string(parts->key)];
-  if (place.previous != 0) return false;  // a third row of one key
-  if (place.row == 0) ++row_count_;
-  else garbage_.insert(place.row);
-  place = {row.id, place.row};
+  if (table == tables_.size()) tables_.push_back({std::string(parts->table), base::KeyMap(), {}});
+  RowIds one;
+  one.add_older(row.id);
+  RowIds::Bytes bytes;
+  tables_[table].loaded.add(parts->key, one.encode(bytes));
   note_size(row.id, row.value.size() + row.omitted_bytes);
   return true;
 }
 
-std::optional<std::string_view> Tables::seek(TableId table, std::string_view key, lockstep::detail::Seek where) const {
-  using lockstep::detail::Seek;
-  const auto& keys = tables_[table].keys;
-  auto at = where == Seek::last ? keys.end() : where == Seek::after ? keys.upper_bound(key) : keys.lower_bound(key);
-  if (where == Seek::before || where == Seek::last) {
-    if (at == keys.begin()) return std::nullopt;
-    --at;
+bool Tables::finish_loading() {
+  bool is_valid = true;
+  for (Table& table : tables_) {
+    base::KeyMap::Builder keys(table.keys);
+    table.loaded.drain([&](std::string_view key, std::span<const std::string_view> oldest_first) {
+      is_valid = is_valid && oldest_first.size() <= kRowsPerKeyMax;
+      if (!is_valid) return;
+      RowIds rows;
+      for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
+      for (const std::uint64_t superseded : rows.all().subspan(1)) garbage_.insert(superseded);
+      RowIds::Bytes bytes;
+      keys.add(key, rows.encode(bytes));
+    });
+    keys.finish();
+    row_count_ += table.keys.size();
   }
-  return at == keys.end() ? std::nullopt : std::optional<std::string_view>(at->first);
+  return is_valid;
+}
+
+std::optional<std::string> Tables::seek(TableId table, std::string_view key, lockstep::detail::Seek where) const {
+  using lockstep::detail::Seek;
+  const base::KeyMap& keys = tables_[table].keys;
+  switch (where) {
+    case Seek::at_or_after: return keys.first_at_or_after(key);
+    case Seek::after: return keys.first_after(key);
+    case Seek::before: return keys.last_before(key);
+    case Seek::last: break;
+  }
+  return keys.last_before(std::nullopt);
+}
+
+std::optional<std::uint64_t> Tables::newest_row(TableId table, std::string_view key) const {
+  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
+  return encoded ? std::optional(RowIds::decode(*encoded).newest()) : std::nullopt;
 }
 
 base::Result<std::optional<std::string_view>> Tables::get(TableId table, std::string_view key) {
-  const auto found = tables_[table].keys.find(key);
-  if (found == tables_[table].keys.end()) return std::nullopt;
-  const std::uint64_t id = found->second.row;
+  const std::optional<std::uint64_t> newest = newest_row(table, key);
+  if (!newest) return std::nullopt;
+  const std::uint64_t id = *newest;
   if (id >= next_row_) return decode_row(changes_[id - next_row_].row)->value;
   const base::Result<std::optional<std::string_view>> row = backend_.read(sqlite::Bucket::key, id);
   if (!row) return base::fail(row.error());
@@ -92,31 +118,59 @@ void Tables::note_size(std::uint64_t row, std::size_t bytes) {
 
 std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view key) const {
   ASSERT(changes_.empty());
-  const auto found = tables_[table].keys.find(key);
-  const auto large = found == tables_[table].keys.end() ? large_rows_.end() : large_rows_.find(found->second.row);
+  const std::optional<std::uint64_t> newest = newest_row(table, key);
+  const auto large = newest ? large_rows_.find(*newest) : large_rows_.end();
   return large == large_rows_.end() ? std::nullopt : std::optional(large->second);
 }
 
+// The index learns only here that garbage has been deleted.
+RowIds Tables::undeleted_rows(std::string_view encoded) const {
+  const RowIds rows = RowIds::decode(encoded);
+  if (rows.newest() >= next_row_) return rows;  // the open transaction has checked them
+  RowIds undeleted;
+  for (const std::uint64_t id : rows.all()) {
+    if (id == rows.newest() || garbage_.contains(id)) undeleted.add_older(id);
+  }
+  return undeleted;
+}
+
+RowIds Tables::rows_after_put(const RowIds& before) const {
+  RowIds after;
+  after.add_older(next_row_ + changes_.size());
+  for (const std::uint64_t id : before.all()) {
+    const bool is_recent = id + recent_row_count_ >= next_row_;
+    if (!is_recent && after.all().size() < rows_per_key_max_) after.add_older(id);
+  }
+  return after;
+}
+
 void Tables::put(TableId table, std::string_view key, std::string_view value) {
-  Place& place = tables_[table].keys[std::string(key)];
-  if (place.row == 0) ++row_count_;
-  changes_.push_back({table, true, encode_row({name(table), key, value}), place});
-  place = {next_row_ + changes_.size() - 1, place.row};
+  // The key or the value may be a view into `changes_`.
+  Change change{table, encode_row({name(table), key, value}), {}, {}};
+  RowIds::Bytes bytes;
+  tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
+    if (encoded) change.before = undeleted_rows(*encoded);
+    change.after = rows_after_put(change.before);
+    return change.after.encode(bytes);
+  });
+  if (change.before.is_empty()) ++row_count_;
+  changes_.push_back(std::move(change));
 }
 
 bool Tables::erase(TableId table, std::string_view key) {
-  const auto found = tables_[table].keys.find(key);
-  if (found == tables_[table].keys.end()) return false;
-  changes_.push_back({table, false, encode_row({name(table), key, {}}), found->second});
-  tables_[table].keys.erase(found);
+  const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
+  if (!encoded) return false;
+  Change change{table, encode_row({name(table), key, {}}), undeleted_rows(*encoded), {}};
+  tables_[table].keys.erase(key);
   --row_count_;
+  changes_.push_back(std::move(change));
   return true;
 }
 
 std::int64_t Tables::growth(TableId end) const {
   std::int64_t rows = 0;
   for (const Change& change : changes_) {
-    if (change.table < end) rows += !change.is_put ? -1 : change.before.row == 0 ? 1 : 0;
+    if (change.table < end) rows += !change.is_put() ? -1 : change.before.is_empty() ? 1 : 0;
   }
   return rows;
 }
@@ -126,28 +180,42 @@ std::string_view Tables::key_of(const Change& change) { return decode_row(change
 void Tables::roll_back() {
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
-    const std::string_view key = key_of(change);
-    if (change.before.row == 0) row_count_ -= tables_[change.table].keys.erase(key);
-    else if (tables_[change.table].keys.insert_or_assign(std::string(key), change.before).second) ++row_count_;
+    base::KeyMap& keys = tables_[change.table].keys;
+    row_count_ -= keys.size();
+    RowIds::Bytes bytes;
+    if (change.before.is_empty()) keys.erase(key_of(change));
+    else keys.update(key_of(change), [&](std::optional<std::string_view> /*encoded*/) { return change.before.encode(bytes); });
+    row_count_ += keys.size();
+  }
+}
+
+// The key's last row becomes garbage, and the rows that the key no longer lists must be deleted now.
+void Tables::release_rows(const Change& change) {
+  for (const std::uint64_t id : change.before.all()) {
+    const bool was_garbage = id != change.before.newest();
+    if (change.after.contains(id)) {
+      if (!was_garbage) garbage_.insert(id);
+      continue;
+    }
+    if (was_garbage) garbage_.erase(id);
+    obsolete_.push_back(id);
   }
 }
 
 void Tables::commit() {
   for (Change& change : changes_) {
-    if (garbage_.erase(change.before.previous) > 0) obsolete_.push_back(change.before.previous);
-    if (!change.is_put) obsolete_.push_back(change.before.row);
-    else if (change.before.row != 0) garbage_.insert(change.before.row);
-    if (change.is_put) note_size(next_row_, change.row.size());
-    if (change.is_put) backend_.put({sqlite::Bucket::key, next_row_, 0, 0, std::move(change.row)}, nullptr);
+    release_rows(change);
+    if (change.is_put()) {
+      ASSERT(change.after.newest() == next_row_);
+      note_size(next_row_, change.row.size());
+      backend_.put({sqlite::Bucket::key, next_row_, 0, 0, std::move(change.row)}, nullptr);
+    }
     ++next_row_;
   }
   // Each change makes at most one garbage row, so two deletions per change keep up.
   for (std::size_t left = 2 * changes_.size(); left > 0 && garbage_.size() > row_count_ / kRowsPerGarbageRow; --left) {
-    auto next = garbage_.upper_bound(swept_to_);
-    if (next == garbage_.end()) next = garbage_.begin();
-    swept_to_ = *next;
+    swept_to_ = garbage_.take_next(swept_to_);
     obsolete_.push_back(swept_to_);
-    garbage_.erase(next);
   }
   changes_.clear();
 }

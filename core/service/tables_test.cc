@@ -69,6 +69,7 @@ TEST_CASE("scans cover ranges and prefixes in both directions, and tolerate chan
 TEST_CASE("the tables equal a map after restarts and snapshots") {
   ScriptCluster cluster(3);
   cluster.keep_short_logs();
+  for (std::size_t member = 0; member < 3; ++member) cluster[member].options.tuning.store_batch_rows = 4;  // so that few rows are recent
   cluster.start();
   std::map<std::string, std::string> model;
   for (std::uint64_t round = 0; round < 4; ++round) {
@@ -100,6 +101,7 @@ TEST_CASE("the tables equal a map after restarts and snapshots") {
 
 TEST_CASE("overwriting rows does not grow the store without bound") {
   ScriptCluster cluster(1);
+  cluster[0].options.tuning.store_batch_rows = 50;  // so that no superseded row is recent
   cluster.start();
   for (int i = 0; i < 600; ++i) cluster.write(0, "put " + std::to_string(i * 7 % 100) + " " + std::string(2000, 'x'));
   cluster.sim.run_for(6s);

@@ -26,7 +26,7 @@ std::string deadline_key(lockstep::Time at, std::string_view table, std::string_
 
 std::optional<Deadline> first_deadline(const Schema& schema, const Tables& tables, const Deadline* after) {
   const std::string passed = after != nullptr ? deadline_key(after->at, after->table, after->key) : std::string();
-  const std::optional<std::string_view> first = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);
+  const std::optional<std::string> first = tables.seek(schema.deadlines(), passed, lockstep::detail::Seek::after);
   DeadlineKey key;
   if (!first || !lockstep::detail::decode(*first, key)) return std::nullopt;
   return Deadline{std::get<0>(key), std::move(std::get<1>(key)), std::move(std::get<2>(key))};
@@ -84,7 +84,8 @@ std::optional<std::string_view> Transaction::get(TableId table, std::string_view
 
 std::optional<std::string_view> Transaction::seek(TableId table, std::string_view key, lockstep::detail::Seek where) {
   budget_.pay(io::Work::operation);
-  return tables_.seek(table, key, where);
+  sought_key_ = tables_.seek(table, key, where);
+  return sought_key_;
 }
 
 void Transaction::put(TableId table, std::string_view key, std::string_view value) {

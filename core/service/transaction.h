@@ -60,6 +60,7 @@ class Transaction final : public lockstep::detail::Rows {
   bool may_write_ = true;
   base::Status status_;
   ReadSet* reads_ = nullptr;
+  std::optional<std::string> sought_key_;                  // the result of the last seek()
   std::optional<lockstep::detail::Outcome> interruption_;  // replaces the handler's result
 };
 

@@ -53,7 +53,7 @@ class RestoredTables final : public RestoredRows {
           accept("$deadlines", lockstep::detail::encode(std::tuple(deadline, table, key)));
       }
     }
-    const std::string wrong = stored_.difference(definition_, expected);
+    const std::string wrong = stored_.difference(definition_, expected, true);  // the backup was checked for its level
     return wrong.empty() ? wrong : "the store " + wrong;
   }
 
@@ -128,7 +128,7 @@ std::string ServiceBackups::check(Saved& saved) const {
   saved.applied = applied_index_of(saved.bytes);
   const std::optional<Tables> expected = oracle_.rows_at(saved.applied);
   if (!expected) return "ends at entry " + base::to_text(saved.applied) + ", which was never committed";
-  return rows.tables.difference(oracle_.definition(), *expected);
+  return rows.tables.difference(oracle_.definition(), *expected, oracle_.replay().allows_several_garbage_rows());
 }
 
 void ServiceBackups::at_end() {

@@ -50,6 +50,8 @@ bool Replay::allows_outboxes() const { return node::Level{level_} >= node::Level
 
 bool Replay::allows_skips() const { return node::Level{level_} >= node::Level::crashes; }
 
+bool Replay::allows_several_garbage_rows() const { return node::Level{level_} >= node::Level::superseded_rows; }
+
 bool Replay::is_disabled(const std::string& handler) const { return crashes_.contains(handler) && crashes_.at(handler).size() >= 2; }
 
 std::vector<std::string> Replay::disabled() const {

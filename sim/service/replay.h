@@ -65,6 +65,7 @@ class Replay {
   std::uint32_t version() const { return version_; }
   bool allows_outboxes() const;
   bool allows_skips() const;
+  bool allows_several_garbage_rows() const;
   bool is_disabled(const std::string& handler) const;
   std::vector<std::string> disabled() const;
 

@@ -22,7 +22,7 @@ std::string crash_prefix(std::string_view handler) {
 
 std::vector<std::string> CrashTables::keys_with_prefix(TableId table, std::string_view prefix) const {
   std::vector<std::string> keys;
-  std::optional<std::string_view> key = tables_.seek(table, prefix, lockstep::detail::Seek::at_or_after);
+  std::optional<std::string> key = tables_.seek(table, prefix, lockstep::detail::Seek::at_or_after);
   for (; key && key->starts_with(prefix); key = tables_.seek(table, keys.back(), lockstep::detail::Seek::after)) keys.emplace_back(*key);
   return keys;
 }
@@ -33,7 +33,7 @@ bool CrashTables::was_skipped(base::LogIndex entry, std::uint64_t step) const {
 
 std::vector<SkippedHandler> CrashTables::last_skipped(std::size_t count_max) const {
   std::vector<SkippedHandler> skipped;
-  std::optional<std::string_view> key = tables_.seek(schema_.skipped(), {}, lockstep::detail::Seek::last);
+  std::optional<std::string> key = tables_.seek(schema_.skipped(), {}, lockstep::detail::Seek::last);
   for (; key && skipped.size() < count_max; key = tables_.seek(schema_.skipped(), *key, lockstep::detail::Seek::before)) {
     SkippedKey parts;
     if (!lockstep::detail::decode(*key, parts)) continue;

@@ -88,7 +88,7 @@ void RowsPage::run_slice() {
   if (!table) return respond(std::nullopt);
   const io::Slice slice = io::Slice::beside_others(context_.loop.budget());
   do {
-    const std::optional<std::string_view> key = tables.seek(*table, rest_.first, lockstep::detail::Seek::at_or_after);
+    const std::optional<std::string> key = tables.seek(*table, rest_.first, lockstep::detail::Seek::at_or_after);
     if (!key || !is_within(rest_, *key)) return respond(std::nullopt);
     if (row_count_ == kRowsMax || rows_.size() >= kRowsPageBytes) return respond(key);
     rest_.first = *key;
