@@ -19,8 +19,9 @@ class KeyMap {
  public:
   class Builder;
 
+  KeyMap() : KeyMap(32) {}
   // Requires: block_keys_max >= 2.
-  explicit KeyMap(std::size_t block_keys_max = 32) : block_keys_max_(block_keys_max) { blocks_.try_emplace({}); }
+  explicit KeyMap(std::size_t block_keys_max) : block_keys_max_(block_keys_max) { blocks_.try_emplace({}); }
 
   std::size_t size() const { return size_; }
   std::size_t block_count() const { return blocks_.size(); }

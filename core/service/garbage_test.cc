@@ -16,9 +16,9 @@
 namespace service {
 namespace {
 
-class StoreOfOneTable {
+class StoreOfTables {
  public:
-  explicit StoreOfOneTable(std::uint64_t recent_row_count) : recent_row_count_(recent_row_count) {
+  explicit StoreOfTables(std::uint64_t recent_row_count) : recent_row_count_(recent_row_count) {
     REQUIRE(member_.open());
     REQUIRE(reload());
   }
@@ -30,8 +30,8 @@ class StoreOfOneTable {
     tables_->delete_obsolete_rows();
     member_.backend().finish_entry({base::Term(1), member_.backend().applied().next()});
   }
-  void put(const std::string& key) {
-    tables_->put(0, key, "");
+  void put(const std::string& key, const std::string& value = "", TableId table = 0) {
+    tables_->put(table, key, value);
     commit();
   }
 
@@ -44,7 +44,7 @@ class StoreOfOneTable {
   // As at a restart.
   bool reload() {
     const std::uint64_t next_row = tables_ ? tables_->next_row() : 1;
-    tables_.emplace(member_.backend(), std::vector<std::string>{"table"}, recent_row_count_);
+    tables_.emplace(member_.backend(), std::vector<std::string>{"table", "index"}, recent_row_count_);
     tables_->set_next_row(next_row);
     for_each_row([&](const sqlite::RowView& row) { REQUIRE(tables_->load(row)); });
     return tables_->finish_loading();
@@ -66,7 +66,7 @@ class StoreOfOneTable {
 }  // namespace
 
 TEST_CASE("a key has two rows at most, and five once all members can read that") {
-  StoreOfOneTable store(0);
+  StoreOfTables store(0);
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i));
   for (int i = 0; i < 10; ++i) store.put("hot");
   CHECK_EQ(store.row_counts()["hot"], 2);
@@ -81,19 +81,30 @@ TEST_CASE("a key has two rows at most, and five once all members can read that")
   CHECK_EQ(store.row_counts()["hot"], 2);
 }
 
-TEST_CASE("a recent row is deleted as soon as it is superseded") {
-  StoreOfOneTable store(10);
+TEST_CASE("a recent or large row is deleted as soon as it is superseded") {
+  StoreOfTables store(10);
+  store.put("large", std::string(Tables::kSmallRowBytesMax, 'x'));
   for (int i = 0; i < 100; ++i) store.put(std::to_string(i));
   store.put("99");
+  store.put("large");
   store.put("0");
   CHECK_EQ(store.row_counts()["99"], 1);
+  CHECK_EQ(store.row_counts()["large"], 1);
   CHECK_EQ(store.row_counts()["0"], 2);
+}
+
+TEST_CASE("the rows of one table allow no garbage in another") {
+  StoreOfTables store(0);
+  store.tables().allow_several_garbage_rows();
+  for (int i = 0; i < 100; ++i) store.put(std::to_string(i), "", 1);
+  for (int i = 0; i < 20; ++i) store.put(i % 2 == 0 ? "a" : "b");
+  CHECK_EQ(store.row_counts()["a"] + store.row_counts()["b"], 3);
 }
 
 TEST_CASE("no superseded or erased row returns, and garbage stays limited") {
   for (std::uint64_t seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);
-    StoreOfOneTable store(seed % 4);
+    StoreOfTables store(seed % 4);
     std::map<std::string, std::string> model;
     for (std::uint64_t entry = 0; entry < 600; ++entry) {
       if (seed % 3 != 0) store.tables().allow_several_garbage_rows();

@@ -43,7 +43,7 @@ std::string_view bulk_of(std::string_view row) { return decode_row(row).value_or
 
 Tables::Tables(sqlite::Backend& backend, const std::vector<std::string>& names, std::uint64_t recent_row_count)
     : backend_(backend), recent_row_count_(recent_row_count) {
-  for (const std::string& name : names) tables_.push_back({name, base::KeyMap(), {}});
+  for (const std::string& name : names) tables_.push_back({name});
 }
 
 std::optional<TableId> Tables::find(std::string_view name) const {
@@ -55,7 +55,7 @@ bool Tables::load(const sqlite::RowView& row) {
   const std::optional<RowParts> parts = decode_row(row.value);
   if (!is_table_row(row)) return false;
   const TableId table = find(parts->table).value_or(tables_.size());
-  if (table == tables_.size()) tables_.push_back({std::string(parts->table), base::KeyMap(), {}});
+  if (table == tables_.size()) tables_.push_back({std::string(parts->table)});
   RowIds one;
   one.add_older(row.id);
   RowIds::Bytes bytes;
@@ -73,7 +73,7 @@ bool Tables::finish_loading() {
       if (!is_valid) return;
       RowIds rows;
       for (auto one = oldest_first.rbegin(); one != oldest_first.rend(); ++one) rows.add_older(RowIds::decode(*one).newest());
-      for (const std::uint64_t superseded : rows.all().subspan(1)) garbage_.insert(superseded);
+      for (const std::uint64_t superseded : rows.all().subspan(1)) table.garbage.insert(superseded);
       RowIds::Bytes bytes;
       keys.add(key, rows.encode(bytes));
     });
@@ -124,12 +124,12 @@ std::optional<std::size_t> Tables::size_if_large(TableId table, std::string_view
 }
 
 // The index learns only here that garbage has been deleted.
-RowIds Tables::undeleted_rows(std::string_view encoded) const {
+RowIds Tables::undeleted_rows(TableId table, std::string_view encoded) const {
   const RowIds rows = RowIds::decode(encoded);
   if (rows.newest() >= next_row_) return rows;  // the open transaction has checked them
   RowIds undeleted;
   for (const std::uint64_t id : rows.all()) {
-    if (id == rows.newest() || garbage_.contains(id)) undeleted.add_older(id);
+    if (id == rows.newest() || tables_[table].garbage.contains(id)) undeleted.add_older(id);
   }
   return undeleted;
 }
@@ -139,7 +139,8 @@ RowIds Tables::rows_after_put(const RowIds& before) const {
   after.add_older(next_row_ + changes_.size());
   for (const std::uint64_t id : before.all()) {
     const bool is_recent = id + recent_row_count_ >= next_row_;
-    if (!is_recent && after.all().size() < rows_per_key_max_) after.add_older(id);
+    const bool is_deleted_now = is_recent || large_rows_.contains(id);
+    if (!is_deleted_now && after.all().size() < rows_per_key_max_) after.add_older(id);
   }
   return after;
 }
@@ -149,7 +150,7 @@ void Tables::put(TableId table, std::string_view key, std::string_view value) {
   Change change{table, encode_row({name(table), key, value}), {}, {}};
   RowIds::Bytes bytes;
   tables_[table].keys.update(key, [&](std::optional<std::string_view> encoded) {
-    if (encoded) change.before = undeleted_rows(*encoded);
+    if (encoded) change.before = undeleted_rows(table, *encoded);
     change.after = rows_after_put(change.before);
     return change.after.encode(bytes);
   });
@@ -160,7 +161,7 @@ void Tables::put(TableId table, std::string_view key, std::string_view value) {
 bool Tables::erase(TableId table, std::string_view key) {
   const std::optional<std::string_view> encoded = tables_[table].keys.find(key);
   if (!encoded) return false;
-  Change change{table, encode_row({name(table), key, {}}), undeleted_rows(*encoded), {}};
+  Change change{table, encode_row({name(table), key, {}}), undeleted_rows(table, *encoded), {}};
   tables_[table].keys.erase(key);
   --row_count_;
   changes_.push_back(std::move(change));
@@ -191,14 +192,23 @@ void Tables::roll_back() {
 
 // The key's last row becomes garbage, and the rows that the key no longer lists must be deleted now.
 void Tables::release_rows(const Change& change) {
+  RowSet& garbage = tables_[change.table].garbage;
   for (const std::uint64_t id : change.before.all()) {
     const bool was_garbage = id != change.before.newest();
     if (change.after.contains(id)) {
-      if (!was_garbage) garbage_.insert(id);
+      if (!was_garbage) garbage.insert(id);
       continue;
     }
-    if (was_garbage) garbage_.erase(id);
+    if (was_garbage) garbage.erase(id);
     obsolete_.push_back(id);
+  }
+}
+
+// A change makes at most one garbage row, so two deletions for each keep up.
+void Tables::sweep(Table& table) {
+  for (int left = 2; left > 0 && table.garbage.size() > table.keys.size() / kRowsPerGarbageRow; --left) {
+    table.swept_to = table.garbage.take_next(table.swept_to);
+    obsolete_.push_back(table.swept_to);
   }
 }
 
@@ -212,11 +222,8 @@ void Tables::commit() {
     }
     ++next_row_;
   }
-  // Each change makes at most one garbage row, so two deletions per change keep up.
-  for (std::size_t left = 2 * changes_.size(); left > 0 && garbage_.size() > row_count_ / kRowsPerGarbageRow; --left) {
-    swept_to_ = garbage_.take_next(swept_to_);
-    obsolete_.push_back(swept_to_);
-  }
+  // Only now, because the changes list garbage that must not be deleted twice.
+  for (const Change& change : changes_) sweep(tables_[change.table]);
   changes_.clear();
 }
 

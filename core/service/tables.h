@@ -3,9 +3,9 @@
 // Each put appends a row to the store, and never rewrites one. The row that it supersedes becomes garbage, which later writes delete in the
 // order of the row IDs. So a page of SQLite's is read and written once for several deletions, not once for each write to a random key.
 //
-// Deleting any other row costs a whole page, unless the row is so recent that its page is still being written. So a key may have several
-// garbage rows. Erasing the key deletes them all, so no tombstones are needed, and of the rows with the same key the last one counts.
-// Members may delete garbage at different times, because deletions are not part of the state hash.
+// Deleting any other row costs a whole page, which is worth it only for a large row, or for one whose page is still being written. So a key
+// may have several garbage rows. Erasing the key deletes them all, so no tombstones are needed, and of the rows with the same key the last
+// one counts. Members may delete garbage at different times, because deletions are not part of the state hash.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -95,8 +95,11 @@ class Tables {
  private:
   struct Table {
     std::string name;
-    base::KeyMap keys;       // to encoded RowIds, of which the superseded ones may be deleted by now
-    base::KeySorter loaded;  // while the store opens
+    base::KeyMap keys{};       // to encoded RowIds, of which the superseded ones may be deleted by now
+    base::KeySorter loaded{};  // while the store opens
+    // Each table limits its own, or the many small rows of one would allow as many large garbage rows in another.
+    RowSet garbage{};
+    std::uint64_t swept_to = 0;
   };
   struct Change {
     TableId table = 0;
@@ -110,10 +113,11 @@ class Tables {
   static std::string_view key_of(const Change& change);
   // nullopt if the key does not exist.
   std::optional<std::uint64_t> newest_row(TableId table, std::string_view key) const;
-  RowIds undeleted_rows(std::string_view encoded) const;
+  RowIds undeleted_rows(TableId table, std::string_view encoded) const;
   RowIds rows_after_put(const RowIds& before) const;
   void commit();
   void release_rows(const Change& change);
+  void sweep(Table& table);
   void note_size(std::uint64_t row, std::size_t bytes);
 
   sqlite::Backend& backend_;
@@ -122,11 +126,9 @@ class Tables {
   std::vector<Table> tables_;
   std::uint64_t row_count_ = 0;  // of all tables
   std::uint64_t next_row_ = 1;
-  std::vector<Change> changes_;  // the one at position i has the row ID next_row_ + i
-  RowSet garbage_;
+  std::vector<Change> changes_;                             // the one at position i has the row ID next_row_ + i
   absl::btree_map<std::uint64_t, std::size_t> large_rows_;  // the sizes of the large rows in the store, by ID
-  std::uint64_t swept_to_ = 0;
-  std::vector<std::uint64_t> obsolete_;  // rows that delete_obsolete_rows() must delete
+  std::vector<std::uint64_t> obsolete_;                     // rows that delete_obsolete_rows() must delete
 };
 
 }  // namespace service
