@@ -108,7 +108,7 @@ void SelfRepair::on_start_failed(const base::Error& error, bool is_booting, base
     return replacement_->on_start_failed(error, has_run ? configured : base::MemberId::none);
   }
   if (error.code == base::Code::no_space && !records().empty()) {
-    // A successor's store is new. Other new members exit if it does not fit, but no operator is watching this one.
+    // A successor's files are new. Other new members exit if their WAL does not fit, but no operator is watching this one.
     const auto wait_once = [status = base::Status(base::fail(error))](io::Disk& /*disk*/) mutable { return std::exchange(status, {}); };
     return context_.submit(wait_once, [this] { context_.host.restart(); });
   }
@@ -129,9 +129,10 @@ void SelfRepair::salvage_log(const base::Error& error) {
     return {};
   };
   context_.submit(look, [this, saved, error] {
-    if (saved->first_kept == wal::SegmentNumber()) {
-      return replace_id(error, saved->identity, raft::decode_configuration(saved->configuration).value_or(raft::Configuration()));
-    }
+    const auto give_up_log = [this, saved, error] {
+      replace_id(error, saved->identity, raft::decode_configuration(saved->configuration).value_or(raft::Configuration()));
+    };
+    if (saved->first_kept == wal::SegmentNumber()) return give_up_log();
     const std::size_t count = records().size();
     const bool is_limit_reached = context_.is_limit_reached();
     const RepairRecord record =
@@ -140,9 +141,13 @@ void SelfRepair::salvage_log(const base::Error& error) {
     const auto drop = [this, saved, record](io::Disk& disk) {
       if (base::Status written = write_repair(disk, record); !written) return written;
       if (base::Status moved = quarantine_files(disk, record, saved->history); !moved) return moved;
-      return wal::drop_history(disk, context_.world.random, log_);
+      base::Status dropped = wal::drop_history(disk, context_.world.random, log_);
+      if (dropped || dropped.error().code != base::Code::damaged) return dropped;
+      saved->first_kept = {};  // this second reading has found damage in a segment that is needed
+      return base::Status();
     };
-    context_.submit(drop, [this] {
+    context_.submit(drop, [this, saved, give_up_log] {
+      if (saved->first_kept == wal::SegmentNumber()) return give_up_log();
       context_.world.observer.log(io::Level::warn, "dropped damaged WAL segments whose entries are in the store");
       on_step(RepairStep::wal_dropped);
       context_.host.restart();
