@@ -39,6 +39,8 @@ TERMS = {
 WORD = re.compile(r'(?<![\w/.:$-])(?<!\{)(?:' + '|'.join(f'({words})' for words in TERMS) + r')(?![\w/(=-]|\.\w|::)', re.IGNORECASE)
 CODE_SPAN = re.compile(r'^```.*?^```|`[^`\n]*`', re.DOTALL | re.MULTILINE)
 EXEMPT = ('property_tests/tidy/words.py', 'property_tests/tidy/words_test.py')
+# In these paths the word has its standard meaning: a tenant is a customer of a service.
+STANDARD_USES = {'tenant': ('docs/operating/sharding.md', 'apps/examples/sharded/')}
 
 
 def python_prose(text: str) -> Iterator[tuple[int, str]]:
@@ -70,6 +72,8 @@ def check(source: Source, new: Collection[str]) -> Iterator[Finding]:
             continue  # a single word in quotes is a key or a name
         text = CODE_SPAN.sub(lambda span: '\n' * span.group(0).count('\n'), text)
         for match in WORD.finditer(text):
+            if source.path.startswith(STANDARD_USES.get(match.group(0).lower().removesuffix('s'), ())):
+                continue
             advice = list(TERMS.values())[(match.lastindex or 1) - 1]
             yield Finding(source.path, line + text.count('\n', 0, match.start()), f'`{match.group(0)}`: {advice}')
 

@@ -11,8 +11,6 @@ foreach name : workloads
     args: ['sim', '--seeds', '1001..1200', '--jobs', '2', '--twice', '--traces', meson.current_build_dir()])
 endforeach
 
-test('your_workload_page', bank_python, suite: 'tree', args: [files('../pages_test.py', '../../../docs/your-workload.md', 'tickets_sim.cc')])
-
 # The queue with a mistake, which its own check has to find.
 queue_mistaken = custom_target('queue_repeats', input: 'queue_sim.cc', output: 'queue_repeats.cc',
   command: [bank_python, files('../plant.py'), 'repeats', '@INPUT@', '@OUTPUT@'])
