@@ -39,6 +39,8 @@ class MemberOracle final : public CommittedListener {
   std::size_t now() const { return groups_.size() - 1; }
   void on_linearizable(const etcdserverpb::MemberListResponse& list, std::size_t asked_at);
   void on_stale(const etcdserverpb::MemberListResponse& list) { on_list(list, 0, "a member list"); }
+  // Whether another list has already shown the next configuration, which only the leader knows until it is committed.
+  bool is_behind_announcement(const etcdserverpb::MemberListResponse& list) const { return promised_ && group_of(list) != *promised_; }
   // Of a change that was asked for then: the members that its answer names, or why there is none.
   void on_changed(const node::MemberChange& change, const etcdserverpb::MemberListResponse& list, std::size_t asked_at);
   void on_refused(const node::MemberChange& change, const rpc::Status& status, std::size_t asked_at);

@@ -109,6 +109,18 @@ TEST_CASE("a list may be one step ahead, and that step is the next one") {
   CHECK_FALSE(forgotten.findings.is_clean());
 }
 
+TEST_CASE("a list is behind from the announcement of the next configuration until its commit") {
+  MemberOracleFixture f;
+  const etcdserverpb::MemberListResponse before = members_of({{1, "a"}});
+  const etcdserverpb::MemberListResponse after = members_of({{1, "a"}, {2, "b"}});
+  CHECK_FALSE(f.oracle.is_behind_announcement(before));
+  f.oracle.on_linearizable(after, f.oracle.now());
+  CHECK(f.oracle.is_behind_announcement(before));
+  CHECK_FALSE(f.oracle.is_behind_announcement(after));
+  f.commit(group_of({{1, "a"}, {2, "b"}}));
+  CHECK_FALSE(f.oracle.is_behind_announcement(before));
+}
+
 TEST_CASE("a linearizable list is not of a time before the question, but may be of any time after it") {
   MemberOracleFixture f;
   f.commit(group_of({{1, "b"}}));

@@ -198,7 +198,9 @@ void Operator::on_list(const rpc::Status& status) {
   }
   if (is_stale_) oracle_.on_stale(list);
   else oracle_.on_linearizable(list, group_asked_at_);
-  roster_.note(list, is_stale_ ? Roster::ListKind::stale : Roster::ListKind::linearizable, asked_at_);
+  // A member that the leader has announced is not removed just because a follower does not list it yet.
+  const bool may_be_outdated = is_stale_ || oracle_.is_behind_announcement(list);
+  roster_.note(list, may_be_outdated ? Roster::ListKind::stale : Roster::ListKind::linearizable, asked_at_);
   if (is_calm()) roster_.end_removed();
   if (is_stale_) {
     ++silent_lists_;
