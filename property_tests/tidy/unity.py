@@ -1,4 +1,4 @@
-"""What stands in unnamed namespaces has a name of its own: eight files are compiled as one (docs/decisions/0007-unity-builds.md).
+"""What stands in unnamed namespaces has a name of its own: several files are compiled as one (docs/decisions/0007-unity-builds.md).
 
 Types and constants that clash are a compile error as soon as their files meet, which a new file elsewhere may bring about. Two
 functions may be overloads of each other by accident, and a call then takes the neighbour's without a word.

@@ -50,8 +50,8 @@ void judge_voters(const ClusterFacts& facts, Findings& findings) {
                         "The cluster has one voter: if it fails, the service is down",
                         {},
                         "1 voter",
-                        "For high availability, run three members",
-                        {add}});
+                        "For high availability, run three members. Add each as a learner, and promote it when it has started",
+                        {add + " --learner"}});
   } else if (voters > kVotersMax) {
     findings.push_back({Cause::number_of_voters,
                         "The cluster has more than seven voters: every write waits for a majority of them",
