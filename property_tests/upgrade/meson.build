@@ -4,4 +4,4 @@ foreach name : ['upgrade', 'second_release']
     args: [files(name + '_test.py'), meson.project_source_root(), lockstepd_exe])
 endforeach
 test('third_release', python, suite: 'long', timeout: 1800, is_parallel: false,
-  args: [files('third_release_test.py'), meson.project_source_root(), lockstepd_exe, queued_exe, lockstep_exe])
+  args: [files('third_release_test.py'), meson.project_source_root(), lockstepd_exe, queued_exe, lockstep_exe, jobs_sim_exe])

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""A cluster of the release bbeee1ff gets its lineage by a rolling upgrade, and then rejects a restored member. So does a service's.
+"""A cluster of the release bbeee1ff is upgraded under load, with a rollback. It then has a lineage, and rejects a restored member.
 
-usage: third_release_test.py SOURCE LOCKSTEPD QUEUED LOCKSTEP
+usage: third_release_test.py SOURCE LOCKSTEPD QUEUED LOCKSTEP JOBS_SIM
 
 The old programs are built from the history of the git repository SOURCE. Without it the tests are skipped.
 """
 import json
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -17,13 +18,14 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'interop'))
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster, Drive  # noqa: E402
 from etcdctl import retry_etcdctl  # noqa: E402
 from member import READY, WAIT_SECONDS_MAX, metric, retry, wait_until  # noqa: E402
 from releases import build_released  # noqa: E402
 
-SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP = (Path(argument).resolve() for argument in sys.argv[1:5])
+SOURCE, LOCKSTEPD, QUEUED, LOCKSTEP, JOBS_SIM = (Path(argument).resolve() for argument in sys.argv[1:6])
 RELEASED_LEVEL = 10
+ENTRIES_PER_STEP = 500
 
 
 def post(url: str, request: dict[str, Any]) -> Any:
@@ -49,21 +51,45 @@ class ThirdReleaseTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.builds = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 
-    def check_upgrade(self, released: Path, current: Path, write: Callable[[str], int]) -> None:
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        cluster = self.enterContext(Cluster(str(released), str(folder), 3))
+    def start(self, released: Path, *flags: str) -> Cluster:
+        cluster: Cluster = self.enterContext(Cluster(str(released), self.enterContext(tempfile.TemporaryDirectory()), 3, flags=flags))
         cluster.wait_until_ready()
-        count = 0
-        # One member goes back before the last one has followed.
-        for name, program in (('m0', current), ('m1', current), ('m0', released), ('m0', current), ('m2', current)):
-            self.assertEqual(metric(cluster.client_url('m2'), 'lockstep_feature_level'), RELEASED_LEVEL)
+        return cluster
+
+    def upgrade_under_load(self, cluster: Cluster, current: Path, driver: Path) -> None:
+        """The command `drive` of `driver` runs 16 clients throughout, and then checks their history."""
+        def levels() -> list[float]:
+            return [metric(cluster.client_url(name), 'lockstep_feature_level') for name in cluster.names]
+
+        def wait_for_entries() -> None:
+            applied = 'etcd_server_proposals_applied_total'
+            wanted = max(metric(cluster.client_url(name), applied) for name in cluster.names) + ENTRIES_PER_STEP
+            wait_until(lambda: all(metric(cluster.client_url(name), applied) >= wanted for name in cluster.names), 'more entries')
+
+        released = cluster.program
+        drive = Drive(driver, cluster.endpoints, Path(cluster.directory) / 'history.jsonl', 1000, '--rate', '500')
+        self.enterContext(drive.process)
+        self.addCleanup(drive.process.kill)
+        wait_for_entries()
+        # Two members go back before the last one has followed.
+        for name, program in (('m0', current), ('m1', current), ('m0', released), ('m1', released), ('m2', current), ('m0', current),
+                              ('m1', current)):
+            self.assertEqual(levels(), [RELEASED_LEVEL] * 3)
             cluster.processes[name].stop()
             cluster.program = str(program)
             cluster.start(name)
             cluster.wait_until_ready(name)
-            for one in cluster.names:
-                previous, count = count, retry(lambda: write(cluster.client_url(one)), f'a write at {one}', OSError)
-                self.assertGreater(count, previous)
+            wait_for_entries()
+        wait_until(lambda: min(levels()) > RELEASED_LEVEL, 'a higher feature level')
+        wait_for_entries()
+        drive.process.send_signal(signal.SIGINT)
+        code, output, errors = drive.finish(5 * WAIT_SECONDS_MAX)
+        self.assertEqual(code, 0, output + errors)
+        print(f'{current.name} at level {levels()}: {output}')
+
+    def check_lineage(self, cluster: Cluster, write: Callable[[str], int]) -> None:
+        folder = Path(cluster.directory)
+        count = retry(lambda: write(cluster.client_url('m0')), 'a write', OSError)
 
         def lineages(name: str) -> list[str]:
             return [path.name for path in (folder / name).glob('lineage/id-*')]
@@ -90,10 +116,14 @@ class ThirdReleaseTest(unittest.TestCase):
         cluster.start(name)
 
     def test_lockstepd(self) -> None:
-        self.check_upgrade(build_released(SOURCE, 'bbeee1ff', self.builds), LOCKSTEPD, put_key)
+        cluster = self.start(build_released(SOURCE, 'bbeee1ff', self.builds))
+        self.upgrade_under_load(cluster, LOCKSTEPD, LOCKSTEP)
+        self.check_lineage(cluster, put_key)
 
     def test_a_service(self) -> None:
-        self.check_upgrade(build_released(SOURCE, 'bbeee1ff', self.builds, 'apps/examples/queue/queued'), QUEUED, put_job)
+        cluster = self.start(build_released(SOURCE, 'bbeee1ff', self.builds, 'apps/examples/queue/queued'), '--enable-log-api')
+        self.upgrade_under_load(cluster, QUEUED, JOBS_SIM)
+        self.check_lineage(cluster, put_job)
 
 
 if __name__ == '__main__':
