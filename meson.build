@@ -1,5 +1,5 @@
 project('lockstep', 'cpp',
-  version: '0.1.0',
+  version: files('VERSION'),
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: [
@@ -86,7 +86,7 @@ else
     compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
 endif
 
-# One static library per row of the folder table (docs/architecture.md); its dependency list is that row.
+# Each folder comes after those that it may include (docs/architecture.md).
 subdir('core/base')
 subdir('core/api')
 subdir('io')

@@ -14,7 +14,7 @@ shell_dep = declare_dependency(link_with: shell_lib, include_directories: root_i
 serve_deps = [shell_dep, playback_dep, service_dep, dump_dep, archive_commands_dep, absl_symbolize_dep]
 serve_lib = static_library('lockstep_serve', 'jwt_authenticator.cc', 'serve.cc', 'service_flags.cc', 'service_program.cc',
   'handlers/handler_monitor.cc', 'handlers/handler_report.cc', 'handlers/stack_trace.cc',
-  kwargs: judge_settings, cpp_args: build_args, dependencies: serve_deps)
+  kwargs: judge_settings, dependencies: serve_deps)
 serve_dep = declare_dependency(link_with: serve_lib, include_directories: root_inc, dependencies: serve_deps)
 
 # Sanitizers bring an allocator of their own, and another project chooses its own.

@@ -8,6 +8,7 @@
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_flags.h"
 #include "apps/daemon/settings/options.h"
+#include "apps/daemon/settings/release.h"
 #include "core/base/text.h"
 #include "core/service/application.h"
 #include "core/service/callers.h"
@@ -128,7 +129,7 @@ std::string ServiceProgram::usage() const {
          " archive COMMAND [flags]     restore or rehearse from a log archive; see `" + name() + " archive --help`\n";
 }
 
-std::string ServiceProgram::version_text() const { return service() + " version " + std::to_string(version_) + "\n" LOCKSTEP_BUILD "\n"; }
+std::string ServiceProgram::version_text() const { return service() + " version " + std::to_string(version_) + "\n" + build_text() + "\n"; }
 
 Parsed<Member> ServiceProgram::make_member(const Settings& settings, const Host& host, bool is_replay) const {
   Member member;

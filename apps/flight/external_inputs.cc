@@ -25,6 +25,13 @@ class RecordedProcessStats final : public node::ProcessMonitor, public node::Pro
     if (kept.size() == sizeof stats) std::memcpy(&stats, kept.data(), sizeof stats);
     return stats;
   }
+  // Recorded, because a build of another commit may replay the response to /metrics.
+  node::Release release() const override {
+    node::Release release = process_ != nullptr ? process_->release() : node::Release();
+    release.version = replay_hook_.text(std::move(release.version));
+    release.commit = replay_hook_.text(std::move(release.commit));
+    return release;
+  }
 
   io::Level log_level() const override {
     return static_cast<io::Level>(recorded([this] { return static_cast<std::uint64_t>(tools_->log_level()); }));

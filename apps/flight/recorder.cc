@@ -38,6 +38,7 @@ class Recorder::Stats final : public node::ProcessMonitor {
     stats.renewals = recorder_.options_.renewals;
     return stats;
   }
+  node::Release release() const override { return process_->release(); }
 
  private:
   const Recorder& recorder_;

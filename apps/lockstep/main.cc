@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/daemon/settings/release.h"
 #include "apps/lockstep/archive/commands.h"
 #include "apps/lockstep/cluster/commands.h"
 #include "apps/lockstep/commands.h"
@@ -25,7 +26,7 @@
 namespace {
 
 runs::Program this_program() {
-  runs::Program program{"lockstep", LOCKSTEP_BUILD, {}};
+  runs::Program program{"lockstep", shell::build_text(), {}};
   program.scenarios.push_back(sim::etcd::make_single());
   program.scenarios.push_back(sim::etcd::make_rot());
   program.scenarios.push_back(sim::etcd::make_checks());

@@ -42,7 +42,7 @@ lockstep_exe = executable('lockstep', 'arguments.cc', 'bench/bench_command.cc', 
   'archive/etcd_archive.cc', 'archive/follow_command.cc',
   'mutation/fault_table.cc', 'mutation/faults_command.cc', 'mutation/mutants.cc', 'mutation/mutate_command.cc', 'mutation/mutations.cc', 'mutation/planted_bugs.cc', 'mutation/scoreboard.cc', 'mutation/source_copy.cc',
   'mutation/patch_switches.cc', 'mutation/process_pool.cc', 'mutation/switch_search.cc', 'mutation/isolation.cc', 'mutation/joint_search.cc', new_sources,
-  cpp_args: ['-DLOCKSTEP_BUILD="' + build_text + '"'], implicit_include_directories: false,
+  implicit_include_directories: false,
   dependencies: [runs_dep, drive_dep, archive_commands_dep, sim_import_dep, snapshot_dep, doctor_dep, cluster_admin_dep, replay_dep, player_dep, json_dep],
   override_options: light_optimization, install: true)
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/daemon/settings/open_administration.h"
+#include "apps/daemon/settings/release.h"
 #include "apps/lockstepd/etcd_files.h"
 #include "apps/lockstepd/feature_gates.h"
 #include "apps/lockstepd/options.h"
@@ -238,7 +239,8 @@ void EtcdProgram::adapt_shared_flags() {
 std::string EtcdProgram::version_text() const {
   // The API that clients may rely on; our own version is a matter of its own.
   return "etcd Version: 3.7.1\n"
-         "Git SHA: lockstep " LOCKSTEP_VERSION
+         "Git SHA: " +
+         shell::release_text() +
          "\n"
          "Go Version: none, this is C++20\n"
 #if defined(__x86_64__)

@@ -72,6 +72,10 @@ class ImageTest(unittest.TestCase):
     def run_in_image(self, *command: str) -> 'subprocess.CompletedProcess[str]':
         return subprocess.run(self.in_image(*command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
 
+    def test_the_labels_name_the_release_of_the_programs(self) -> None:
+        version, commit = (self.config['annotations'][f'org.opencontainers.image.{name}'] for name in ('version', 'revision'))
+        self.assertIn(f'lockstep {version} (commit {commit})', self.run_in_image('lockstep', '--version').stdout)
+
     def test_a_member_serves_with_kubeadms_flags(self) -> None:
         self.assertIn('etcd Version: 3.7.1', self.run_in_image('etcd', '--version').stdout)
         pki = self.root / PKI[1:]

@@ -13,6 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from commit import commit
 from licences import COMPILED_IN, copy_licences, package_of
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -78,7 +79,9 @@ def make_archive(build: Path, cpu: str) -> Path:
         (work / 'stage').mkdir()
         shutil.copytree(build / 'image-root', work / 'stage/image-root', symlinks=True)
         buildah: list[str | Path] = ['buildah', '--root', work / 'storage', '--runroot', work / 'run', '--storage-driver', 'vfs']
-        run(*buildah, 'build', '--quiet', '--isolation', 'chroot', '--timestamp', '0', '--platform', f'linux/{ARCHITECTURES[cpu]}',
+        version = (SOURCE / 'VERSION').read_text(encoding='utf-8').strip()
+        labels = [f'--label=org.opencontainers.image.version={version}', f'--label=org.opencontainers.image.revision={commit()}']
+        run(*buildah, 'build', '--quiet', '--isolation', 'chroot', '--timestamp', '0', *labels, '--platform', f'linux/{ARCHITECTURES[cpu]}',
             '--build-context', f'build={work / "stage"}', '--file', SOURCE / 'Containerfile', '--tag', 'image', work / 'stage')
         run(*buildah, 'push', '--quiet', 'image', f'oci-archive:{archive}:{TAG}')
         run(*buildah, 'rmi', '--all')

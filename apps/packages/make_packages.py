@@ -13,6 +13,7 @@ import tarfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from commit import commit
 from licences import COMPILED_IN, copy_licences, package_of
 
 HERE = Path(__file__).parent
@@ -115,7 +116,7 @@ def make_package(package: Package, tree: Path, version: str, into: Path) -> Path
         'Installed-Size': str(size),
         'Depends': ', '.join(depends),
         'Recommends': package.recommends,
-        'Description': f'{package.summary}\n {package.description}',
+        'Description': f'{package.summary}\n {package.description}\n .\n Built from commit {commit()}.',
     }
     (control / 'control').write_text(''.join(f'{name}: {value}\n' for name, value in fields.items() if value), encoding='utf-8')
     if package.configuration:
@@ -152,6 +153,7 @@ def make_tarball(tree: Path, version: str, into: Path) -> Path:
     shutil.copytree(tree / 'usr/share/man', root / 'share/man')
     shutil.copy2(tree / 'etc/lockstep/lockstepd.yml', root / 'lockstepd.yml')
     shutil.copy2(HERE.parent.parent / 'LICENSE', root / 'LICENSE')
+    (root / 'VERSION').write_text(f'{version} (commit {commit()})\n', encoding='utf-8')
     with tarfile.open(into / (name + '.tar.gz'), 'w:gz') as archive:
         archive.add(root, name)
     return into / (name + '.tar.gz')

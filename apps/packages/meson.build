@@ -46,7 +46,7 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     raft_lib, replica_lib, rpc_lib, peer_lib, peer_proto_lib, node_lib, credentials_lib,
     public_lib, sessions_lib, service_lib, service_protocol_lib, service_client_lib, reflection_lib, reflection_messages_lib,
     crashes_messages_lib,
-    cli_lib, flight_files_lib, flight_lib, playback_lib, settings_lib, shell_lib, serve_lib, endpoint_lib, client_lib, dump_lib,
+    cli_lib, flight_files_lib, flight_lib, playback_lib, settings_lib, release_lib, shell_lib, serve_lib, endpoint_lib, client_lib, dump_lib,
     archive_lib, archive_commands_lib,
     # The linker takes a template's instance from the first object that has it. So what a service's daemon does not need comes last.
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
@@ -100,6 +100,7 @@ packages = run_target('packages',
   depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help])
 test('packages', python, suite: 'promise', timeout: 1200, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
   args: [files('packages_test.py'), meson.project_build_root(), version_text])
+test('commit', python, suite: 'tree', args: files('commit_test.py'))
 test('distribution', python, suite: 'promise', timeout: 300, args: [files('distribution_test.py'), lockstepd_exe, lockstep_exe])
 
 # A user's project on the installed framework, with this build's compiler.

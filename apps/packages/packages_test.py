@@ -129,6 +129,13 @@ class PackagesTest(unittest.TestCase):
         self.assertTrue((self.root.path / 'var/lib/lockstep/member').exists())
         self.root.run('id', 'lockstep')
 
+    def test_the_packages_and_their_programs_name_one_commit(self) -> None:
+        self.install(package('lockstep'))
+        version, commit = re.findall(r'^lockstep (\S+) \(commit (\S+)\)', self.root.run('lockstep', '--version'))[0]
+        self.assertEqual(version, VERSION)
+        for name in ('lockstepd', 'lockstep', 'liblockstep-dev'):
+            self.assertIn(f'Built from commit {commit}.', subprocess.check_output(['dpkg-deb', '--field', package(name)], text=True))
+
     def test_the_tool_has_a_unit_for_the_archiver(self) -> None:
         self.install(package('lockstep'))
         self.root.run('systemd-analyze', 'verify', '/usr/lib/systemd/system/lockstep-archive.service')

@@ -1,4 +1,4 @@
-// apps/runs/executable_id.h: identifies the running executable. LOCKSTEP_BUILD does not cover a service's own code.
+// apps/runs/executable_id.h: identifies the running executable. Lockstep's commit does not cover a service's own code.
 #pragma once
 
 #include <link.h>

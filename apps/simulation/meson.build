@@ -2,7 +2,7 @@
 simulation_deps = [sim_service_dep, runs_dep, client_dep, incident_dep, serve_dep]
 simulation_lib = static_library('lockstep_simulation', 'run.cc',
   'driver.cc', 'history.cc', 'history_check.cc', 'history_commands.cc', 'log_reader.cc', 'stage.cc',
-  kwargs: judge_settings, cpp_args: build_args, dependencies: simulation_deps)
+  kwargs: judge_settings, dependencies: simulation_deps)
 # A library of its own, so that only the programs that call find_counterexample() link rapidcheck.
 property_lib = static_library('lockstep_property', 'property.cc', kwargs: judge_settings, dependencies: [sim_service_dep, serve_dep, rapidcheck_dep])
 simulation_dep = declare_dependency(link_with: [simulation_lib, property_lib], include_directories: root_inc,

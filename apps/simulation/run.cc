@@ -6,6 +6,7 @@
 #include "apps/archive/service_archive.h"
 #include "apps/daemon/handlers/handler_monitor.h"
 #include "apps/daemon/service_program.h"
+#include "apps/daemon/settings/release.h"
 #include "apps/runs/arguments.h"
 #include "apps/runs/command_table.h"
 #include "apps/runs/program.h"
@@ -57,7 +58,7 @@ int run_simulation(const Workload& given, int argc, char** argv) {
   if (argc > 1 && std::string(argv[1]) == "sim" && workload->definition().version > 1 && !given.make_previous) {
     std::fputs("note: without Simulation::upgrade_from(), no run notices a change that lacks a test of `at.version`\n", stderr);
   }
-  runs::Program program{name, workload->definition().name + " on " LOCKSTEP_BUILD, sim::service::make_scenarios(*workload), false};
+  runs::Program program{name, workload->definition().name + " on " + shell::build_text(), sim::service::make_scenarios(*workload), false};
   // A service's own bugs mostly show in an ordinary cluster, which is also what `mixed` mostly draws.
   program.weights = {{"mixed", 12},  {"cluster", 12}, {"rot", 1},     {"checks", 2},
                      {"renewal", 2}, {"lineage", 2},  {"crashes", 1}, {"archive", 1}};

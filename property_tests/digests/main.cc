@@ -5,7 +5,7 @@
 #include "sim/etcd/scenario/single.h"
 
 int main(int argc, char** argv) {
-  runs::Program program{"digests_sim", LOCKSTEP_BUILD, {}};
+  runs::Program program{"digests_sim", "digests_sim", {}};
   program.scenarios.push_back(sim::etcd::make_single());
   program.scenarios.push_back(sim::etcd::make_cluster());
   program.scenarios.push_back(sim::etcd::make_membership());

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import unittest
 import urllib.request
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from etcdctl import start_etcdctl  # noqa: E402
@@ -20,6 +21,9 @@ from member import Member, ServerProcess, environment, free_port, wait_until  # 
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SECONDS_MAX = 60
+ROOT = Path(__file__).resolve().parents[2]
+VERSION = (ROOT / 'VERSION').read_text(encoding='utf-8').strip()
+COMMIT = '[0-9a-f]{8}(-dirty)?' if (ROOT / '.git').exists() else r'\w+'
 
 
 def run(*flags, env=None, **more):
@@ -61,6 +65,12 @@ class CommandLine(Case):
             lines = result.stdout.splitlines()
             self.assertEqual(len(lines), 4)
             self.assertEqual(lines[0], 'etcd Version: 3.7.1')
+            self.assertRegex(lines[1], rf'^Git SHA: lockstep {VERSION} \(commit {COMMIT}\)$')
+
+    def test_the_metrics_name_the_release(self):
+        commit = run('--version').stdout.partition('(commit ')[2].partition(')')[0]
+        with Member(PROGRAM, self.folder + '/data') as member, urllib.request.urlopen(member.client_url + '/metrics') as response:
+            self.assertIn(f'\nlockstep_build_info{{commit="{commit}",version="{VERSION}"}} 1\n', response.read().decode())
 
     def test_bad_syntax_is_exit_code_2(self):
         self.assert_refused(run('--no-such-flag'), 'flag provided but not defined', 2)

@@ -14,6 +14,8 @@
 #include <system_error>
 #include <thread>
 
+#include "apps/daemon/settings/release.h"
+
 namespace shell {
 namespace {
 
@@ -78,6 +80,8 @@ void read_disk_space(const std::string& data_directory, node::ProcessStats& stat
 }
 
 }  // namespace
+
+node::Release ProcessFiles::release() const { return {release_version(), release_commit()}; }
 
 node::ProcessStats ProcessFiles::look() {
   node::ProcessStats stats;

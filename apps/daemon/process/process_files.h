@@ -16,6 +16,7 @@ class ProcessFiles final : public node::ProcessMonitor {
       : root_(std::move(root)), data_directory_(std::move(data_directory)) {}
   // A value that cannot be read is 0.
   node::ProcessStats look() override;
+  node::Release release() const override;
 
  private:
   const std::string root_;

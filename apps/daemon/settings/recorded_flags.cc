@@ -4,12 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/settings/release.h"
+
 namespace shell {
 
 flight::Head head_of(const Settings& settings, const Host& host) {
   const Program& program = *settings.program;
   flight::Head head;
-  head.build = LOCKSTEP_BUILD;
+  head.build = build_text();
   head.member = settings.get("name");
   head.default_host = host.address;
   head.machine_memory_bytes = host.memory_bytes;

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "apps/daemon/settings/release.h"
 #include "apps/flight/replay/arguments.h"
 #include "apps/flight/replay/player.h"
 #include "apps/runs/executable_id.h"
@@ -30,7 +31,7 @@ base::Result<int> debug(const Program& program, const runs::Flags& flags, const 
 
 // A second replay distinguishes nondeterministic code from a recording that does not fit the code.
 std::string cause_of_difference(const Program& program, const flight::Recording& recording, const Played& first) {
-  if (recording.head.build != LOCKSTEP_BUILD) return "It was recorded by " + recording.head.build + ", and this is " LOCKSTEP_BUILD ".";
+  if (recording.head.build != build_text()) return "It was recorded by " + recording.head.build + ", and this is " + build_text() + ".";
   if (!program.is_etcd() && recording.head.executable == runs::executable_id()) {
     return "This executable has made the recording, so the service is probably not deterministic: a handler may use a clock, a random "
            "number, an address, a secret flag, or a variable outside the tables. Its simulator finds most of these.";

@@ -2,7 +2,7 @@
 player_deps = [incident_dep, replay_dep, sim_etcd_dep]
 player_lib = static_library('lockstep_player', 'redact_segment.cc', 'redact_store.cc', 'copies.cc', 'finder.cc',
   'flight_command.cc', 'etcd_hooks.cc', 'report_command.cc',
-  'staged_requests.cc', cpp_args: '-DLOCKSTEP_BUILD="' + build_text + '"',
+  'staged_requests.cc',
   include_directories: root_inc, implicit_include_directories: false, dependencies: player_deps, override_options: light_optimization)
 player_dep = declare_dependency(link_with: player_lib, include_directories: root_inc, dependencies: player_deps)
 

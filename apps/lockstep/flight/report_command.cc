@@ -1,6 +1,7 @@
 // lockstep report RECORDING...
 #include <cstdio>
 
+#include "apps/daemon/settings/release.h"
 #include "apps/flight/incident/command_line.h"
 #include "apps/flight/incident/incident.h"
 #include "apps/lockstep/flight/commands.h"
@@ -33,10 +34,15 @@ base::Result<int> report_with(const runs::Flags& flags) {
   const bool has_crashed = first.played.end == shell::Played::End::recorded && first.recording.end.kind == flight::EndKind::crashed;
   outcome.verdict = {has_crashed || !first.played.is_faithful() ? sim::VerdictKind::crash : sim::VerdictKind::pass, "replay",
                      first.played.words};
-  const runs::ReportInput input{
-      "lockstep", LOCKSTEP_BUILD, first.recording.path,         no_trace,
-      outcome,    story,          runs::page_assets::kGlossary, about + "The page ends at " + io::real::timestamp_text({first.end}) + ".",
-      paths};
+  const runs::ReportInput input{"lockstep",
+                                shell::build_text(),
+                                first.recording.path,
+                                no_trace,
+                                outcome,
+                                story,
+                                runs::page_assets::kGlossary,
+                                about + "The page ends at " + io::real::timestamp_text({first.end}) + ".",
+                                paths};
   const std::string page = runs::report_page("lockstep: recording of " + first.recording.head.member, runs::report_json(input));
   if (const base::Status written = flight::write_file(*to, page); !written) return base::fail(written.error());
   std::printf("%s%s: %zu bytes\n", about.c_str(), to->c_str(), page.size());

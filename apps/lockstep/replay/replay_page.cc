@@ -1,5 +1,6 @@
 #include "apps/lockstep/replay/replay_page.h"
 
+#include "apps/daemon/settings/release.h"
 #include "apps/runs/commands.h"
 #include "apps/runs/report_data.h"
 #include "apps/runs/report_page.h"
@@ -27,8 +28,8 @@ base::Result<std::size_t> write_replay_page(const Replay& replay, const std::str
   outcome.verdict = {verdict_of(replay.start.end), "start", answer_of(replay)};
   outcome.digest = replay.start.digest;
   outcome.turns = replay.start.turns;
-  const runs::ReportInput input{
-      "lockstep", LOCKSTEP_BUILD, replay.directory, trace, outcome, replay.start.story, runs::page_assets::kGlossary, text_of(replay)};
+  const runs::ReportInput input{"lockstep",         shell::build_text(),          replay.directory, trace, outcome,
+                                replay.start.story, runs::page_assets::kGlossary, text_of(replay)};
   const std::string page = runs::report_page("lockstep: start of the member in " + replay.directory, runs::report_json(input));
   if (const base::Status written = runs::write_file(path, page); !written) return base::fail(written.error());
   return page.size();

@@ -93,6 +93,7 @@ class FewDescriptors final : public node::ProcessMonitor {
     figures.descriptors_max = 100;
     return figures;
   }
+  node::Release release() const override { return {"1.2.3", "1234abcd"}; }
   std::uint64_t used = 79;
   std::uint64_t looks = 0;
   bool is_off_loop = true;
@@ -259,6 +260,7 @@ TEST_CASE("the process is sampled off the loop, once for all waiting requests") 
   for (const io::sim::testing::TestPeer& peer : peers) {
     CHECK(has_sample(peer.received, "process_open_fds 79\n"));
     CHECK(has_sample(peer.received, "os_fd_limit 100\n"));
+    CHECK(has_sample(peer.received, "lockstep_build_info{commit=\"1234abcd\",version=\"1.2.3\"} 1\n"));
   }
   CHECK(watch->is_off_loop);
   CHECK_GT(watch->looks, before);

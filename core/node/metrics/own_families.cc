@@ -25,6 +25,11 @@ void add_repair_families(MetricsText& text, const Repairs& repairs, bool is_in_p
 
 void add_own_families(MetricsText& text, const Context& context, const rpc::Server& server) {
   if (context.repairs != nullptr && context.config.self_repair != RepairMode::off) add_repair_families(text, *context.repairs, false);
+  if (context.config.process != nullptr) {
+    const Release release = context.config.process->release();
+    text.gauge("lockstep_build_info", "Always 1. The labels name the release of Lockstep that this member runs.", 1,
+               {{"commit", release.commit}, {"version", release.version}});
+  }
   const io::Measures& measures = context.world.observer.measures();
   text.times("lockstep_turn_duration_seconds", "Duration of one turn of the event loop. A long turn delays all requests.",
              measures.of(io::Timed::turn));

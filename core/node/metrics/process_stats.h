@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace node {
 
@@ -25,11 +26,19 @@ struct ProcessStats {
   std::uint64_t renewals = 0;          // of the flight recording, under this process ID
 };
 
+// The release of Lockstep that the process runs.
+struct Release {
+  std::string version;
+  std::string commit;
+};
+
 class ProcessMonitor {
  public:
   virtual ~ProcessMonitor() = default;
   // Called on a worker thread, one call at a time, because it takes longer than a turn if many descriptors are open.
   virtual ProcessStats look() = 0;
+  // Called on the event loop.
+  virtual Release release() const = 0;
 };
 
 }  // namespace node
