@@ -42,10 +42,10 @@ def deadline_seconds(text: str) -> float:
 
 def choose(known: Sequence[Stage], names: Sequence[str], mode: str) -> Sequence[Stage]:
     """The stages with these names, or all if there is no name."""
-    by_name = {stage.name: stage for stage in known}
+    by_name = stages.by_name(known)
     if unknown := [name for name in names if name not in by_name]:
         raise UsageError(f'./test {mode} has no stage named {unknown[0]}. ./test {mode} --list prints the names.')
-    return [by_name[name] for name in names] or known
+    return [stage for name in names for stage in by_name[name]] or known
 
 
 def print_names(title: str, names: Sequence[str]) -> None:

@@ -109,3 +109,11 @@ NIGHTLY_BUILDS = (
 def nightly(tests: Sequence[Test]) -> list[Stage]:
     """One stage for each long test of the GCC build, and then the other builds."""
     return [*(Stage(test.name, GCC, named(test.name)) for test in tests if test.suite == 'long'), *NIGHTLY_BUILDS]
+
+
+def by_name(known: Sequence[Stage]) -> dict[str, list[Stage]]:
+    """What each name on the command line stands for. `long` is all stages of long tests."""
+    names = {stage.name: [stage] for stage in known}
+    if long := [stage for stage in known if stage not in (*ALL, *NIGHTLY_BUILDS)]:
+        names['long'] = long
+    return names

@@ -3,12 +3,14 @@
 
 usage: stages_test.py BUILD
 """
+import os
+import re
 import sys
 import unittest
 from collections import Counter
 
 import stages
-from builds import Build, Test
+from builds import ROOT, Build, Test
 
 TESTS = Build(sys.argv[1], '').tests()
 NIGHTLY = stages.nightly(TESTS)
@@ -34,6 +36,20 @@ class Stages(unittest.TestCase):
         tests = [Test('base', ''), Test('sim_etcd', ''), Test('tidy', 'tree'), Test('clients', 'process'), Test('kill', 'process'),
                  Test('cluster', 'sim'), Test('rot', 'long')]
         self.assertEqual([test.name for test in tests if stages.is_quick(test)], ['base', 'tidy', 'clients'])
+
+
+class Workflows(unittest.TestCase):
+    def test_the_jobs_run_each_stage_once(self) -> None:
+        for file, known in (('tests.yml', stages.ALL), ('nightly.yml', NIGHTLY)):
+            [jobs] = re.findall(r'stages: \[(.*)\]', (ROOT / '.github/workflows' / file).read_text(encoding='utf-8'))
+            run = [stage.name for name in jobs.replace(',', ' ').split() for stage in stages.by_name(known)[name]]
+            self.assertCountEqual(run, [stage.name for stage in known], file)
+
+    def test_each_step_calls_a_script_of_the_tree(self) -> None:
+        texts = [path.read_text(encoding='utf-8') for path in ROOT.glob('.github/**/*.yml')]
+        programs = {program for text in texts for program in re.findall(r'\brun: (\S+)', text)}
+        self.assertIn('./test', programs)
+        self.assertEqual([program for program in programs if not os.access(ROOT / program, os.X_OK)], [])
 
 
 if __name__ == '__main__':

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# usage: .ci/campaign.sh CPU-MINUTES [FLAG...]
+#
+# Runs a campaign with fresh seeds for lockstepd and for three services (docs/simulator/campaigns.md). Together they use CPU-MINUTES, and each gets
+# the FLAGs. The results are in build/campaign. The exit code is 1 if a run failed.
+set -euo pipefail
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+cd "$root"
+. .ci/prepare.sh
+if [[ ! ${1-} =~ ^[1-9][0-9]*$ ]]; then
+  echo 'usage: .ci/campaign.sh CPU-MINUTES [FLAG...]' >&2
+  exit 2
+fi
+seconds=$(($1 * 60))
+shift
+
+# Each simulator, and its share of the time in percent. The service of features_sim uses every feature of the framework.
+simulators=(apps/lockstep/lockstep property_tests/service/features_sim apps/examples/queue/jobs_sim apps/examples/orders/orders_sim)
+shares=(50 30 10 10)
+
+require_packages "${packages_build[@]}" libcurl4-openssl-dev
+configure build g++
+quietly "$root/build/build.log" ninja -C build "${simulators[@]}"
+status=0
+for i in "${!simulators[@]}"; do
+  "build/${simulators[i]}" campaign "build/campaign/$(basename "${simulators[i]}")" --cpu-limit $((seconds * shares[i] / 100)) "$@" || status=1
+done
+exit $status

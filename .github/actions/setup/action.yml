@@ -1,0 +1,21 @@
+name: setup
+description: Restores the compiler cache and installs Go. The scripts install Debian's packages themselves.
+
+inputs:
+  cache:
+    description: Names the compiler cache. Jobs that build the same way should share one.
+    required: true
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/cache@v4
+      with:
+        path: ~/.cache/ccache
+        key: ccache-${{ inputs.cache }}-${{ runner.arch }}-${{ github.sha }}
+        restore-keys: ccache-${{ inputs.cache }}-${{ runner.arch }}-
+    # Go builds the etcd that tests compare with.
+    - uses: actions/setup-go@v5
+      with:
+        go-version: stable
+        cache: false

@@ -1,0 +1,62 @@
+# The stages of `./test --nightly`, and a campaign with fresh seeds.
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  # The checkout belongs to another user than the container's root, and git would refuse to read it.
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm-scm  # Debian 12 with git
+      options: --privileged --init  # tests mount small disks, and create network namespaces
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [long, asan-unit asan-sim, asan-process, fuzzers, clang-14, file-by-file, gcc-14, clang-18]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the upgrade tests build earlier releases
+      - uses: ./.github/actions/setup
+        with:
+          cache: ${{ matrix.stages }}
+      # It installs Kubernetes, an S3 server and the newer compilers.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: ./test --nightly ${{ matrix.stages }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs of ${{ matrix.stages }}
+          path: |
+            build*/*.log
+            build*/meson-logs/*.txt
+            build*/**/*.trace.json
+
+  campaign:
+    runs-on: ubuntu-24.04
+    container: buildpack-deps:bookworm-scm
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+        with:
+          cache: campaign
+      - run: .ci/campaign.sh 480
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: campaign
+          path: build/campaign

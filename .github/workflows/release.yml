@@ -1,0 +1,35 @@
+# Builds the packages, the tarball and the image for both architectures. It publishes nothing; the files are the run's artifacts.
+name: release
+
+on:
+  push:
+    tags: ['v*']
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  # The checkout belongs to another user than the container's root, and git would refuse to read it.
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
+
+jobs:
+  build:
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container:
+      image: buildpack-deps:bookworm-scm  # Debian 12 with git
+      options: --privileged  # for buildah
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/release.sh "$TAG"
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: lockstep-${{ runner.arch }}
+          path: build/release

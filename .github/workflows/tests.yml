@@ -1,0 +1,50 @@
+# The stages of `./test --all`, in parallel jobs.
+name: tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: tests-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  # The checkout belongs to another user than the container's root, and git would refuse to read it.
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
+  # A stage that the script's own deadline cuts off would count as skipped. The job's timeout fails it first.
+  LOCKSTEP_TEST_MINUTES: 600
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: buildpack-deps:bookworm-scm  # Debian 12 with git
+      options: --privileged --init  # tests mount small disks, and create network namespaces
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [fast, promises, asan digests, clang-tidy, tsan]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the linters ask the history which files are new
+      - uses: ./.github/actions/setup
+        with:
+          cache: ${{ matrix.stages }}
+      - run: ./test --all ${{ matrix.stages }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs of ${{ matrix.stages }}
+          path: |
+            build*/*.log
+            build*/meson-logs/*.txt
+            build*/**/*.trace.json
