@@ -15,7 +15,8 @@ constexpr std::uint64_t kBehindMax = 5000;
 constexpr std::string_view kMute =
     "The process is hung, stopped or starved of CPU. Check its state on its machine: "
     "T means stopped (resume it with `kill -CONT PID`), and D means blocked on disk I/O";
-constexpr std::string_view kGone = "Start the member on its machine, and check its log for why it exited";
+constexpr std::string_view kGone =
+    "Start the member on its machine, and check its log for why it exited. If its data is lost, remove it and add a new one";
 
 std::vector<std::string> start_commands(const ClusterFacts& facts) {
   const std::string service = unit_of(facts);

@@ -27,7 +27,8 @@ TEST_CASE("the first line is the verdict, and the findings follow with their com
   const std::string text = text_of(facts, judge(facts), false);
   CHECK(text.starts_with(
       "at risk: m3 does not respond\n\n1. at risk: m3 does not respond\n   on     m3\n   seen   http://127.0.0.1:1003: connection "
-      "refused\n   do     Start the member on its machine, and check its log for why it exited\n            systemctl start lockstepd\n"));
+      "refused\n   do     Start the member on its machine, and check its log for why it exited. If its data is lost,"));
+  CHECK_NE(text.find("add a new one\n            systemctl start lockstepd\n"), std::string::npos);
   CHECK(text_of(facts, judge(facts), true).starts_with("\x1b[1;33mat risk: m3 does not respond\x1b[0m\n"));
   const Json json = Json::parse(json_text(facts, judge(facts)));
   CHECK_EQ(json["verdict"], "at risk");
