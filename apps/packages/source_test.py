@@ -37,6 +37,11 @@ def run(*command: str | Path, cwd: Path) -> str:
     return done.stdout
 
 
+def not_source(folder: str, names: list[str]) -> list[str]:
+    """Build directories are at the top. Further down, a source file may have such a name."""
+    return [name for name in names if name.endswith('.etcd') or (Path(folder) == ROOT and (name == '.git' or name.startswith('build')))]
+
+
 class SourceTest(unittest.TestCase):
     """Creates a repository from the working tree, including uncommitted changes."""
 
@@ -45,7 +50,7 @@ class SourceTest(unittest.TestCase):
         # The build paths differ from run to run. These settings let ccache reuse its results anyway.
         os.environ.update(CCACHE_BASEDIR=str(self.folder), CCACHE_NOHASHDIR='1')
         origin = self.folder / 'origin'
-        shutil.copytree(ROOT, origin, ignore=shutil.ignore_patterns('.git', 'build*', '*.etcd'), symlinks=True)
+        shutil.copytree(ROOT, origin, ignore=not_source, symlinks=True)
         run('git', 'init', '--quiet', '--initial-branch=main', cwd=origin)
         run('git', 'add', '--all', cwd=origin)
         run('git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '--quiet', '--message=all', cwd=origin)
