@@ -13,6 +13,7 @@
 #include "core/base/hash.h"
 #include "core/etcd/import/commands.h"
 #include "core/etcd/state/leases.h"
+#include "core/node/level_list.h"
 #include "core/node/parse.h"
 #include "storage/mvcc/record.h"
 
