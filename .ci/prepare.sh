@@ -93,6 +93,20 @@ make_etcd_3_7() (  # a shell of its own: it changes the directory
     go build -o "$into/etcdctl" "$module/etcdctl/v3" && go build -o "$into/etcdutl" "$module/etcdutl/v3" && go build -o "$into/etcd" "$module/server/v3"
 )
 
+# Kubernetes, an S3 server and rclone, from conda-forge into build/tools. They come last in PATH.
+use_conda_tools() {
+  local into=$root/build/tools
+  if ! command -v micromamba >/dev/null; then
+    echo "no micromamba to install Kubernetes and an S3 server with: the tests that need them are skipped, unless they are in PATH"
+  elif [ ! -f "$into/installed" ]; then
+    rm -rf "$into"
+    quietly "$into.log" micromamba create --yes --prefix "$into" --override-channels --channel conda-forge \
+      kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone &&
+      touch "$into/installed" || echo "Kubernetes and an S3 server could not be installed: the tests that need them are skipped"
+  fi
+  PATH=$PATH:$into/bin
+}
+
 # configure DIRECTORY COMPILER [MESON OPTION...]: creates a build directory, or gives an existing one these options. An empty COMPILER
 # stands for $CXX.
 configure() {
