@@ -158,10 +158,11 @@ class LateCrash(FlightTest):
             crash(member, '/planted/in-a-job')
         self.assertLess(most, limit)
         line = self.assert_replays(self.current, 'crashed', is_planted=True)['message']
+        # Each recording holds up to 35 MiB of the member's files. So this one fits beside that of the crash, but not always beside a third.
+        self.assert_replays(listed(self.data)[-2]['recording'], 'renewed')
         with self.member(f'--flight-recorder-bytes={limit}', *ALONE) as member:
             bench(member.client_port, 'put', 1000)
-            history, crashed = (one['recording'] for one in listed(self.data)[-3:-1])
-            self.assert_replays(history, 'renewed')
+            crashed = listed(self.data)[-2]['recording']
             for _ in range(2):
                 etcdctl(member.client_url, 'defrag')
                 renew(member.client_url)
