@@ -122,7 +122,8 @@ test('room', python, args: [files('interop/room_test.py'), lockstepd_exe], suite
 etcdctl_3_7 = environment({'LOCKSTEP_NEW_ETCDCTL': '1'})
 etcdctl_3_7.prepend('PATH', etcd_3_7_tools)
 foreach name : ['alarm', 'auth', 'clients', 'watch', 'lease', 'lock', 'mirror', 'room', 'tls']
-  test(name + '_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop' / name + '_test.py'), lockstepd_exe], suite: 'long', timeout: 300, env: etcdctl_3_7)
+  script = [files('interop' / name + '_test.py'), lockstepd_exe] + (name == 'mirror' ? [etcd_3_7] : [])
+  test(name + '_etcdctl_3_7', needs, args: with_etcd_3_7 + script, suite: 'long', timeout: 300, env: etcdctl_3_7)
 endforeach
 test('checks_etcdctl_3_7', needs, args: with_etcd_3_7 + [files('interop/checks_test.py'), lockstepd_exe, etcd_3_7_tools / 'etcdctl'], suite: 'long', timeout: 300)
 test('repair', python, args: [files('interop/repair_test.py'), lockstepd_exe, lockstep_exe], suite: 'process', timeout: 600)
