@@ -7,12 +7,14 @@ No run of a good build breaks a promise, so the trace is cut short: it ends befo
 comes from a service's simulator with a planted mistake.
 """
 import json
+import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 import chromium
 
@@ -29,7 +31,7 @@ def shorten(trace):
     trace['operations'].sort(key=lambda one: (one['client'], one['at_ns']))
     trace['actions'].append({'id': 900, 'kind': 'power_loss', 'at_ns': int(calm - 12e9), 'lasting_ns': int(1e9), 'member': 0, 'moment': 'any'})
     trace['actions'].sort(key=lambda one: one['at_ns'])
-    trace['duration_ns'] = calm + 2_000_000
+    trace['duration_ns'] = calm + 300_000  # a put takes about 2 ms
     trace['pins'] = {'0000000000000001': '0000000000000000'}  # nobody asks for it
 
 
@@ -192,6 +194,8 @@ class ReportPage(unittest.TestCase):
 class WrongAnswer(unittest.TestCase):
     """Another tenant's page, of a promise that was broken indeed."""
 
+    # A stale read shows only in a response. The oracle can find a repeated write earlier, in the log.
+    @mock.patch.dict(os.environ, LOCKSTEP_BUG='no-read-index')
     def test_the_first_illegal_operation_is_marked(self):
         with tempfile.TemporaryDirectory() as name, chromium.Chromium() as browser:
             directory = pathlib.Path(name)
