@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures one build, and rewrites the results in docs/benchmarks.md. Run it on a quiet machine; it takes about 20 minutes.
+"""Measures one build, and rewrites the results in docs/benchmarks.md. Run it on a quiet machine; it takes about 25 minutes.
 
 usage: page.py BUILD ETCD
 
@@ -42,10 +42,16 @@ def rows_of(*command: object) -> list[Row]:
     return [[cell.strip() for cell in line.split('|')[1:-1]] for line in output.splitlines() if line.startswith('|')][2:]
 
 
+def three_digits(value: float) -> str:
+    """Rounded to three significant digits, and without an exponent below a million."""
+    rounded = float(f'{value:.3g}')
+    return f'{rounded:g}'
+
+
 def ratio_cells(ratios: Sequence[float], cpu_us: float, per_second: float) -> Row:
     """The COLUMNS. Our own value follows the first two ratios."""
     cpu, throughput, p50, p99 = ratios
-    return [f'{cpu:.2f} ({cpu_us:.3g} µs)', f'{throughput:.1f} ({per_second:.0f}/s)', f'{p50:.2f}', f'{p99:.2f}']
+    return [f'{cpu:.2f} ({three_digits(cpu_us)} µs)', f'{throughput:.1f} ({per_second:.0f}/s)', f'{p50:.2f}', f'{p99:.2f}']
 
 
 def bench_cells(build: Build, load: Sequence[object],

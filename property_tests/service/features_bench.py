@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures a service's streams, tasks and indexes (docs/benchmarks.md). Run it on a quiet machine.
+"""Measures a service's streams, tasks and indexes. Run it on a quiet machine.
 
 usage: features_bench.py BUILD_DIR [idle] [fanout] [stalled] [long]
 """
