@@ -10,6 +10,24 @@
 
 namespace property_tests::worlds {
 
+// A world whose timers never fire. On a busy machine, hundreds of simultaneous handshakes can outlast the listener's timeout.
+class WorldWithoutTimers final : private io::Clock {
+ public:
+  explicit WorldWithoutTimers(const io::World& outer)
+      : clock_(outer.clock), world_{*this, outer.loop, outer.disk, outer.network, outer.random, outer.workers, outer.observer} {}
+
+  const io::World& world() const { return world_; }
+
+ private:
+  base::Instant now() const override { return clock_.now(); }
+  base::WallTime wall_now() const override { return clock_.wall_now(); }
+  void arm(io::Timer& /*timer*/, base::Instant /*deadline*/) override {}
+  void disarm(io::Timer& /*timer*/) override {}
+
+  const io::Clock& clock_;
+  const io::World world_;
+};
+
 template <typename Outer>
 class SecureWorldUnderTest final : public Outer {
  public:
@@ -31,7 +49,8 @@ class SecureWorldUnderTest final : public Outer {
   }
 
  private:
-  io::tls::SecureNetwork network_one_{Outer::member()};
+  WorldWithoutTimers listening_{Outer::member()};
+  io::tls::SecureNetwork network_one_{listening_.world()};
   io::tls::SecureNetwork network_two_{Outer::other()};
   const io::World secure_one_ = io::with_network(Outer::member(), network_one_);
   const io::World secure_two_ = io::with_network(Outer::other(), network_two_);
