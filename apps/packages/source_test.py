@@ -22,8 +22,8 @@ ROOT, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:])
 sys.path.insert(0, str(ROOT / 'property_tests/interop'))
 import member  # noqa: E402
 
-# The compiler cache may be empty.
-member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 1200
+# With an empty compiler cache, one build uses half an hour of CPU time on a slow machine.
+member.START_SECONDS_MAX = BUILD_SECONDS_MAX = 3600
 TIMEOUT_SECONDS = 60
 COMPILATIONS_MAX = 20  # the libraries of lockstepd are not among them
 SETUP = ('meson', 'setup', 'build', '--wrap-mode=forcefallback')  # Meson would prefer an installed package
