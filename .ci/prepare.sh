@@ -93,16 +93,16 @@ make_etcd_3_7() (  # a shell of its own: it changes the directory
     go build -o "$into/etcdctl" "$module/etcdctl/v3" && go build -o "$into/etcdutl" "$module/etcdutl/v3" && go build -o "$into/etcd" "$module/server/v3"
 )
 
-# Kubernetes, an S3 server and rclone, from conda-forge into build/tools. They come last in PATH.
+# Kubernetes, an S3 server, rclone and actionlint, from conda-forge into build/tools. They come last in PATH.
 use_conda_tools() {
   local into=$root/build/tools
+  local tools=(kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone actionlint)
   if ! command -v micromamba >/dev/null; then
     echo "no micromamba to install Kubernetes and an S3 server with: the tests that need them are skipped, unless they are in PATH"
-  elif [ ! -f "$into/installed" ]; then
+  elif ! grep -qsxF "${tools[*]}" "$into/installed"; then
     rm -rf "$into"
-    quietly "$into.log" micromamba create --yes --prefix "$into" --override-channels --channel conda-forge \
-      kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-node=1.34 seaweedfs rclone &&
-      touch "$into/installed" || echo "Kubernetes and an S3 server could not be installed: the tests that need them are skipped"
+    quietly "$into.log" micromamba create --yes --prefix "$into" --override-channels --channel conda-forge "${tools[@]}" &&
+      echo "${tools[*]}" >"$into/installed" || echo "Kubernetes and an S3 server could not be installed: the tests that need them are skipped"
   fi
   PATH=$PATH:$into/bin
 }
