@@ -13,6 +13,10 @@
 #include "lockstep/service.h"
 #include "lockstep/simulation.h"
 
+// The crashes are deliberate, so the framework must report them, not a sanitizer. misbehave() is exempt from UBSan for the same reason.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): ASan looks for this name
+extern "C" const char* __asan_default_options() { return "handle_segv=0"; }
+
 namespace faulty {
 
 const char* const kBugs = std::getenv("FAULTY_BUGS");  // NOLINT(concurrency-mt-unsafe)
@@ -25,7 +29,7 @@ volatile bool goes_on = true;
 int recurse(int depth) { return goes_on ? recurse(depth + 1) + depth : 0; }  // NOLINT(misc-no-recursion)
 
 // Returns a value that changes from one process to the next for the key `random`. The bug `changed` gives it a fixed one instead.
-std::string misbehave(const std::string& key) {
+__attribute__((no_sanitize("undefined"))) std::string misbehave(const std::string& key) {
   if (kBugs != nullptr && std::string_view(kBugs) == "changed") return key == "random" ? "!" : "";
   if (kBugs == nullptr || key.empty() || std::string_view(kBugs).find(key) == std::string_view::npos) return {};
   if (key == "null") *no_number = 1;
