@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """Each wrong use of lockstep/service.h gets one compile error, which says what is expected.
 
-usage: compile_errors_test.py ROOT COMPILER...
+usage: compile_errors_test.py ROOT gcc|clang COMPILER...
 """
 import subprocess
 import sys
 import unittest
 
-ROOT, COMPILER = sys.argv[1], sys.argv[2:]
+ROOT, FAMILY, *COMPILER = sys.argv[1:]
+NO_ERROR_LIMIT = '-ferror-limit=0' if FAMILY == 'clang' else '-fmax-errors=0'
 REGISTER = 'method("M", &Wrong::f);'
 OUTBOX = 'void h(lockstep::Write&, int, int); '
 TABLE = 'lockstep::Table<int, Empty> t{this, "t"}; '
@@ -55,7 +56,7 @@ class CompileErrors(unittest.TestCase):
         for number, (members, body, _) in enumerate(CASES):
             source += (f'namespace case{number} {{ struct Wrong : lockstep::Service {{ {members} '
                        f'Wrong() : Service("a.B") {{ {body} }} }}; }}\n')
-        done = compile_source(source)
+        done = compile_source(source, NO_ERROR_LIMIT)
         errors = [line.replace("\\'", "'") for line in done.stderr.splitlines() if 'error: ' in line]
         self.assertEqual(len(errors), len(CASES), done.stderr)
         for _, _, expected in CASES:

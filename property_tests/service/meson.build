@@ -1,5 +1,6 @@
 # The public API of services, and the job queue as real processes.
-test('service_compile_errors', python, args: [files('compile_errors_test.py'), meson.project_source_root(), cpp.cmd_array()], timeout: 120)
+test('service_compile_errors', python, timeout: 120,
+  args: [files('compile_errors_test.py'), meson.project_source_root(), cpp.get_id(), cpp.cmd_array()])
 test('simulation', executable('simulation_test', 'simulation_test.cc', 'map_order_test.cc', script_code.process('../../core/service/script.proto'),
   dependencies: [jobs_dep, simulation_dep, test_dep]))
 
