@@ -52,7 +52,8 @@ framework_lib = custom_target('framework', output: 'liblockstep.a', install: tru
     plain_server_lib, mvcc_lib, bbolt_lib, etcd_lib, redaction_lib,
     io_sim_lib, sim_lib, sim_node_lib, sim_service_lib, sim_etcd_lib, runs_lib, incident_lib, simulation_lib, property_lib,
   ])
-test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe])
+namespace_layout = has_inline_namespace ? 'inline' : 'top-level'
+test('symbols', python, args: [files('symbols_test.py'), framework_lib, lockstep_exe, namespace_layout])
 framework_requires = ['sqlite3', 'libnghttp2', 'libssl', 'libcrypto', 'libcrypt', 'libxxhash', 'zlib', 'protobuf', 'yaml-0.1', 'absl_btree',
   'absl_flat_hash_map', 'absl_symbolize']
 
@@ -105,7 +106,7 @@ test('distribution', python, suite: 'promise', timeout: 300, args: [files('distr
 
 # A user's project on the installed framework, with this build's compiler.
 test('own_project', python, suite: 'promise', timeout: 600, depends: [lockstepd_exe, lockstep_exe, framework_lib, generated_help],
-  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix')])
+  args: [files('own_project_test.py'), meson.project_build_root(), get_option('prefix'), namespace_layout])
 
 # --- the container image ------------------------------------------------------------------------------
 image_arguments = [meson.project_build_root(), host_machine.cpu_family(), meson.get_external_property('sys_root', '/'),

@@ -52,10 +52,10 @@ def check_new_project(test: unittest.TestCase, project: Path, command: Callable[
 
     test.assertRegex(output('build/hit_count_sim', 'sim', '--seeds', '1..5'), r'^5 runs of \S+: \d pass')  # a failed run sets the exit code
     test.assertRegex(output('build/hit_count_test'), r'assertions: +1 \| +1 passed')
-    symbols = output('nm', '--demangle', 'build/hit_countd')
+    symbols = output('nm', '--demangle', 'build/hit_countd').replace('lockstep_internal::', '')  # Clang leaves that prefix out
     test.assertIn(' lockstep::serve(', symbols)
-    test.assertIn(' lockstep_internal::io::real::', symbols)
-    test.assertEqual(re.findall(r'^\w+ \w ((?:lockstep_internal::(?:io::sim|sim|etcd)|rc)::.*)', symbols, re.MULTILINE), [])
+    test.assertIn(' io::real::', symbols)
+    test.assertEqual(re.findall(r'^\w+ \w ((?:io::sim|sim|etcd|rc)::.*)', symbols, re.MULTILINE), [])
 
     clients, peers = ([f'http://127.0.0.1:{free_port()}' for _ in range(3)] for _ in range(2))
     cluster = ','.join(f'm{i}={url}' for i, url in enumerate(peers))

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """A new project builds against the installed framework with CMake and with Meson, though it uses the names of our internal classes.
 
-usage: own_project_test.py BUILD PREFIX
+usage: own_project_test.py BUILD PREFIX inline|top-level
+
+The last argument says where the compiler puts our internal namespaces. At the top level their names are reserved
+(docs/operating/install.md), and the project does not use them.
 
 It needs no Debian packages, and takes the compiler from $CXX, so it also runs with other toolchains.
 """
@@ -14,7 +17,7 @@ from pathlib import Path
 
 from own_project import check_new_project
 
-BUILD, PREFIX = sys.argv[1:]
+BUILD, PREFIX, NAMESPACE_LAYOUT = sys.argv[1:]
 
 # Each of these functions has the name that one of the library's would have without core/base/inline_namespace.h. The linker would then
 # give the library the user's function, or refuse both.
@@ -68,9 +71,10 @@ class OwnProjectTest(unittest.TestCase):
         self.environment['Lockstep_DIR'] = str(next(prefix.rglob('LockstepConfig.cmake')).parent)
 
         self.run_in(folder, prefix / 'bin/lockstep', 'new', 'hit-count')
-        for name in ('main.cc', 'simulation_main.cc'):
-            with open(self.project / name, 'a', encoding='utf-8') as file:
-                file.write(OWN_CLASSES)
+        if NAMESPACE_LAYOUT != 'top-level':
+            for name in ('main.cc', 'simulation_main.cc'):
+                with open(self.project / name, 'a', encoding='utf-8') as file:
+                    file.write(OWN_CLASSES)
 
     def run_in(self, folder: Path, *command: str | Path) -> None:
         done = subprocess.run(command, cwd=folder, env=self.environment, capture_output=True, text=True, check=False)

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Checks that the installed library cannot clash with a user's names, and that it lacks none of its own code.
 
-usage: symbols_test.py LIBRARY LOCKSTEP
+usage: symbols_test.py LIBRARY LOCKSTEP inline|top-level
+
+The last argument says where the compiler puts the namespaces of core/base/inline_namespace.h. At the top level, users must avoid
+their names (docs/operating/install.md), so that header must list them all.
 """
 import re
 import subprocess
@@ -10,8 +13,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-LIBRARY, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:])
-OURS = {'lockstep', 'lockstep_internal'}
+LIBRARY, LOCKSTEP = (Path(path).resolve() for path in sys.argv[1:3])
+HEADER = Path(__file__).resolve().parents[2] / 'core/base/inline_namespace.h'
+RESERVED = {'lockstep', 'lockstep_internal'}
+INTERNAL = set(re.findall(r'^namespace (\w+) \{\}$', HEADER.read_text(encoding='utf-8'), re.MULTILINE))
+OURS = {'inline': RESERVED, 'top-level': {'lockstep', *INTERNAL}}[sys.argv[3]]
 # The packages of etcd's .proto files.
 GENERATED = {'authpb', 'etcdserverpb', 'leasepb', 'membershippb', 'mvccpb', 'v3electionpb', 'v3lockpb'}
 # Our objects have copies of these libraries' templates and inline functions.
@@ -42,7 +48,7 @@ def outermost_name(symbol: str) -> str:
 class SymbolsTest(unittest.TestCase):
     def test_every_symbol_of_ours_is_in_our_namespaces(self) -> None:
         names = {outermost_name(symbol) for symbol in symbols('--defined-only')}
-        self.assertLessEqual(OURS | GENERATED, names)
+        self.assertEqual((OURS | GENERATED) - names, set())
         others = names - OURS - GENERATED - DEPENDENCIES
         self.assertEqual(sorted(name for name in others if not GLOBAL_NAMES.fullmatch(name)), [],
                          'add a new namespace to core/base/inline_namespace.h')
@@ -54,7 +60,7 @@ class SymbolsTest(unittest.TestCase):
 
     def test_no_new_project_is_named_like_a_namespace_of_the_library(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
-            for name in sorted(OURS | GENERATED):
+            for name in sorted(RESERVED | GENERATED):
                 done = subprocess.run([LOCKSTEP, 'new', name], cwd=folder, capture_output=True, text=True, check=False)
                 self.assertIn('has a namespace of that name', done.stderr, name)
 
