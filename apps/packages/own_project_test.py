@@ -18,6 +18,7 @@ from pathlib import Path
 from own_project import check_new_project
 
 BUILD, PREFIX, NAMESPACE_LAYOUT = sys.argv[1:]
+SYMBOL_PREFIX = {'inline': 'lockstep_internal::', 'top-level': ''}[NAMESPACE_LAYOUT]
 
 # Each of these functions has the name that one of the library's would have without core/base/inline_namespace.h. The linker would then
 # give the library the user's function, or refuse both.
@@ -84,12 +85,12 @@ class OwnProjectTest(unittest.TestCase):
     def test_with_cmake(self) -> None:
         self.run_in(self.project, 'cmake', '-B', 'build', '-G', 'Ninja', '-DCMAKE_BUILD_TYPE=None')
         self.run_in(self.project, 'cmake', '--build', 'build')
-        check_new_project(self, self.project, lambda *words: list(words))
+        check_new_project(self, self.project, lambda *words: list(words), SYMBOL_PREFIX)
 
     def test_with_meson(self) -> None:
         self.run_in(self.project, 'meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false')
         self.run_in(self.project, 'meson', 'compile', '-C', 'build')
-        check_new_project(self, self.project, lambda *words: list(words))
+        check_new_project(self, self.project, lambda *words: list(words), SYMBOL_PREFIX)
 
 
 if __name__ == '__main__':
