@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -37,11 +38,30 @@ base::MemberId find_listed_id(const DamagedMember& self, const etcdserverpb::Mem
   return {};
 }
 
+// Whether `report` still lists the member whose peer URLs the sender of `other` has taken over as its successor.
+bool lists_predecessor(const RepairReport& report, const RepairReport& other) {
+  const base::MemberId sender(other.state().member_id());
+  if (std::count(other.successors().begin(), other.successors().end(), sender.value()) == 0) return false;
+  if (std::count(report.removed().begin(), report.removed().end(), sender.value()) > 0) return false;
+  SurveyResult view;
+  const etcdserverpb::Member* const successor = parse(view.members, other.members()) ? view.find(sender) : nullptr;
+  etcdserverpb::MemberListResponse list;
+  if (successor == nullptr || !parse(list, report.members())) return false;
+  return std::any_of(list.members().begin(), list.members().end(), [successor](const etcdserverpb::Member& one) {
+    return one.id() != successor->id() && std::ranges::equal(one.peerurls(), successor->peerurls());
+  });
+}
+
 // The leader's report, or else that of the sound member that has applied most. Null if no member is sound.
+//
+// A successor knows that its predecessor was removed before it has applied anything. A member that has restarted may not know it any
+// more, and its list would make the repair wait for an ID that never returns.
 const RepairReport* find_newest_report(const std::vector<RepairReport>& reports) {
-  const auto rank = [](const RepairReport& report) {
+  const auto rank = [&reports](const RepairReport& report) {
+    const auto outdates = [&report](const RepairReport& other) { return lists_predecessor(report, other); };
+    const bool is_outdated = std::any_of(reports.begin(), reports.end(), outdates);
     const auto& marks = report.state().marks();
-    return std::pair(report.is_leader(), marks.empty() ? 0 : marks.rbegin()->index());
+    return std::tuple(report.is_leader(), !is_outdated, marks.empty() ? 0 : marks.rbegin()->index());
   };
   const RepairReport* newest = nullptr;
   for (const RepairReport& report : reports) {

@@ -128,6 +128,30 @@ TEST_CASE("a repair waits only for what can still happen, and says what that is"
   }
 }
 
+TEST_CASE("a repair does not wait for a member whose successor runs") {
+  RepairReport successor = report_of(4, 7, true);
+  successor.mutable_state()->mutable_marks(0)->set_index(0);
+  RepairReport restarted = report_of(2);
+  restarted.set_is_leader(false);
+  etcdserverpb::MemberListResponse list;
+  REQUIRE(list.ParseFromString(restarted.members()));
+  list.mutable_members(2)->set_peerurls(0, "http://m4");
+  SUBCASE("the other voter lists both IDs") { restarted.add_successors(4); }
+  SUBCASE("the other voter lists only the old ID") { list.mutable_members()->RemoveLast(); }
+  restarted.set_members(list.SerializeAsString());
+
+  CHECK(judged({restarted, successor}, Lost::wal).refusal.starts_with("1 of 2 voters are damaged"));
+  const SurveyResult with_wal = judged({restarted, successor}, Lost::store);
+  CHECK_EQ(with_wal.refusal, "");
+  CHECK_EQ(with_wal.obstacle, "member 4 is not promoted yet; no sound member is the leader");
+
+  // If the successor was removed, then member 3 is the later one at those URLs, and may still start.
+  restarted.add_removed(4);
+  const SurveyResult after_removal = judged({restarted, successor}, Lost::wal);
+  CHECK_EQ(after_removal.refusal, "");
+  CHECK(after_removal.obstacle.starts_with("member 3 does not respond"));
+}
+
 TEST_CASE("a confirmed repair continues while a member of its quorum leads, and is judged anew otherwise") {
   Confirmation confirmation;
   base::Instant now;
