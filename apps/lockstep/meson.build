@@ -139,6 +139,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'cluster/seed-874-disk-blamed-for-a-missing-quorum', 'cluster/seed-113-checkpoint-behind-a-renewal',
     'cluster/seed-54-full-disk-and-full-segment', 'cluster/seed-1390-torn-store-version',
     'cluster/seed-51-lineage-proposal-pending-for-ever',
+    'membership/seed-2988307902401-new-voter-started-too-late',
     'membership/seed-23-learner-with-a-silent-leader', 'membership/seed-101-url-not-agreed-on-yet',
     'membership/seed-619-news-of-the-group-while-it-leaves', 'membership/seed-659-snapshot-declined-for-ever', 'membership/seed-830-removed-id-added-again',
     'membership/seed-12813-cluster-id-changed-on-the-way', 'membership/seed-137-joins-past-two-that-are-broken',

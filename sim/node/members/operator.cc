@@ -27,6 +27,9 @@ constexpr std::uint32_t kTriesMax = 15;
 constexpr std::uint32_t kStaleEvery = 3;
 // After so many silent lists whoever was to be added is started all the same.
 constexpr std::uint32_t kSilentMax = 12;
+// If each of those requests times out, they outlast the time in which the cluster must elect a leader. So this long after the last fault,
+// a few of them suffice.
+constexpr base::Duration kRecoveryWaitMax = std::chrono::seconds(5);
 constexpr base::Duration kPeerTimeout = std::chrono::seconds(1);
 
 // Decided before anything is proposed, whatever code they are sent with (behaviour reference §1.2, §7.3).
@@ -93,7 +96,7 @@ void Operator::go_on() {
   // The one after the last of these is preceded by a list.
   if (asks_blindly_ > 0 && --asks_blindly_ > 0 && current_) act();
   if (asking_ != Asking::nothing) return;
-  if (silent_lists_ >= kSilentMax && silent_lists_ % kStaleEvery == 0) return ask_peers();
+  if (suspects_lost_quorum() && silent_lists_ % kStaleEvery == 0) return ask_peers();
   ask_for_list();
 }
 
@@ -154,6 +157,12 @@ void Operator::on_end_of_turn() {
 
 // --- looking ----------------------------------------------------------------------------------------
 
+// The cluster may be waiting for a new voter that no operator has started.
+bool Operator::suspects_lost_quorum() const {
+  const bool is_overdue = world_.clock.now() >= base::Instant(options_.faults_until + kRecoveryWaitMax);
+  return silent_lists_ >= (is_overdue ? kStaleEvery : kSilentMax);
+}
+
 void Operator::ask_for_list() {
   etcdserverpb::MemberListRequest request;
   is_stale_ = silent_lists_ % kStaleEvery == kStaleEvery - 1;
@@ -193,7 +202,7 @@ void Operator::on_list(const rpc::Status& status) {
   if (status.code != rpc::StatusCode::ok || !list.ParseFromString(answer_)) {
     ++silent_lists_;
     const bool may_be_added = current_ && current_->step == Step::add && current_->tries > 0;
-    if (may_be_added && silent_lists_ >= kSilentMax) roster_.start_unlisted(current_->machine, list_);
+    if (may_be_added && suspects_lost_quorum()) roster_.start_unlisted(current_->machine, list_);
     return;
   }
   if (is_stale_) oracle_.on_stale(list);

@@ -90,6 +90,7 @@ class Operator final : private io::Timer, private rpc::ClientCall, private io::E
   void go_on();
   void take_next();
   void ask(Asking what, std::string_view path, const std::string& request, base::Duration timeout);
+  bool suspects_lost_quorum() const;
   void ask_for_list();
   void ask_peers();
   void ask_for_view(std::uint32_t machine);
