@@ -11,17 +11,18 @@ import os
 import re
 import shlex
 import subprocess
+from pathlib import Path
 
-from source import INCLUDE, Finding, bare_code
+from source import INCLUDE, Finding, Source, bare_code
 
-# A service's messages are generated for each program that uses them, so a header that includes them compiles only as part of one.
-PROGRAM_MESSAGES = re.compile(r'^#include "\w+\.pb\.h"', re.MULTILINE)
+MESSAGES = re.compile(r'^#include "([\w/]+\.pb\.h)"', re.MULTILINE)
 
 
 class Compiler:
     def __init__(self, root, build):
         self.root, self.build = root, build
         self.cache_path = os.path.join(build, 'tidy-headers.json')
+        self.messages = os.path.join(build, 'tidy-messages')
         with open(os.path.join(build, 'compile_commands.json'), encoding='utf-8') as file:
             self.commands = json.load(file)
         try:
@@ -32,6 +33,17 @@ class Compiler:
         self.contents = {}
         self.built = {os.path.relpath(os.path.join(c['directory'], c['file']), root) for c in self.commands
                       if os.path.exists(os.path.join(c['directory'], c['output']))}
+
+    def generate_messages(self, header: Source) -> None:
+        """The build generates a service's messages only with its programs. Their .proto file is in the header's folder or above it."""
+        for name in map(Path, MESSAGES.findall(header.text)):
+            candidates = (self.root / folder / name.with_suffix('').with_suffix('.proto') for folder in Path(header.path).parents)
+            proto = next(filter(Path.exists, candidates), None)
+            if proto is None or (self.build / name).exists():
+                continue
+            output = self.messages / name.parent
+            output.mkdir(parents=True, exist_ok=True)
+            subprocess.run(['protoc', f'--proto_path={proto.parent}', f'--cpp_out={output}', proto], check=True)
 
     def flags_for(self, header):
         """The command of a source in the nearest folder, without what names its files."""
@@ -60,7 +72,7 @@ class Compiler:
     def content(self, path):
         if path not in self.contents:
             text = None
-            for base in (self.root, self.build):
+            for base in (self.root, self.build, self.messages):
                 try:
                     with open(os.path.join(base, path), encoding='utf-8', errors='replace') as file:
                         text = file.read()
@@ -90,6 +102,7 @@ class Compiler:
         fingerprint = self.fingerprint(header, flags)
         if self.known.get(header) == fingerprint:
             return None
+        flags += ['-isystem', self.messages]
         result = subprocess.run(flags + ['-fdiagnostics-color=never', '-fsyntax-only', '-x', 'c++', '-'], input=f'#include "{header}"\n', text=True,
                                 capture_output=True, cwd=self.build, check=False)
         if result.returncode == 0:
@@ -109,7 +122,10 @@ class Compiler:
 
 def check(sources, root, build):
     compiler = Compiler(root, build)
-    headers = [s.path for s in sources if s.is_header and not PROGRAM_MESSAGES.search(s.text) and not compiler.is_built_alone(s.path)]
+    for source in sources:
+        if source.is_header:
+            compiler.generate_messages(source)
+    headers = [s.path for s in sources if s.is_header and not compiler.is_built_alone(s.path)]
     with concurrent.futures.ThreadPoolExecutor(max_workers=os.cpu_count() or 2) as pool:
         results = list(pool.map(compiler.compile, headers))
     compiler.save()

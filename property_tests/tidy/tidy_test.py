@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """Tests of tidy itself: bad samples are found, and good ones that look alike are not."""
+import json
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import headers  # noqa: E402
@@ -172,6 +174,24 @@ class Headers(unittest.TestCase):
                 with open(os.path.join(root, path), 'w', encoding='utf-8') as file:
                     file.write(text)
             self.assertEqual(list(headers.check([Source('core/base/a.h', '')], root, build)), [])
+
+    def test_headers_are_compiled_with_messages_that_the_build_has_not_generated(self) -> None:
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        # Preprocessing shows whether the messages are found, and is much faster than parsing them.
+        command = {'directory': str(root / 'build'), 'file': '../shop/a.cc', 'output': 'a.o', 'command': 'c++ -I.. -E'}
+        files = {
+            'build/compile_commands.json': json.dumps([command]),
+            'shop/shop.proto': 'syntax = "proto3"; message Order {}',
+            'shop/parts/by_name.h': '#include "shop.pb.h"\n',
+            'shop/by_path.h': '#include "shop/shop.pb.h"\n',
+            'shop/indirect.h': '#include "shop/parts/by_name.h"\n',
+            'shop/bad.h': '#include "shop.pb.h"\n#error\n',
+        }
+        for path, text in files.items():
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            (root / path).write_text(text, encoding='utf-8')
+        sources = [Source(path, text) for path, text in files.items() if path.endswith('.h')]
+        self.assertEqual([found.path for found in headers.check(sources, str(root), str(root / 'build'))], ['shop/bad.h'])
 
 
 def findings_of_two(one, text):
