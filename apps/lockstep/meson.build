@@ -122,6 +122,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'repair/seed-55500020-damage-found-by-the-replay',
     'repair/seed-9000056-empty-member-among-replaced-peers',
     'repair/seed-12091969234680-wait-for-a-replaced-id',
+    'repair/seed-14330001918727-lost-commit-returns',
     'repair/seed-3083801485400-pending-record-misread',
     'repair/seed-70700166-snapshot-named-in-a-rotten-batch',
     'repair/seed-100338-snapshot-of-a-reverted-store',

@@ -25,7 +25,7 @@ constexpr std::string_view kWalCopy = "db-wal.copy";
 constexpr std::string_view kUnfinished = "db.new";
 constexpr std::string_view kUnfinishedWal = "db.new-wal";
 constexpr std::array kLeftovers = {kWalCopy, kUnfinished, kUnfinishedWal};
-constexpr std::size_t kCopyBytes = 1U << 20U;
+constexpr std::size_t kCopyBytes = 128 * kWalFrameBytes;  // so that no frame header spans two pieces
 
 std::string parent_of(std::string_view path) {
   const std::size_t slash = path.rfind('/');
@@ -95,21 +95,43 @@ base::Status check_database(Store& store) {
   return base::fail(base::Code::damaged, path + ": the file does not have a valid store header");
 }
 
+// A frame header has the size of the database, if its page is the last one of a commit, and the salts of the file header, unless it is of an
+// earlier round (SQLite file format, §4.1).
+using WalHeader = std::array<std::byte, kWalHeaderBytes>;
+using FrameHeader = std::array<std::byte, kWalFrameBytes - kPageBytes>;
+
+bool has_salts_of(const FrameHeader& frame, const WalHeader& file) {
+  constexpr std::size_t kSaltBytes = 8;
+  return std::ranges::equal(std::span(frame).subspan(8, kSaltBytes), std::span(file).subspan(16, kSaltBytes));
+}
+
+bool is_commit(const FrameHeader& frame) {
+  return std::ranges::any_of(std::span(frame).subspan(4, 4), [](std::byte one) { return one != std::byte{0}; });
+}
+
 // `to` may be the same file.
-base::Status copy(Store& store, io::PageFile& from, io::PageFile& to, base::Marks& marks) {
+base::Status copy(Store& store, io::PageFile& from, io::PageFile& to, base::Marks& marks, CommitOffsets& commits) {
   std::vector<std::byte> buffer(kCopyBytes);
+  WalHeader file{};
+  FrameHeader frame{};
+  commits.clear();
   for (std::uint64_t offset = 0;;) {
     const base::Result<std::size_t> count = io::read_confirmed(from, offset, buffer, store.replay_hook());
     if (!count) return base::fail(count.error());
     if (*count == 0) break;
     marks.add(base::Mark::store_wal_copied);
     if (base::Status done = to.write(offset, std::span(buffer).first(*count)); !done) return done;
+    if (offset == 0) std::copy_n(buffer.begin(), file.size(), file.begin());
+    for (std::size_t at = kWalHeaderBytes; at + frame.size() <= *count; at += kWalFrameBytes) {
+      std::copy_n(&buffer[at], frame.size(), frame.begin());
+      if (has_salts_of(frame, file) && is_commit(frame)) commits.push_back(offset + at);
+    }
     offset += *count;
   }
   return to.sync();
 }
 
-base::Status copy_wal(Store& store, io::PageFile& from, base::Marks& marks) {
+base::Status copy_wal(Store& store, io::PageFile& from, base::Marks& marks, CommitOffsets& commits) {
   io::Disk& disk = store.disk();
   const base::Result<std::uint64_t> size = from.size();
   if (!size) return base::fail(size.error());
@@ -118,46 +140,47 @@ base::Status copy_wal(Store& store, io::PageFile& from, base::Marks& marks) {
   if (*free < *size + *size / 8) return base::fail(base::Code::no_space, store.path(kWalCopy) + ": not enough disk space");
   const auto to = disk.open_page_file(store.path(kWalCopy), io::Open::create);
   if (!to) return base::fail(to.error());
-  if (base::Status done = copy(store, from, **to, marks); !done) return done;
+  if (base::Status done = copy(store, from, **to, marks, commits); !done) return done;
   return disk.rename(store.path(kWalCopy), store.path(kWal));
 }
 
-// A frame header has the size of the database, if its page is the last one of a commit, and the salts of the file header, unless it is of an
-// earlier round (SQLite file format, §4.1).
 base::Result<std::uint64_t> committed_wal_bytes(Store& store, io::PageFile& wal) {
-  constexpr std::size_t kFileBytes = 32;
-  constexpr std::size_t kFrameHeaderBytes = kWalFrameBytes - kPageBytes;
-  constexpr std::size_t kSaltBytes = 8;
-  std::array<std::byte, kFileBytes> file{};
-  std::array<std::byte, kFrameHeaderBytes> frame{};
-  const auto file_salt = std::span(file).subspan(16, kSaltBytes);
-  const auto frame_salt = std::span(frame).subspan(8, kSaltBytes);
-  const auto commit = std::span(frame).subspan(4, 4);
+  WalHeader file{};
+  FrameHeader frame{};
   const base::Result<std::size_t> begun = io::read_confirmed(wal, 0, file, store.replay_hook());
   if (!begun) return base::fail(begun.error());
-  std::uint64_t committed = kFileBytes;
-  for (std::uint64_t end = kFileBytes + kWalFrameBytes;; end += kWalFrameBytes) {
+  std::uint64_t committed = kWalHeaderBytes;
+  for (std::uint64_t end = kWalHeaderBytes + kWalFrameBytes;; end += kWalFrameBytes) {
     const base::Result<std::size_t> count = io::read_confirmed(wal, end - kWalFrameBytes, frame, store.replay_hook());
     if (!count) return base::fail(count.error());
-    if (*count < frame.size() || !std::equal(file_salt.begin(), file_salt.end(), frame_salt.begin())) return committed;
-    if (std::any_of(commit.begin(), commit.end(), [](std::byte one) { return one != std::byte{0}; })) committed = end;
+    if (*count < frame.size() || !has_salts_of(frame, file)) return committed;
+    if (is_commit(frame)) committed = end;
   }
+}
+
+// Where the frames end that SQLite has accepted. Their number is `mxFrame` in the header of the shared index (SQLite's "WAL-mode File
+// Format", §2.1).
+std::uint64_t recovered_wal_bytes(Store& store) {
+  constexpr std::size_t kFrameCountWord = 4;
+  const auto* const header = static_cast<const volatile std::uint32_t*>(store.index_region(0, false));
+  ASSERT(header != nullptr);
+  return kWalHeaderBytes + header[kFrameCountWord] * kWalFrameBytes;
 }
 
 // What is read from an uncleanly closed file may be in the page cache alone, and a sync that failed before
 // would not be told again; only what is written anew can be synced. Where there is no room for a copy the same bytes are written
 // where they stand, which takes none: a byte that does not change cannot be lost by that (docs/fault-model.md, "Writing").
-base::Status rewrite_wal(Store& store, base::Marks& marks) {
+base::Status rewrite_wal(Store& store, base::Marks& marks, CommitOffsets& commits) {
   const auto from = store.disk().open_page_file(store.path(kWal), io::Open::existing);
   if (!from) {
     if (from.error().code == base::Code::not_found) return {};
     return base::fail(from.error());
   }
-  base::Status copied = copy_wal(store, **from, marks);
+  base::Status copied = copy_wal(store, **from, marks, commits);
   if (copied || copied.error().code != base::Code::no_space) return copied;
   if (const base::Result<bool> done = remove_if_there(store.disk(), store.path(kWalCopy)); !done) return base::fail(done.error());
   if (base::Status done = trim_wal(store); !done) return done;
-  return copy(store, **from, **from, marks);
+  return copy(store, **from, **from, marks, commits);
 }
 
 base::Status remove_directory(io::Disk& disk, const std::string& directory) {
@@ -175,7 +198,7 @@ std::string directory_of(std::string_view prefix, base::StoreGeneration generati
   return std::string(prefix) + base::to_text(generation);
 }
 
-base::Status prepare_directory(Store& store, bool may_create, base::Marks& marks) {
+base::Status prepare_directory(Store& store, bool may_create, base::Marks& marks, CommitOffsets* commits) {
   io::Disk& disk = store.disk();
   const base::Result<bool> exists = disk.exists(store.directory());
   if (!exists) return base::fail(exists.error());
@@ -198,7 +221,8 @@ base::Status prepare_directory(Store& store, bool may_create, base::Marks& marks
       if (*was_there && name == kWalCopy) marks.add(base::Mark::store_copy_left);
     }
     if (base::Status done = check_database(store); !done) return done;
-    if (base::Status done = rewrite_wal(store, marks); !done) return done;
+    CommitOffsets ignored;
+    if (base::Status done = rewrite_wal(store, marks, commits != nullptr ? *commits : ignored); !done) return done;
   } else {
     if (base::Status done = create_database(store, marks); !done) return done;
   }
@@ -213,6 +237,18 @@ base::Status trim_wal(Store& store) {
   const base::Result<std::uint64_t> committed = committed_wal_bytes(store, **wal);
   if (!committed) return base::fail(committed.error());
   return *committed < *size ? (*wal)->truncate(*committed) : base::Status();
+}
+
+// The file keeps its size, because on a full disk the next batches need that space.
+base::Status erase_lost_commits(Store& store, const CommitOffsets& commits) {
+  const std::span lost(std::lower_bound(commits.begin(), commits.end(), recovered_wal_bytes(store)), commits.end());
+  if (lost.empty()) return {};
+  const auto wal = store.disk().open_page_file(store.path(kWal), io::Open::existing);
+  if (!wal) return base::fail(wal.error());
+  for (const std::uint64_t offset : lost) {
+    if (base::Status erased = (*wal)->write(offset, FrameHeader{}); !erased) return erased;
+  }
+  return (*wal)->sync();
 }
 
 base::Status seal_directory(Store& store) {

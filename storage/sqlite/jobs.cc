@@ -76,7 +76,8 @@ base::Status OpenJob::open() {
 base::Status OpenJob::open_connections() {
   const Request& request = *request_;
   const bool may_create = request.mark.applied == base::LogIndex();
-  if (base::Status done = prepare_directory(*store_, may_create, marks_); !done) return done;
+  CommitOffsets commits;
+  if (base::Status done = prepare_directory(*store_, may_create, marks_, &commits); !done) return done;
   base::Result<std::unique_ptr<Writer>> writer = Writer::open(*store_, request.options);
   if (!writer) return base::fail(writer.error());
   writer_ = std::move(*writer);
@@ -88,6 +89,7 @@ base::Status OpenJob::open_connections() {
                                                ", but the stored checksum is " +
                                                base::to_text(writer_->meta().rows));
   }
+  if (base::Status done = erase_lost_commits(*store_, commits); !done) return done;
   request.visitor.on_last_row_seen();
   base::Result<std::unique_ptr<Reader>> reader = Reader::open(*store_, request.options.page_cache_bytes - recent_bytes_max(request.options), ReadsIn::loop);
   if (!reader) return base::fail(reader.error());

@@ -141,6 +141,41 @@ TEST_CASE("a start refuses a store whose volume is missing or truncated") {
   }
 }
 
+TEST_CASE("a commit behind a lost frame stays lost when that frame is written again") {
+  BackendOptions options = small_volumes();
+  options.checkpoint_delay = 1h;
+  for (const bool deletes_volume : {false, true}) {
+    CAPTURE(deletes_volume);
+    io::sim::Simulation sim(1);
+    testing::TestMember member(sim, options);
+    REQUIRE(member.open());
+    member.backend().use_volumes();
+    const auto commit = [&](std::uint64_t id, const std::string& value) {
+      member.put(id, value);
+      sim.run_for(1s);
+      return member.file("store-1/db-wal");
+    };
+    const std::string first = commit(1, "<kept>");
+    const std::string second = commit(2, "<lost and written again>");
+    commit(3, bulky_value(3));
+    member.crash(io::sim::CrashKind::process_kill);
+    member.overwrite("store-1/db-wal", first.size(), std::string(512, '\0'));
+
+    REQUIRE(member.open());
+    REQUIRE_EQ(member.applied(), 1);
+    member.apply_next();
+    sim.run_for(1s);
+    REQUIRE(member.file("store-1/db-wal").starts_with(second));
+    if (deletes_volume) {
+      REQUIRE(member.run_until_durable());
+      REQUIRE_EQ(volume_bytes_in(member.disk(), "store-1"), 0);
+    }
+    member.crash(io::sim::CrashKind::process_kill);
+    REQUIRE(member.open());
+    CHECK_EQ(member.applied(), 2);
+  }
+}
+
 TEST_CASE("volumes that are mostly garbage are cleaned and deleted") {
   Bulky test;
   const std::uint64_t in_use = test.member.backend().size_in_use_bytes();
