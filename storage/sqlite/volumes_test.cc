@@ -71,6 +71,46 @@ struct Bulky final : ShrinkWait {
   bool has_shrunk = false;
 };
 
+// A stopped member whose `db-wal` has three commits. The second has lost its first frame, and the third has a volume.
+struct LostFrame {
+  explicit LostFrame(const std::string& first_value = "<kept>") : member(sim, small_volumes()) {
+    member.options().checkpoint_delay = 1h;
+    REQUIRE(member.open());
+    const std::string first_wal = commit(1, first_value);
+    second_wal = commit(2, "<lost and written again>");
+    member.backend().use_volumes();
+    commit(3, bulky_value(3));
+    member.crash(io::sim::CrashKind::process_kill);
+    member.overwrite("store-1/db-wal", first_wal.size(), std::string(512, '\0'));
+    REQUIRE(member.disk().open_page_file("store-1/db-wal", io::Open::existing).value()->sync());
+    sim.run_for(1s);  // both calls take simulated time, and an earlier crash would undo them
+  }
+
+  // Returns `db-wal` after the commit.
+  std::string commit(std::uint64_t id, const std::string& value) {
+    member.put(id, value);
+    sim.run_for(1s);
+    return member.file("store-1/db-wal");
+  }
+  // Starts the member and applies the second entry again.
+  void write_frame_again() {
+    REQUIRE(member.open());
+    REQUIRE_EQ(member.applied(), 1);
+    member.apply_next();
+    sim.run_for(1s);
+    REQUIRE(member.file("store-1/db-wal").starts_with(second_wal));
+  }
+  std::uint64_t applied_after_restart() {
+    member.crash(io::sim::CrashKind::process_kill);
+    REQUIRE(member.open());
+    return member.applied();
+  }
+
+  io::sim::Simulation sim{1};
+  testing::TestMember member;
+  std::string second_wal;
+};
+
 }  // namespace
 
 TEST_CASE("a store keeps the older format until it may use volumes") {
@@ -142,37 +182,39 @@ TEST_CASE("a start refuses a store whose volume is missing or truncated") {
 }
 
 TEST_CASE("a commit behind a lost frame stays lost when that frame is written again") {
-  BackendOptions options = small_volumes();
-  options.checkpoint_delay = 1h;
-  for (const bool deletes_volume : {false, true}) {
-    CAPTURE(deletes_volume);
-    io::sim::Simulation sim(1);
-    testing::TestMember member(sim, options);
-    REQUIRE(member.open());
-    member.backend().use_volumes();
-    const auto commit = [&](std::uint64_t id, const std::string& value) {
-      member.put(id, value);
-      sim.run_for(1s);
-      return member.file("store-1/db-wal");
-    };
-    const std::string first = commit(1, "<kept>");
-    const std::string second = commit(2, "<lost and written again>");
-    commit(3, bulky_value(3));
-    member.crash(io::sim::CrashKind::process_kill);
-    member.overwrite("store-1/db-wal", first.size(), std::string(512, '\0'));
+  LostFrame test;
+  test.write_frame_again();
+  SUBCASE("its volume remains") {}
+  SUBCASE("its volume is deleted") {
+    REQUIRE(test.member.run_until_durable());
+    REQUIRE_EQ(volume_bytes_in(test.member.disk(), "store-1"), 0);
+  }
+  CHECK_EQ(test.applied_after_restart(), 2);
+}
 
-    REQUIRE(member.open());
-    REQUIRE_EQ(member.applied(), 1);
-    member.apply_next();
-    sim.run_for(1s);
-    REQUIRE(member.file("store-1/db-wal").starts_with(second));
-    if (deletes_volume) {
-      REQUIRE(member.run_until_durable());
-      REQUIRE_EQ(volume_bytes_in(member.disk(), "store-1"), 0);
+TEST_CASE("a commit behind a lost frame stays lost in a db-wal that a start copies in several pieces") {
+  LostFrame test(std::string(3U << 19U, 'x'));
+  REQUIRE_GT(test.second_wal.size(), 3U << 19U);
+  test.write_frame_again();
+  CHECK_EQ(test.applied_after_restart(), 2);
+}
+
+TEST_CASE("a commit behind a lost frame stays lost when the next start crashes") {
+  constexpr int kSteps = 50;
+  LostFrame undisturbed;
+  const io::sim::VirtualTime begin = undisturbed.sim.now();
+  REQUIRE(undisturbed.member.open());
+  const base::Duration step = (undisturbed.sim.now() - begin) / kSteps;
+
+  for (const auto kind : {io::sim::CrashKind::process_kill, io::sim::CrashKind::power_loss}) {
+    for (int steps = 0; steps <= kSteps + 1; ++steps) {
+      CAPTURE(kind);
+      CAPTURE(steps);
+      LostFrame test;
+      test.member.crash_while_opening(steps * step, kind);
+      test.write_frame_again();
+      CHECK_EQ(test.applied_after_restart(), 2);
     }
-    member.crash(io::sim::CrashKind::process_kill);
-    REQUIRE(member.open());
-    CHECK_EQ(member.applied(), 2);
   }
 }
 
