@@ -123,6 +123,7 @@ foreach trace : ['single/seed-25-newest-range-called-compacted', 'single/seed-91
     'repair/seed-9000056-empty-member-among-replaced-peers',
     'repair/seed-12091969234680-wait-for-a-replaced-id',
     'repair/seed-14330001918727-lost-commit-returns',
+    'repair/seed-10687288631620-snapshot-of-an-empty-store',
     'repair/seed-3083801485400-pending-record-misread',
     'repair/seed-70700166-snapshot-named-in-a-rotten-batch',
     'repair/seed-100338-snapshot-of-a-reverted-store',

@@ -65,6 +65,11 @@ base::Status OutgoingSnapshots::begin(base::MemberId to, const raft::Raft& raft)
     return {};
   }
   if (!source) return base::fail(source.error());
+  // A member under repair may request a snapshot before this store has written its first batch. No member installs an empty one.
+  if ((*source)->applied() == base::LogIndex()) {
+    failures_[to].ticks_left = 1;
+    return {};
+  }
   const raft::Snapshot snapshot = raft.snapshot_at((*source)->applied());
   sent_.insert(to);
   // What it got before was not enough.

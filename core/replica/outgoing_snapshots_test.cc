@@ -39,13 +39,15 @@ raft::Raft leader_of(std::uint64_t members) {
 // Two pieces.
 class Source final : public SnapshotSource {
  public:
-  base::LogIndex applied() const override { return base::LogIndex(1); }
+  explicit Source(base::LogIndex applied) : applied_(applied) {}
+  base::LogIndex applied() const override { return applied_; }
   base::Result<bool> read(std::size_t, std::string& piece) override {
     piece += "piece";
     return ++pieces_ < 2;
   }
 
  private:
+  const base::LogIndex applied_;
   int pieces_ = 0;
 };
 
@@ -59,11 +61,12 @@ struct Machine final : StateMachine {
   void want_durable() override {}
   base::Result<std::unique_ptr<SnapshotSource>> take_snapshot() override {
     if (error) return base::fail(*error);
-    return std::make_unique<Source>();
+    return std::make_unique<Source>(stored);
   }
   std::unique_ptr<SnapshotSink> receive_snapshot(const base::StoreMark&) override { return nullptr; }
   void install(const base::StoreMark&, io::Completion&) override {}
 
+  base::LogIndex stored{1};
   std::optional<base::Error> error;
 };
 
@@ -167,6 +170,18 @@ TEST_CASE("what a store cannot give now is asked for again, what a disk cannot g
   const auto over = f.end(2, base::fail(base::Code::damaged, "a page has the wrong checksum"));
   REQUIRE_FALSE(over);
   CHECK_EQ(over.error().code, base::Code::damaged);
+}
+
+TEST_CASE("a leader sends no snapshot until its store has an entry") {
+  SourcesFixture f;
+  f.machine.stored = base::LogIndex();
+  REQUIRE(f.begin(2));
+  CHECK_FALSE(f.is_on_its_way(2));
+  CHECK_FALSE(f.snapshots.oldest().has_value());
+  CHECK_EQ(f.snapshots.take_failed(), Members{base::MemberId(2)});
+  f.machine.stored = base::LogIndex(1);
+  REQUIRE(f.begin(2));
+  CHECK(f.is_on_its_way(2));
 }
 
 TEST_CASE("who no longer leads, or whose member was removed, sends nothing more") {
